@@ -17,6 +17,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
 )
 
@@ -30,10 +31,10 @@ func main() {
 func run(argv []string, stdout, stderr io.Writer) int {
 	path := argv[0]
 	self := filepath.Base(path)
-	called := func(name string) string { return path + " " + name }
+	called := func(name string) string { return shell.Quote(path) + " " + name }
 	all := register(called, stdout, stderr).commands
 	if find(all, self) != nil {
-		called = func(string) string { return path }
+		called = func(string) string { return shell.Quote(path) }
 		all = register(called, stdout, stderr).commands
 		argv = append([]string{"jubatus", self}, argv[1:]...)
 	}

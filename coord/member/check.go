@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // Problem is a problem of an ensemble.
@@ -105,13 +106,13 @@ func (s *Survey) checkSlot(w string) Problem {
 		return Problem{
 			w + " does not answer" + s.why(w),
 			"start it again. After ten minutes, another machine that runs jubatus up replaces it if there is one. " +
-				"If it is gone for good: jubatus machine remove --gone " + w,
+				"If it is gone for good: jubatus machine remove --gone " + shell.Quote(w),
 		}
 	case a == nil && s.Ensemble.Open:
 		return Problem{
 			w + " does not answer" + s.why(w),
 			fmt.Sprintf("start a process there; it heals by itself, also with an empty disk. If the machine is gone for good: "+
-				"jubatus cluster replace %s NEW, or jubatus cluster remove %s", w, w),
+				"jubatus cluster replace %s NEW, or jubatus cluster remove %[1]s", shell.Quote(w)),
 		}
 	case a == nil:
 		return Problem{w + " does not answer" + s.why(w), "start a process there, or restart the others with a list without it"}
@@ -186,7 +187,7 @@ func (s *Survey) checkLost() []Problem {
 	case data > 0:
 		lost := ""
 		if len(silent) > 0 {
-			lost = " --destroyed " + list(silent)
+			lost = " --destroyed " + shell.Quote(list(silent))
 		}
 		problems = append(problems, Problem{
 			noMajority,
@@ -214,7 +215,7 @@ func (s *Survey) checkMoved() (problems []Problem) {
 		if former := a.Record.Address; former != "" && former != address {
 			problems = append(problems, Problem{
 				fmt.Sprintf("the member of %s has moved to %s, and waits: %s", former, address, cmp.Or(a.Waits, "it is starting")),
-				"start each machine with the current addresses of all in --cluster, as in: jubatus up --cluster " + address + ",...",
+				"start each machine with the current addresses of all in --cluster, as in: jubatus up --cluster " + shell.Quote(address+",..."),
 			})
 		}
 	}

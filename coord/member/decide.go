@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // This file decides what happens to a slot, as a function of the known state.
@@ -101,7 +103,7 @@ func (s situation) enter(e *Ensemble) step {
 	if !e.includes(s.self) {
 		reason := fmt.Sprintf("the ensemble has its members at %s", list(e.Wanted))
 		if e.Voters == 0 {
-			reason += "; to host one here as well: jubatus cluster add " + s.self
+			reason += "; to host one here as well: jubatus cluster add " + shell.Quote(s.self)
 		}
 		return step{action: abstain, ensemble: e, reason: reason}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // Backup writes the ensemble's database to a file. It contains the whole tree,
@@ -253,7 +254,7 @@ func (s *Survey) survivor(left map[string]remains, destroyed []string) (best rem
 	}
 	if len(silent) > 0 {
 		return best, fmt.Errorf("no answer from %s; start a process there, or, if the disk is lost for good: --destroyed %s",
-			list(silent), list(slices.Concat(destroyed, silent)))
+			list(silent), shell.Quote(list(slices.Concat(destroyed, silent))))
 	}
 	where := ""
 	for _, address := range slices.Sorted(maps.Keys(left)) {

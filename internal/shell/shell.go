@@ -12,3 +12,12 @@ func Quote(text string) string {
 	}
 	return text
 }
+
+// Join returns texts as consecutive words of a shell command.
+func Join(texts ...string) string {
+	words := make([]string, len(texts))
+	for i, text := range texts {
+		words[i] = Quote(text)
+	}
+	return strings.Join(words, " ")
+}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -34,9 +35,9 @@ func (r *server) welcome(s subject, h home) {
 	if s.model != "" || h.continues { // an example would spoil the model
 		call = [2]string{map[bool]string{true: "get_columns", false: "get_status"}[s.model != "" && hasColumns(s.model)]}
 	}
-	request := scheme + addr + "/v1/" + call[0]
+	request := shell.Quote(scheme + addr + "/v1/" + call[0])
 	if call[1] != "" {
-		request += " -d '" + call[1] + "'"
+		request += " -d " + shell.Quote(call[1])
 	}
 	fmt.Fprintf(r.stdout, "\nThe %s server is ready. Its page is %s%s/. Try:\n\n  curl %s\n\n", s.typ, scheme, addr, request)
 	switch {

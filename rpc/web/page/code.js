@@ -16,6 +16,7 @@ export function json(value) {
 }
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
+const word = text => /^[\w./:-]+$/.test(text) ? text : quote(text);
 
 // python writes an argument; structs are tuples there.
 function python(type, value) {
@@ -30,7 +31,7 @@ export function code(language, name, args, start) {
   const m = method(name), host = location.host, cluster = clusterName();
   if (language === 'curl') {
     const data = args.length ? ` -d ${quote(json(body(name, args)))}` : m.role === 'read' ? '' : ' -X POST';
-    return `curl ${location.href.replace(/^http:\/\/|\/([?#].*)?$/g, '')}${path(name)}${data}`;
+    return `curl ${word(location.href.replace(/^http:\/\/|\/([?#].*)?$/g, '') + path(name))}${data}`;
   }
   if (language === 'Python') {
     const named = server.about.kind === 'proxy' ? `, name=${json(cluster)}` : '';
@@ -38,7 +39,7 @@ export function code(language, name, args, start) {
     return `${start ? connect : ''}server.${name}(${m.arguments.map((a, i) => python(a.type, args[i])).join(', ')})`;
   }
   const plain = /^[\w.-]+$/.test(cluster) ? cluster : cluster ? quote(cluster) : '""';
-  return ['jubatus call', host, plain, name, ...args.map(a => quote(json(a)))].join(' ');
+  return ['jubatus call', word(host), plain, name, ...args.map(a => quote(json(a)))].join(' ');
 }
 
 // brief shortens a result: lists to their first elements, numbers to three digits.

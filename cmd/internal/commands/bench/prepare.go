@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -46,7 +47,8 @@ func (b *bench) prepare(ctx context.Context, client *rpc.Client, server *target)
 	g := newGenerator(b.shape, b.Seed)
 	if b.Write {
 		if !explicit {
-			fmt.Fprintf(b.diag, "The server has no data yet, so this also trains it. To delete that: jubatus call %s %q clear\n", b.Addr, b.Name)
+			fmt.Fprintf(b.diag, "The server has no data yet, so this also trains it. To delete that: jubatus call %s %s clear\n",
+				shell.Quote(b.Addr), shell.Quote(b.Name))
 		}
 		if err := b.train(ctx, client, g, s); err != nil {
 			return nil, fmt.Errorf("prepare the model: %w", err)

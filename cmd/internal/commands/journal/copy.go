@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/journal"
@@ -80,7 +81,7 @@ func (s *state) copy(ctx context.Context, out, warnings io.Writer, to string, un
 	if err := errors.Join(os.Rename(dir, to), files.SyncDir(filepath.Dir(to))); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "%s has %s. To continue from there, start the server with --state %s\n", to, result, to)
+	_, err = fmt.Fprintf(out, "%s has %s. To continue from there, start the server with --state %s\n", to, result, shell.Quote(to))
 	return err
 }
 

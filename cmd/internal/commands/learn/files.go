@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -131,7 +132,7 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	} else {
 		addr = gateways.Split(r.addr)[0]
 		if r.name != "" {
-			path += r.name + "/"
+			path += strings.ReplaceAll(url.PathEscape(r.name), "%2F", "/") + "/"
 			model += " --name " + shell.Quote(r.name)
 		}
 	}

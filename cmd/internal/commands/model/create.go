@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // usualServers is the largest number of servers that a model gets by default.
@@ -126,7 +127,7 @@ func (r *run) create(o *createOptions) error {
 		err = r.awaitServers(created)
 	}
 	if own := coordination.MachineWith(connect.ClusterOptionsOf(r.cli).TLS); err == nil && own != nil && own.Gateway() > 0 {
-		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
+		r.printf("   curl %s\n", shell.Quote(own.LocalGateway()+"/v1/"+name+"/get_status"))
 	}
 	return err
 }

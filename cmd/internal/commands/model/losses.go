@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -61,7 +60,7 @@ func (r *run) checkUnmanaged(s site, machine string, d wanted.Departure) (text s
 		}
 		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: c.Type, Name: c.Name})
 		name := shell.Quote(c.Type + "/" + c.Name)
-		forget := "jubatus cluster forget " + name + " " + strings.Join(ids, " ")
+		forget := "jubatus cluster forget " + name + " " + shell.Join(ids...)
 		switch {
 		case err != nil:
 			return "", err

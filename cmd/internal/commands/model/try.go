@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -63,7 +64,7 @@ func refuseServer(name string) error {
 		return nil
 	}
 	return errors.New("a challenger needs the gateway of \"jubatus up\", which also runs on one machine. " +
-		"To move a server's model there: jubatus model export " + name + " FILE, and jubatus model create NAME --from FILE")
+		"To move a server's model there: jubatus model export " + shell.Quote(name) + " FILE, and jubatus model create NAME --from FILE")
 }
 
 // tryOptions are the options of "model try".

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -175,7 +176,7 @@ func (c Client) Await(ctx context.Context, t Target) (Result, error) {
 func Advice(name string, undo versions.Undo) string {
 	switch {
 	case undo.Number != 0:
-		return fmt.Sprintf("To undo that: jubatus model rollback %s --to %d\n", name, undo.Number)
+		return fmt.Sprintf("To undo that: jubatus model rollback %s --to %d\n", shell.Quote(name), undo.Number)
 	case undo.Lacking != "":
 		return "The replaced model is not a version, because " + activity.Visible(undo.Lacking, 1000) + "\n"
 	}
