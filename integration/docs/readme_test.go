@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,15 +12,20 @@ import (
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/shelltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 )
 
-// Every block of the README works when pasted into a new shell, in order, and
+// Every block of the README works when pasted into a new bash or zsh, in order, and
 // prints what the README shows.
 func TestReadme(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
 	t.Parallel()
+	shelltest.Each(t, testReadme)
+}
+
+func testReadme(t *testing.T, s shelltest.Shell) {
 	if !harness.OwnNetwork(t) { // its ports are free there
 		return
 	}
@@ -42,11 +48,11 @@ func TestReadme(t *testing.T) {
 		case strings.Contains(commands, "--zookeeper"):
 			zookeeper += commands
 		default:
-			output += followReadme(t, machines, commands)
+			output += followReadme(t, s, machines, commands)
 		}
 	}
 	answer := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(text)[1]
-	for _, want := range []string{answer, "iris answers, with 3 servers", "https://"} {
+	for _, want := range []string{"nothing was lost", answer, "iris answers, with 3 servers", "https://"} {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") // as in the manual
 		if !regexp.MustCompile(pattern).MatchString(output) {
 			t.Errorf("the commands do not answer %q:\n%s", want, output)
@@ -63,7 +69,7 @@ func TestReadme(t *testing.T) {
 	})
 	t.Run("etcdctl", func(t *testing.T) {
 		need.Tools(t, "etcdctl")
-		keys := paste(t, machines[0], etcdctl)
+		keys := paste(t, s, machines[0], etcdctl)
 		for _, m := range machines {
 			if !strings.Contains(keys, "/iris/nodes/"+m.IP+"_") {
 				t.Errorf("etcdctl lists no server on %s:\n%s", m.IP, keys)
@@ -72,16 +78,16 @@ func TestReadme(t *testing.T) {
 	})
 	t.Run("zookeeper", func(t *testing.T) {
 		ensemble := harness.Forward(t, zktest.Start(t).Addr())
-		paste(t, machines[0], strings.ReplaceAll(zookeeper, "localhost:2181", ensemble))
+		paste(t, s, machines[0], strings.ReplaceAll(zookeeper, "localhost:2181", ensemble))
 		poll.Until(t, "the proxy reaches the server", func() bool {
-			return strings.Contains(paste(t, machines[0], "curl localhost:9190/v1/iris/get_config"), "petal_width")
+			return strings.Contains(paste(t, s, machines[0], "curl localhost:9190/v1/iris/get_config"), "petal_width")
 		})
 	})
 }
 
 // followReadme runs the commands of a block on the first machine, and the one
 // that joins a cluster on all others. It returns their output.
-func followReadme(t *testing.T, machines []*harness.Machine, block string) (output string) {
+func followReadme(t *testing.T, s shelltest.Shell, machines []*harness.Machine, block string) (output string) {
 	t.Helper()
 	const join = "--join ADDRESS/TOKEN"
 	first := machines[0]
@@ -89,28 +95,37 @@ func followReadme(t *testing.T, machines []*harness.Machine, block string) (outp
 		switch {
 		case strings.HasPrefix(command, "go test "): // which is running
 		case strings.HasPrefix(command, "go "):
-			cmd := exec.CommandContext(t.Context(), "bash", "-c", command)
+			cmd := exec.CommandContext(t.Context(), s.Name, s.Options...)
 			cmd.Dir, cmd.Env = harness.Path("."), append(os.Environ(), "GOBIN="+first.Bin, "XDG_STATE_HOME="+first.Dir)
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Fatalf("%s%v\n%s", command, err, out)
+			printed, err := shelltest.Paste(cmd, command)
+			if err != nil {
+				t.Fatalf("%s%v\n%s", command, err, printed)
 			}
+			output += printed
 		case strings.Contains(command, join):
 			for i, m := range machines[1:] {
 				printed := harness.NextMachine.FindAllStringSubmatch(output, -1)
 				if len(printed) != i+1 {
 					t.Fatalf("%d machines have printed %d join commands:\n%s", i+1, len(printed), output)
 				}
-				output += paste(t, m, strings.Replace(command, join, printed[i][1], 1))
+				output += paste(t, s, m, strings.Replace(command, join, printed[i][1], 1))
 			}
 		default:
-			output += paste(t, first, command)
+			output += paste(t, s, first, command)
 		}
 	}
 	return output
 }
 
 // paste runs commands in a new shell, and returns their output. All must succeed.
-func paste(t *testing.T, m *harness.Machine, commands string) string {
+func paste(t *testing.T, s shelltest.Shell, m *harness.Machine, commands string) string {
 	t.Helper()
-	return m.Run(t, "bash", "-euo", "pipefail", "-c", commands)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
+	defer cancel()
+
+	output, err := shelltest.Paste(m.Command(ctx, s.Name, s.Options...), commands)
+	if err != nil {
+		t.Fatalf("%s: %s: %v\n%s", m.IP, commands, err, output)
+	}
+	return output
 }

@@ -41,7 +41,7 @@ func TestTutorial(t *testing.T) {
 			if location == zookeeper {
 				zktest.StartAt(t, 2181)
 			}
-			s := &shell{dir: t.TempDir(), bin: harness.StartNetwork(t, 0).Bin}
+			s := &terminal{dir: t.TempDir(), bin: harness.StartNetwork(t, 0).Bin}
 			if err := os.WriteFile(filepath.Join(s.dir, file), []byte(config), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -63,11 +63,11 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
-// shell is a user's shell on the machine 192.168.0.1.
-type shell struct{ dir, bin string }
+// terminal is a user's shell on the machine 192.168.0.1.
+type terminal struct{ dir, bin string }
 
 // play enters the commands of a block, and compares their outputs.
-func (s *shell) play(t *testing.T, block string) {
+func (s *terminal) play(t *testing.T, block string) {
 	t.Helper()
 	for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
 		command, want, _ := strings.Cut(step, "\n")
@@ -79,7 +79,7 @@ func (s *shell) play(t *testing.T, block string) {
 
 // enter runs a command. If it ends in &, it runs in the background until the
 // test ends; otherwise it must succeed, and enter returns its output.
-func (s *shell) enter(t *testing.T, text string) string {
+func (s *terminal) enter(t *testing.T, text string) string {
 	t.Helper()
 	text, background := strings.CutSuffix(strings.TrimSpace(text), "&")
 	ctx, cancel := context.WithTimeout(context.Background(), harness.Timeout)
@@ -112,7 +112,7 @@ func (s *shell) enter(t *testing.T, text string) string {
 }
 
 // lists checks the tree with ZooKeeper's own client.
-func (s *shell) lists(t *testing.T) {
+func (s *terminal) lists(t *testing.T) {
 	t.Helper()
 	const cli = "/usr/share/zookeeper/bin/zkCli.sh"
 	if _, err := os.Stat(cli); err != nil {
