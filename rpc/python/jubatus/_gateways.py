@@ -269,7 +269,7 @@ class Gateways:
                 siblings = gateway.idle
                 gateway.idle = []
 
-        for unused in channel, *siblings:
+        for unused in (channel, *siblings):
             unused.close()
 
     def answered(self, gateway: Gateway, succeeded: bool = False) -> None:
