@@ -48,6 +48,37 @@ func TestPythonOwner(t *testing.T) {
 	}
 }
 
+// importAll also imports the modules that the package loads on demand. It fails unless the interpreter is the oldest supported one.
+const importAll = `
+import importlib, pkgutil, sys, jubatus, msgpackrpc
+assert 'requires-python = ">=%d.%d"' % sys.version_info[:2] in open("../rpc/python/pyproject.toml").read(), sys.version
+for module in pkgutil.walk_packages(jubatus.__path__, "jubatus."):
+    try:
+        importlib.import_module(module.name)
+    except ModuleNotFoundError as error:
+        assert error.name in ("numpy", "sklearn"), error
+`
+
+// The tests that need no other package also pass with the oldest interpreter that the client supports.
+func TestOldestPython(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	for name, args := range map[string][]string{
+		"imports":  {"-c", importAll},
+		"units":    {"-W", "error", "-m", "unittest", "discover", "-s", harness.Path("rpc/python/tests")},
+		"services": {"-W", "error", "python/services.py"},
+		"owner":    {"-W", "error", "python/owner.py"},
+		"fork":     {"python/fork.py"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if out, err := harness.OldestPython(t, args...).CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
+	}
+}
+
 // The client takes the data of pandas and numpy, and its estimators work in scikit-learn.
 func TestPythonTables(t *testing.T) {
 	need.System(t)

@@ -31,6 +31,15 @@ func CurrentPython(t testing.TB, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// OldestPython is like Python with the oldest interpreter that the client supports.
+func OldestPython(t testing.TB, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := Python(t.Context(), t, args...)
+	cmd.Path = filepath.Join(need.Downloaded(t, "python-3.8"), "bin", "python3.8")
+	cmd.Args[0] = cmd.Path
+	return cmd
+}
+
 // NodeClient installs the Node.js client from npm with the dependencies of its
 // tests, and returns the folder.
 func NodeClient(t *testing.T) string {
