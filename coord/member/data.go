@@ -21,6 +21,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // This file reads and changes the data of a member that is not running.
@@ -39,10 +41,13 @@ func (e *damageError) Unwrap() error { return e.cause }
 
 func databaseOf(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
 
+// hasLog reports whether a member's data has a write-ahead log.
+func hasLog(dir string) bool { return len(files.Glob(dir, "member/wal/*.wal")) > 0 }
+
 // verify returns a *damageError if etcd cannot continue with a member's data. It
 // returns nil if there is none, since the member never started.
 func verify(dir string) (err error) {
-	if logs, _ := filepath.Glob(filepath.Join(dir, "member", "wal", "*.wal")); len(logs) == 0 {
+	if !hasLog(dir) {
 		return nil
 	}
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // references in a damaged file may point beyond its end

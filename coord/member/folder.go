@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -39,10 +38,7 @@ func (f folder) data() string { return f.path("etcd") }
 
 // hasData reports whether a member was ever started from this folder, which
 // shows in a write-ahead log.
-func (f folder) hasData() bool {
-	logs, err := filepath.Glob(filepath.Join(f.data(), "member", "wal", "*.wal"))
-	return err != nil || len(logs) > 0
-}
+func (f folder) hasData() bool { return hasLog(f.data()) }
 
 // setAside renames the directory of etcd's data and returns its new name. Only
 // the two newest of these are kept.
@@ -58,11 +54,8 @@ func (f folder) setAside(now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("set data aside: %w", err)
 	}
-	old, err := filepath.Glob(f.path("aside-*"))
-	if err != nil {
-		return to, err
-	}
-	slices.Sort(old)
+
+	old := files.Glob(string(f), "aside-*")
 	for _, dir := range old[:max(0, len(old)-2)] {
 		if err := os.RemoveAll(dir); err != nil {
 			return to, fmt.Errorf("remove old data: %w", err)

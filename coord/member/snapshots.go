@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 const (
@@ -47,13 +49,9 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 		return nil
 	}
 	dir := h.folder.path(snapshotDir)
-	files, err := filepath.Glob(filepath.Join(dir, "*.db"))
-	if err != nil {
-		return err
-	}
-	slices.Sort(files)
-	if len(files) > 0 { // perhaps of an earlier process
-		if info, err := os.Stat(files[len(files)-1]); err == nil {
+	copies := files.Glob(dir, "*.db")
+	if len(copies) > 0 { // perhaps of an earlier process
+		if info, err := os.Stat(copies[len(copies)-1]); err == nil {
 			h.snapshot = info.ModTime()
 		}
 		if !snapshotDue(now, h.snapshot, h.child.started) {
@@ -70,14 +68,14 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	if err := backup(ctx, h.certs, h.Slot, path); err != nil {
 		return err
 	}
-	files = append(files, path)
-	sizes := make([]int64, len(files))
-	for i, file := range files {
+	copies = append(copies, path)
+	sizes := make([]int64, len(copies))
+	for i, file := range copies {
 		if info, err := os.Stat(file); err == nil {
 			sizes[i] = info.Size()
 		}
 	}
-	for _, old := range files[:surplus(sizes, h.quota)] {
+	for _, old := range copies[:surplus(sizes, h.quota)] {
 		if err := os.Remove(old); err != nil {
 			return fmt.Errorf("remove an old copy of the database: %w", err)
 		}
