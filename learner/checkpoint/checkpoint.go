@@ -179,11 +179,9 @@ func RemoveRemains(dir string) error {
 	if err := files.RemoveRemains(filepath.Join(dir, prefix)); err != nil {
 		return err
 	}
-	list, err := filepath.Glob(filepath.Join(dir, prefix+"*"+states))
-	if err != nil {
-		return err
-	}
-	for _, state := range list {
+
+	var err error
+	for _, state := range files.Glob(dir, prefix+"*"+states) {
 		_, missing := os.Stat(strings.TrimSuffix(state, states) + models)
 		if errors.Is(missing, os.ErrNotExist) {
 			err = errors.Join(err, os.Remove(state))

@@ -65,7 +65,10 @@ func TestCheckpoints(t *testing.T) {
 
 // A state whose model was not written, because the process was killed, is deleted.
 func TestRemoveRemains(t *testing.T) {
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "[not] a pattern")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
 	if err := Write(dir, 1, modelfile.System{Type: "stat", Config: "{}"}, []byte{1}, nil); err != nil {
 		t.Fatal(err)
 	}
