@@ -162,19 +162,69 @@ func rank(typ string, chosen Format) int {
 
 func isPattern(name string) bool { return strings.ContainsAny(name, "*?[") }
 
-// addPattern adds the files that match a pattern, or are in a folder that does.
-func (l *Listing) addPattern(name string) error {
-	segments := strings.Split(name, "/")
-	fixed := slices.IndexFunc(segments, isPattern)
-	root := filepath.Clean(strings.Join(append(segments[:fixed:fixed], "."), "/"))
-	pattern := slices.DeleteFunc(segments[fixed:], func(s string) bool { return s == "" })
+// reading is one way to divide a name into a folder, which is taken literally, and a pattern below it.
+type reading struct {
+	root    string
+	pattern []string // its segments
+}
 
-	files, err := l.walk(root, pattern)
+// readings returns one reading for each segment of a name that looks like a pattern, the longest folder first.
+func readings(name string) (all []reading) {
+	segments := strings.Split(name, "/")
+	for i, segment := range slices.Backward(segments) {
+		if isPattern(segment) {
+			root := filepath.Clean(strings.Join(append(segments[:i:i], "."), "/"))
+			pattern := slices.DeleteFunc(slices.Clone(segments[i:]), func(s string) bool { return s == "" })
+			all = append(all, reading{root, pattern})
+		}
+	}
+	return all
+}
+
+// addPattern adds the files that match a pattern, or are in a folder that does. A leading folder such as
+// "[2027] trials" stands for itself if it exists and has matching files.
+func (l *Listing) addPattern(name string) error {
+	all := readings(name)
+	last := len(all) - 1
+	chosen := slices.IndexFunc(all[:last], reading.hasFiles)
+	if chosen < 0 {
+		chosen = last
+	}
+
+	files, err := l.walk(all[chosen].root, all[chosen].pattern)
 	if err == nil && len(files) == 0 {
 		err = &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 	l.Parts = append(l.Parts, files...)
+	l.skipOthers(all[chosen+1:], files)
 	return err
+}
+
+// hasFiles reports whether the folder exists, and has matching files or cannot be searched for them.
+func (r reading) hasFiles() bool {
+	if info, err := os.Stat(r.root); err != nil || !info.IsDir() {
+		return false
+	}
+	files, err := new(Listing).walk(r.root, r.pattern)
+	return err != nil || len(files) > 0
+}
+
+// skipOthers records the further files of readings that were not chosen, because the user may have meant one of these.
+func (l *Listing) skipOthers(others []reading, chosen []Part) {
+	known := map[string]bool{}
+	for _, part := range chosen {
+		known[part.Path] = true
+	}
+
+	for _, r := range others {
+		files, _ := new(Listing).walk(r.root, r.pattern) // they are not read, so their errors do not matter
+		for _, part := range files {
+			if !known[part.Path] {
+				known[part.Path] = true
+				l.skip("files that match only if a folder's name is taken as a pattern", part.Path)
+			}
+		}
+	}
 }
 
 // partitionsOf returns the partitions in the path of a folder.
