@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/internal/files"
 )
 
 // pidfd is a file descriptor of a process. Unlike the id, it never refers to
@@ -118,12 +120,8 @@ func runs(pid int, args []string) bool {
 // search returns the id of a process for which runs is true, or 0. One in another network
 // namespace, such as a container's, can have the same command line and belongs to another agent.
 func search(args []string) int {
-	entries, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil {
-		return 0
-	}
 	own := network("/proc/self")
-	for _, entry := range entries {
+	for _, entry := range files.Glob("/proc", "[0-9]*") {
 		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runs(pid, args) && network(entry) == own {
 			return pid
 		}
