@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"sync"
 	"syscall"
 	"time"
 
@@ -22,6 +23,9 @@ type process struct {
 	startTime uint64
 	own       *exec.Cmd // nil for one of another agent
 	pidfd     *pidfd    // nil where the system has none
+
+	mu     sync.Mutex
+	reaped bool // its id may belong to another process now
 }
 
 // run starts a server in a session of its own, so that signals to the agent's
@@ -36,7 +40,7 @@ func run(executable string, s *server, env []string, out *os.File) (*process, er
 		return nil, fmt.Errorf("start %s: %w", s.label(), err)
 	}
 	p := &process{pid: cmd.Process.Pid, own: cmd, pidfd: openPidfd(cmd.Process.Pid)}
-	// Its id is not reused before Wait.
+	// Its id is not reused before it is reaped.
 	p.startTime, _ = startTime(p.pid)
 	return p, nil
 }
@@ -65,45 +69,67 @@ func find(c *child) *process {
 // wait waits until the process has ended or ctx is done, and returns how it has
 // ended. It must be called only once.
 func (p *process) wait(ctx context.Context) (exit, error) {
-	if err := p.ended(ctx); err != nil {
-		return exit{}, err
-	}
-	if p.own == nil {
-		return exit{text: "ended; the exit status is unknown"}, nil
-	}
-	err := p.own.Wait()
-	var failed *exec.ExitError
-	switch {
-	case err == nil:
-		return exit{clean: true, text: p.own.ProcessState.String()}, nil
-	case errors.As(err, &failed):
-		return exit{text: failed.String()}, nil
-	default:
-		return exit{text: err.Error()}, nil
-	}
-}
-
-// ended waits until the process has ended.
-func (p *process) ended(ctx context.Context) error {
 	if p.pidfd != nil {
-		return p.pidfd.wait(ctx)
+		if err := p.pidfd.wait(ctx); err != nil {
+			return exit{}, err
+		}
 	}
+
 	ticker := time.NewTicker(watchPeriod)
 	defer ticker.Stop()
 	for {
-		if !lives(p.pid, p.startTime) {
-			return nil
+		if how, ended := p.poll(); ended {
+			return how, nil
 		}
 		if !wait.For(ctx, ticker.C) {
-			return ctx.Err()
+			return exit{}, ctx.Err()
 		}
 	}
+}
+
+// poll reports whether the process has ended, and how. It reaps a child of this agent.
+// Cmd.Wait is of no use here: it cannot be canceled, and a child may outlive its agent.
+func (p *process) poll() (how exit, ended bool) {
+	if p.own == nil {
+		return exit{text: "ended; the exit status is unknown"}, !lives(p.pid, p.startTime)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var status syscall.WaitStatus
+	pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
+	if pid == 0 || errors.Is(err, syscall.EINTR) {
+		return exit{}, false
+	}
+
+	p.reaped = true
+	if err != nil {
+		return exit{text: "wait: " + err.Error()}, true
+	}
+	return exitOf(status), true
+}
+
+// exitOf describes the status of a process that has ended, in the words of os.ProcessState.
+func exitOf(status syscall.WaitStatus) exit {
+	if status.Exited() {
+		return exit{clean: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
+	}
+
+	text := "signal: " + status.Signal().String()
+	if status.CoreDump() {
+		text += " (core dumped)"
+	}
+	return exit{text: text}
 }
 
 // signal sends a signal. It is no error if the process has ended.
 func (p *process) signal(s syscall.Signal) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
 	var err error
 	switch {
+	case p.reaped:
 	case p.pidfd != nil:
 		err = p.pidfd.signal(s)
 	case p.own != nil:

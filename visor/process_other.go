@@ -24,14 +24,7 @@ func (*pidfd) close()                      {}
 
 func startTime(int) (uint64, error) { return 0, errUnsupported }
 
-// lives also reaps a child that has ended. cmd.Wait then returns no status,
-// which counts as a failure.
-func lives(pid int, _ uint64) bool {
-	var status syscall.WaitStatus
-	got, err := syscall.Wait4(pid, &status, syscall.WNOHANG, nil)
-	return err == nil && got == 0
-}
-
+func lives(int, uint64) bool  { return false }
 func runs(int, []string) bool { return false }
 func search([]string) int     { return 0 }
 func bootID() string          { return "" }
