@@ -95,8 +95,7 @@ func (m *Machine) Publish() bool {
 		_ = os.MkdirAll(filepath.Dir(link), 0o700)
 		_ = os.Symlink(m.Dir, link)
 	}
-	target, err := filepath.EvalSymlinks(link)
-	return err == nil && target == m.Dir
+	return sameDirectory(link, m.Dir)
 }
 
 // ReadMachine reads the description of a machine from a directory. It returns nil if
@@ -164,13 +163,16 @@ func (m *Machine) TLS() string { return filepath.Join(m.Dir, "tls") }
 
 // Owns reports whether this is the directory with the machine's certificates, maybe by
 // another path.
-func (m *Machine) Owns(dir string) bool {
-	own, err := os.Stat(m.TLS())
+func (m *Machine) Owns(dir string) bool { return sameDirectory(m.TLS(), dir) }
+
+// sameDirectory reports whether two paths lead to one directory. Either may contain links, as /tmp is one on macOS.
+func sameDirectory(a, b string) bool {
+	first, err := os.Stat(a)
 	if err != nil {
 		return false
 	}
-	other, err := os.Stat(dir)
-	return err == nil && os.SameFile(own, other)
+	second, err := os.Stat(b)
+	return err == nil && os.SameFile(first, second)
 }
 
 // Slot returns the machine's slot in the cluster's ensemble.

@@ -14,7 +14,11 @@ func TestMachine(t *testing.T) {
 	if m := ThisMachine(); m != nil {
 		t.Skipf("this machine has a cluster in %s", m.Dir)
 	}
-	first := &Machine{Dir: t.TempDir(), Address: "10.0.0.1", Port: 9198, CoordPort: 2379, Members: []string{"10.0.0.2:2379"}}
+	behindLink := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(t.TempDir(), behindLink); err != nil {
+		t.Fatal(err)
+	}
+	first := &Machine{Dir: behindLink, Address: "10.0.0.1", Port: 9198, CoordPort: 2379, Members: []string{"10.0.0.2:2379"}}
 	if err := first.Write(); err != nil {
 		t.Fatal(err)
 	}
