@@ -121,7 +121,7 @@ func TestWantedModels(t *testing.T) {
 func TestStartersWithAnEarlierMachine(t *testing.T) {
 	need.System(t) // it builds the release
 	eachArchive(t, "format3/wanted", func(t *testing.T, dir string) {
-		old, now := released(t, "272f884"), current(t)
+		old, now := releasesSince("1.3.0")[0].program(t), current(t)
 		old.home, now.home = dir, dir
 		old.resumeModels(t, dir)
 		starter := writeFile(t, []byte(now.run(t, "config", "classifier")), t.TempDir(), configFile)

@@ -36,7 +36,10 @@ func TestOptionalFields(t *testing.T) {
 		need.System(t)
 		for _, r := range releases[:2] { // later ones know these fields
 			expect(t, checkout(t, r.commit), addr, "b NoneType b\n")
-			expect(t, root, serve(t, released(t, r.commit), `{"method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "str"}]}}`), "b NoneType b\n")
+			t.Run("server of "+r.number, func(t *testing.T) {
+				old := serve(t, r.program(t), `{"method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "str"}]}}`)
+				expect(t, root, old, "b NoneType b\n")
+			})
 		}
 	})
 	for _, test := range [][4]string{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
+	"github.com/jubatus/jubatus-go/internal/version"
 )
 
 // release is one from which a running cluster can be upgraded.
@@ -32,6 +33,19 @@ var releases = []release{
 	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
+// firstInCI is the earliest release whose program runs in each CI. Building and running the earlier ones takes
+// minutes, so that is left to the stage long.
+const firstInCI = "1.5.0"
+
+// program returns the release's program, or skips the test if that is left to the stage long.
+func (r release) program(t testing.TB) program {
+	t.Helper()
+	if version.Before(r.number, firstInCI) && os.Getenv("JUBATUS_TEST_OLD_RELEASES") != "1" {
+		t.Skip("builds the release " + r.number + "; runs with JUBATUS_TEST_OLD_RELEASES=1")
+	}
+	return released(t, r.commit)
+}
+
 // releasesSince returns the release with a number, and all later ones.
 func releasesSince(number string) []release {
 	return releases[slices.IndexFunc(releases, func(r release) bool { return r.number == number }):]
@@ -41,7 +55,7 @@ func releasesSince(number string) []release {
 func eachReleaseSince(t *testing.T, number string, test func(t *testing.T, old program)) {
 	need.System(t) // it builds the releases
 	for _, r := range releasesSince(number) {
-		t.Run(r.number, func(t *testing.T) { test(t, released(t, r.commit)) })
+		t.Run(r.number, func(t *testing.T) { test(t, r.program(t)) })
 	}
 }
 

@@ -28,7 +28,7 @@ func TestRollingUpgrade(t *testing.T) {
 	need.System(t) // it builds the releases
 	t.Parallel()
 	for _, r := range releases {
-		t.Run(r.commit, func(t *testing.T) {
+		t.Run(r.number, func(t *testing.T) {
 			t.Parallel()
 			upgrade(t, r)
 		})
@@ -36,7 +36,7 @@ func TestRollingUpgrade(t *testing.T) {
 }
 
 func upgrade(t *testing.T, from release) {
-	old, now := released(t, from.commit), current(t)
+	old, now := from.program(t), current(t)
 	c := newSite(t)
 	var agents, proxies []*process
 	for i := range c.slots {
