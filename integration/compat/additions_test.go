@@ -1,0 +1,54 @@
+package compat
+
+// This file opens the models that format 7 has added or changed.
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// statusFile has some fields of the result of get_status.
+const statusFile = "status.json"
+
+// A program that ignored the notation of a column would read its dates as texts.
+func TestNotations(t *testing.T) { eachFormat(t, "notations", expectStatesAndFiles) }
+
+// The detector has more than 10,000 series, and its journal adds more than its limit of that time allowed. A replay
+// keeps the same ones only with the history of the index, and with the limit in the journal.
+func TestManySeries(t *testing.T) { eachFormat(t, "series", expectStatesAndFiles) }
+
+// A model from before release 1.6.0 keeps its kind of scores after a later release has stored it.
+func TestLegacyModels(t *testing.T) { eachFormat(t, "legacy", expectStatesAndFiles) }
+
+// expectStatesAndFiles opens the state directory and the model file of each case.
+func expectStatesAndFiles(t *testing.T, dir string) {
+	eachCase(t, dir, func(t *testing.T, engine, dir string) {
+		saved := filepath.Join(dir, savedDir)
+		var want map[string]string
+		readJSON(t, &want, dir, statusFile)
+
+		for folder, c := range map[string]caller{
+			dir:   openState(t, engine, dir),
+			saved: openModel(t, engine, filepath.Join(saved, modelFile)),
+		} {
+			if diff := cmp.Diff(want, modelStatus(t, c)); diff != "" {
+				t.Errorf("status of %s (-release +now):\n%s", folder, diff)
+			}
+			expectAnswers(t, c, folder)
+		}
+	})
+}
+
+// modelStatus returns the fields of a server's status that only depend on its model. Missing ones are empty.
+func modelStatus(t testing.TB, c caller) map[string]string {
+	t.Helper()
+	fields := map[string]string{}
+	for _, status := range call[map[string]map[string]string](t, c, "get_status", "") {
+		for _, key := range []string{"num_series", "legacy_model"} {
+			fields[key] = status[key]
+		}
+	}
+	return fields
+}
