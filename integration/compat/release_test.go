@@ -31,6 +31,7 @@ var releases = []release{
 	{"1.4.0", "b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.5.0", "bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.7.0", "77ec528f", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
 // firstInCI is the earliest release whose program runs in each CI. Building and running the earlier ones takes
