@@ -32,6 +32,10 @@ type Machine struct {
 	GatewayPort int  `json:"gateway_port,omitempty"` // 0 for the default, negative for none
 	Joined      bool `json:"joined,omitempty"`       // another machine has founded the cluster; not recorded up to release 1.4.0
 	MaxServers  int  `json:"max_servers,omitempty"`  // 0 for the default
+
+	// ListensOnAll is set if "jubatus up" has chosen another address than the machine's first. As with that one,
+	// the processes then listen on all addresses.
+	ListensOnAll bool `json:"listens_on_all,omitempty"`
 }
 
 // DefaultGatewayPort is the port on which a machine serves all models.

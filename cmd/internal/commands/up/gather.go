@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -162,7 +163,8 @@ func (r *run) checkOnlyNode(ctx context.Context, self string) error {
 
 // isOwn reports whether a host is this machine.
 func isOwn(ctx context.Context, host string) bool {
-	return slices.ContainsFunc(resolve(ctx, host), func(ip netip.Addr) bool { return has(ip.Unmap().String()) })
+	own, _ := addresses.Read() // without them, no host is local
+	return slices.ContainsFunc(resolve(ctx, host), func(ip netip.Addr) bool { return own.Has(ip.String()) })
 }
 
 func resolve(ctx context.Context, host string) []netip.Addr {

@@ -9,7 +9,6 @@ import (
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/errno"
@@ -58,7 +57,7 @@ func checkPorts(ctx context.Context, m *coordination.Machine, hosted bool) error
 
 // agentBind returns the address on which a machine's agent listens.
 func agentBind(m *coordination.Machine) string {
-	if usual, err := programs.Address(""); m.Advertised || err == nil && m.Address == usual {
+	if m.Advertised || m.ListensOnAll || isFirst(m.Address) {
 		return daemon.All
 	}
 	return m.Address

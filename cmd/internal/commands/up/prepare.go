@@ -6,15 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -145,7 +141,7 @@ func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, sl
 	case gather:
 		r.findOwnHost(ctx)
 	}
-	m, err := r.located(address)
+	m, _, err := r.located(address)
 	if err != nil {
 		return err
 	}
@@ -296,41 +292,14 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 	return checkFounding(r.machine)
 }
 
-// givenAddress returns the address in the options, or "".
-func (r *run) givenAddress() (address string, err error) {
-	if address = strings.ToLower(r.advertise); r.address != "" {
-		address, err = programs.Address(r.address)
-	}
-	if strings.ContainsAny(address, "_,/ []") {
-		return "", fmt.Errorf("%q cannot be the address of a machine: it is an IP address, or a host name without underscores", address)
-	}
-	return address, err
-}
-
-// located returns the machine with the address at which others reach it: the one in the options, the
-// one before if the machine still has it, or the default.
-func (r *run) located(before string) (coordination.Machine, error) {
-	m := *r.machine
-	address, err := r.givenAddress()
-	switch {
-	case address != "":
-		m.Advertised = r.advertise != "" || net.ParseIP(address) == nil
-	case err == nil && (has(before) || m.Advertised && before == m.Address):
-		address = before
-	case err == nil:
-		address, err = programs.Address("")
-		m.Advertised = false
-	}
-	m.Address = address
-	return m, err
-}
-
 // settle records the machine with the address that located chooses, and moves there what is named after its address.
 func (r *run) settle(before string) error {
-	m, err := r.located(before)
+	m, note, err := r.located(before)
 	if err != nil {
 		return err
 	}
+	r.addressNote = note
+
 	// The agent's list of servers is named after its address.
 	file := func(host string) string {
 		return filepath.Join(m.Dir, "agent", coord.Identity{Host: host, Port: m.Port}.String()+".json")
@@ -343,14 +312,4 @@ func (r *run) settle(before string) error {
 		return err
 	}
 	return r.settleMember()
-}
-
-// has reports whether this machine has an address. That of loopback stands for its whole network.
-func has(address string) bool {
-	ip := net.ParseIP(address)
-	all, err := net.InterfaceAddrs()
-	return err == nil && slices.ContainsFunc(all, func(a net.Addr) bool {
-		prefix, ok := a.(*net.IPNet)
-		return ok && (prefix.IP.Equal(ip) || ip.IsLoopback() && prefix.Contains(ip))
-	})
 }

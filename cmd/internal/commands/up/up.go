@@ -61,6 +61,8 @@ type run struct {
 
 	lastFolder slotFolder // of the member, at the machine's last start
 
+	addressNote string // what the user should know about the address that was chosen, or empty
+
 	serverOptions []string
 }
 
@@ -76,8 +78,11 @@ func (r *run) main(c *cli.Context) error {
 		command.Warn(c, warning)
 	}
 	if r.daemon {
+		defer r.printAddressNote() // after the guide, which names the address
 		return programs.Background(c.Context, r.again(), listedPort(r.machine), r.stdout, r.stderr)
 	}
+
+	r.printAddressNote()
 	up := &programs.Up{
 		Settings: r.agentSettings(), StateDir: filepath.Join(r.machine.Dir, "agent"),
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
@@ -91,6 +96,12 @@ func (r *run) main(c *cli.Context) error {
 		return err
 	}
 	return command.Exit(up.Run(r.stdout, r.stderr))
+}
+
+func (r *run) printAddressNote() {
+	if r.addressNote != "" {
+		fmt.Fprintln(r.stderr, r.addressNote)
+	}
 }
 
 // check returns an error for invalid options, and changes no files. It reads the secret and the list, and makes
@@ -170,7 +181,7 @@ func (r *run) agentSettings() programs.Settings {
 	s.LogFile = r.logFile()
 	s.Coordination = coordination.Flags{Cluster: m.Cluster(), Slot: m.Slot(), Dir: m.Data(), TLS: m.TLS()}
 	switch {
-	case m.Advertised:
+	case m.Advertised, m.ListensOnAll: // the processes would otherwise name the machine's first address
 		s.Advertise = m.Address
 	case agentBind(m) == m.Address:
 		s.ListenAddr = m.Address
