@@ -36,7 +36,7 @@ func MachineWith(dir string) *Machine {
 func (l Location) WithTLS(dir string) (Location, error) {
 	dir = cmp.Or(dir, os.Getenv(TLSVariable))
 	m := MachineWith(dir)
-	if m != nil && l.Cluster != "" && (dir == "" || m.Owns(dir)) && m.in(l.Cluster) {
+	if m != nil && l.Cluster != "" && (dir == "" || m.Owns(dir)) && m.In(l.Cluster) {
 		dir, l.Cluster, l.hosted = m.TLS(), m.Cluster(), true
 	}
 	if dir == "" {

@@ -58,6 +58,9 @@ const machineFile = "machine.json"
 // systemDir returns where programs look if this user runs no cluster.
 func systemDir() string { return filepath.Join(files.SystemStateDir, "up") }
 
+// IsService reports whether the machine has the directory of the system's service.
+func (m *Machine) IsService() bool { return m.Dir == systemDir() }
+
 // MachineDir returns the default directory, which is the system's for a user without a home. It may be a link.
 func MachineDir() string {
 	if state, err := files.StateDir(); err == nil {
@@ -187,8 +190,8 @@ func (m *Machine) Cluster() string {
 	return strings.Join(append([]string{m.Slot()}, m.Members...), ",")
 }
 
-// in reports whether a list of slots names this machine's cluster.
-func (m *Machine) in(list string) bool {
+// In reports whether a list of slots names this machine's cluster.
+func (m *Machine) In(list string) bool {
 	own, err := member.ParseSlots(m.Cluster())
 	if err != nil {
 		return false

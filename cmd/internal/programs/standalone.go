@@ -214,6 +214,10 @@ func subjectOf(arg string) (subject, error) {
 // listAs makes "jubatus status" list the server with a command.
 func (r *server) listAs(command string) {
 	r.listed = func() running.Process {
-		return running.Process{Port: r.Port, Address: r.addr, Command: command, Dir: r.stateDir}
+		options := r.options.Args("daemon", "listen_addr", "listen_if", "model_file")
+		return running.Process{
+			Port: r.Port, Address: r.addr, Command: command, Dir: r.stateDir,
+			Bind: r.bind, Restart: append([]string{"serve", cmp.Or(r.modelPath, r.typ)}, options...),
+		}
 	}
 }

@@ -36,6 +36,10 @@ type Process struct {
 	// A server of "jubatus up" is listed only while its agent does not run. Its Command is its model.
 	Server  bool `json:"-"`
 	Gateway int  `json:"gateway,omitempty"` // the port of a server's gateway
+
+	// Only "jubatus serve" has these.
+	Bind    string   `json:"bind,omitempty"`    // the address on which it listens
+	Restart []string `json:"restart,omitempty"` // the arguments that start it again, without that address
 }
 
 // SameNode reports whether two processes belong to one "jubatus up".

@@ -3,11 +3,15 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
@@ -22,11 +26,12 @@ func (r *run) check(*location) error {
 	}
 
 	problems := r.certificates(s) // first, because they can be why slots do not answer
+	loss := r.lostAddress()
 	external := r.external(s)
 	if external {
 		problems = append(problems, r.checkExternal()...)
 	} else {
-		problems = append(problems, s.Check()...)
+		problems = append(problems, checkEnsemble(s, loss)...)
 	}
 
 	var risks []activity.Risk
@@ -36,6 +41,7 @@ func (r *run) check(*location) error {
 		problems = append(problems, ofServers...)
 	}
 
+	problems, risks = withLoss(loss, problems, risks)
 	if _, err := fmt.Fprint(r.out, checkReport(problems, risks)); err != nil {
 		return err
 	}
@@ -43,6 +49,43 @@ func (r *run) check(*location) error {
 		return command.Exit(1)
 	}
 	return nil
+}
+
+// lostAddress returns the loss of this machine's address in the cluster, or nil.
+func (r *run) lostAddress() *addresses.Loss {
+	m := r.cluster.Own
+	if m == nil {
+		m = coordination.MachineWith(connect.ClusterOptionsOf(r.cli).TLS)
+	}
+	if m == nil || !m.In(r.cluster.Cluster) {
+		return nil
+	}
+	return addresses.ThisHost().LossOfNode(addresses.NodeOf(*m))
+}
+
+// checkEnsemble returns the problems of an ensemble. If a lost address cuts this machine off, their usual advice,
+// such as to start processes or to recover, would mislead. loss may be nil.
+func checkEnsemble(s *member.Survey, loss *addresses.Loss) []member.Problem {
+	problems := s.Check()
+	if loss != nil && s.Ensemble == nil {
+		for i := range problems {
+			problems[i].Do = "repair what is named above"
+		}
+	}
+	return problems
+}
+
+// withLoss adds the loss of an address, which may be nil, as the first problem. It is only a warning if the cluster
+// has no problem, so it never changes the exit code.
+func withLoss(loss *addresses.Loss, problems []member.Problem, risks []activity.Risk) ([]member.Problem, []activity.Risk) {
+	switch {
+	case loss == nil:
+	case len(problems) == 0:
+		risks = append(risks, activity.Risk{What: loss.What, Remedy: loss.Remedy()})
+	default:
+		problems = slices.Insert(problems, 0, member.Problem{What: loss.What, Do: loss.Remedy()})
+	}
+	return problems, risks
 }
 
 // checkReport returns the output of check. Warnings come last, because scripts read the first line.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -13,8 +14,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/addresses"
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -32,9 +35,41 @@ func Command() *cli.Command {
 				return err
 			}
 			_, err = fmt.Fprintln(c.App.Writer, table(all))
+			warnOfLostAddresses(c.App.ErrWriter, all)
 			return err
 		},
 	})
+}
+
+// warnOfLostAddresses prints a warning for each node or server whose address this machine no longer has.
+func warnOfLostAddresses(w io.Writer, all []running.Process) {
+	own, _ := addresses.Read() // without them, there is no warning
+	host := addresses.Host{Addresses: own, Processes: all}
+
+	for i, p := range all {
+		if slices.ContainsFunc(all[:i], p.SameNode) {
+			continue
+		}
+		if loss := lossOf(host, p); loss != nil {
+			fmt.Fprintln(w, "warning: "+loss.String())
+		}
+	}
+}
+
+// lossOf returns the loss of a process's address, or nil.
+func lossOf(host addresses.Host, p running.Process) *addresses.Loss {
+	if p.Agent == 0 {
+		return host.LossOfServer(p)
+	}
+	if p.Dir == "" { // after a start on a full disk
+		return nil
+	}
+
+	m, err := coordination.ReadMachine(p.Dir)
+	if m == nil || err != nil {
+		return nil
+	}
+	return host.LossOfNode(addresses.NodeOf(*m))
 }
 
 // StopCommand returns the command "jubatus stop".

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -71,4 +72,17 @@ func (r *run) located(before string) (m coordination.Machine, note string, err e
 func isFirst(address string) bool {
 	first, err := programs.Address("")
 	return err == nil && address == first
+}
+
+// explainLoss returns why a start has failed. That is the loss of the machine's address if its processes or the
+// options still use it, and otherwise cause. before describes the machine as of its last start.
+func (r *run) explainLoss(before coordination.Machine, cause error) error {
+	host := addresses.ThisHost()
+	node := addresses.NodeOf(before)
+	inUse := host.Runs(node) || r.address == before.Address
+
+	if loss := host.LossOfNode(node); loss != nil && inUse {
+		return errors.New(loss.String())
+	}
+	return cause
 }

@@ -17,7 +17,7 @@ import (
 // started records a start that has succeeded, and returns its guide.
 func (r *run) started(ctx context.Context, c coord.Coordinator, gateway error) string {
 	guide := r.guide(ctx, c, gateway)
-	if err := r.machine.RecordOptions(r.values(lapsing)); err != nil {
+	if err := r.machine.RecordOptions(r.recorded()); err != nil {
 		guide += "The next start cannot warn of options that it lacks: " + err.Error() + "\n"
 	}
 	return guide

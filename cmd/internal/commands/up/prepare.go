@@ -202,7 +202,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		slot = before.Slot()
 	}
 	if err := r.checkStep(ctx, next, invitation, slot); err != nil {
-		return err
+		return r.explainLoss(before, err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("make the directory of this machine: %w", err)

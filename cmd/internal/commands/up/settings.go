@@ -49,7 +49,7 @@ const (
 	ofProcess              // it applies to this process, also when that continues in the background
 
 	// Options about access, durability and memory are not remembered: one that was deleted from a unit file
-	// must not continue to admit a network. They are recorded only for a warning when a start lacks one.
+	// must not continue to admit a network. They are recorded only for advice, as when a start lacks one.
 	lapsing
 	ofServers // it is also lapsing, and all servers get their option of the same name
 )
@@ -119,6 +119,33 @@ func (d declaration) value() string {
 		return strconv.Itoa(*f.Destination)
 	}
 	return *d.flag.(*cli.StringFlag).Destination
+}
+
+// isDefault reports whether an option has the value that it has if it is not given.
+func (d declaration) isDefault() bool {
+	switch f := d.flag.(type) {
+	case *cli.BoolFlag:
+		return *f.Destination == f.Value
+	case *cli.DurationFlag:
+		return *f.Destination == f.Value
+	case *cli.IntFlag:
+		return *f.Destination == f.Value
+	}
+	f := d.flag.(*cli.StringFlag)
+	return *f.Destination == f.Value
+}
+
+// recorded returns the options that the machine's directory records: the lapsing ones, and those that
+// the same start needs besides them and --dir.
+func (s *settings) recorded() map[string]string {
+	all := s.values(lapsing)
+	for _, d := range s.declared {
+		name := d.flag.Names()[0]
+		if d.scope == ofProcess && name != "dir" && !d.isDefault() {
+			all[name] = d.value()
+		}
+	}
+	return all
 }
 
 // again returns the command line for continuing in the background.
