@@ -232,10 +232,7 @@ func TestSignals(t *testing.T) {
 // were resolved before.
 func TestDaemon(t *testing.T) {
 	t.Parallel()
-	dir, err := filepath.EvalSymlinks(t.TempDir()) // as the daemon does; on macOS, temporary folders are behind a link
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(harness.LinearConfig), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -27,16 +27,39 @@ func Isolate(tests Tests) Tests { return isolated{tests} }
 type isolated struct{ tests Tests }
 
 func (i isolated) Run() int {
-	dir, err := os.MkdirTemp("", "jubatus-state-")
-	if err == nil {
-		defer os.RemoveAll(dir)
-		err = isolate(dir)
-	}
+	code, err := i.run()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "isolate the tests:", err)
 		return 1
 	}
-	return i.tests.Run()
+	return code
+}
+
+func (i isolated) run() (code int, err error) {
+	if err := resolveTempDir(); err != nil {
+		return 0, err
+	}
+
+	dir, err := os.MkdirTemp("", "jubatus-state-")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(dir)
+	if err := isolate(dir); err != nil {
+		return 0, err
+	}
+
+	return i.tests.Run(), nil
+}
+
+// resolveTempDir removes links from the path of the temporary folder, which has one on macOS. Servers report
+// their paths without links, and tests compare these with the ones that they have passed.
+func resolveTempDir() error {
+	resolved, err := filepath.EvalSymlinks(os.TempDir())
+	if err != nil {
+		return err
+	}
+	return os.Setenv("TMPDIR", resolved)
 }
 
 func isolate(dir string) error {
