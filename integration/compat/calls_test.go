@@ -5,9 +5,6 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -112,16 +109,4 @@ func expectResults(t testing.TB, c caller, calls []exchange, exact func(method s
 	if compared == 0 {
 		t.Fatal("the fixture has no results")
 	}
-}
-
-// difference compares two results. It allows for rounding, which differs between processors.
-func difference(t testing.TB, want, got json.RawMessage) string {
-	t.Helper()
-	if string(want) == string(got) {
-		return ""
-	}
-	var a, b any
-	check(t, json.Unmarshal(want, &a))
-	check(t, json.Unmarshal(got, &b))
-	return cmp.Diff(a, b, cmpopts.EquateApprox(1e-6, 1e-9))
 }
