@@ -20,7 +20,7 @@ import (
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// forArm64 runs a command of go for arm64. Its flags shorten the compilation.
+// forArm64 runs a command of go for arm64. Inlining stays on, because it decides which operations the compiler fuses.
 func forArm64(t *testing.T, command string, args ...string) {
 	t.Helper()
 	need.System(t)
@@ -28,12 +28,34 @@ func forArm64(t *testing.T, command string, args ...string) {
 		t.Skip("compares arm64 with this machine, which must have Linux and amd64")
 	}
 	need.Tools(t, "qemu-aarch64")
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{command, "-gcflags=all=-l -dwarf=false", "-ldflags=-w"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{command, "-gcflags=all=-dwarf=false", "-ldflags=-w"}, args...)...)
 	cmd.Dir = harness.Path(".")
 	cmd.Env = append(os.Environ(), "GOARCH=arm64", "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+}
+
+// buildForArm64 returns the path of the program for arm64.
+func buildForArm64(t *testing.T) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "jubatus")
+	forArm64(t, "build", "-o", program, "./cmd/jubatus")
+	return program
+}
+
+// emulate starts a server of that program under qemu-user.
+func emulate(t *testing.T, program, command, addr string, args ...string) *harness.Server {
+	t.Helper()
+	s := &harness.Server{Addr: addr, Program: &harness.Program{Done: make(chan struct{})}}
+	host, port, _ := strings.Cut(addr, ":")
+	s.Cmd = exec.Command("qemu-aarch64", append([]string{program, command, "-b", host, "-p", port}, args...)...)
+	s.Env = harness.Environment(t)
+	s.Stdout, s.Stderr = &s.Out, &s.Out
+
+	s.Launch(t)
+	s.Await(t)
+	return s
 }
 
 // The NEON kernels give the bits of the Go versions.
@@ -45,8 +67,8 @@ func TestArm64Kernels(t *testing.T) {
 // A server on arm64 opens a model file and replays a journal from this machine, and then gives its answers.
 func TestArm64OpensOurData(t *testing.T) {
 	t.Parallel()
-	program, state := filepath.Join(t.TempDir(), "jubatus"), filepath.Join(t.TempDir(), "state")
-	forArm64(t, "build", "-o", program, "./cmd/jubatus")
+	program := buildForArm64(t)
+	state := filepath.Join(t.TempDir(), "state")
 	random := rand.New(rand.NewPCG(1, 2))
 	var examples []goclient.Example
 	var queries []goclient.Datum
@@ -96,12 +118,7 @@ func TestArm64OpensOurData(t *testing.T) {
 		{half, []string{"-m", slices.Collect(maps.Values(saved))[0]}},
 		{whole, []string{"-f", harness.WriteFile(t, "config.json", harness.RecommendedConfig("classifier")), "--state", state}},
 	} {
-		s := &harness.Server{Addr: porttest.Addr(t), Program: &harness.Program{Done: make(chan struct{})}}
-		_, port, _ := strings.Cut(s.Addr, ":")
-		s.Cmd = exec.Command("qemu-aarch64", append([]string{program, "jubaclassifier", "-b", "127.0.0.1", "-p", port}, test.args...)...)
-		s.Env, s.Stdout, s.Stderr = harness.Environment(t), &s.Out, &s.Out
-		s.Launch(t)
-		s.Await(t)
+		s := emulate(t, program, "jubaclassifier", porttest.Addr(t), test.args...)
 		worst := 0.0
 		for i, scores := range classify(s) {
 			for j, want := range test.want[i] {

@@ -382,5 +382,5 @@ func TestLogConfig(t *testing.T) {
 
 func zombie(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	return err != nil || strings.Contains(string(stat), ") Z ")
+	return err == nil && strings.Contains(string(stat), ") Z ")
 }
