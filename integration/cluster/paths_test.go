@@ -72,7 +72,7 @@ func awaitLabels(t *testing.T, server *harness.LocalMachine, path string, n int)
 }
 
 func TestFolderLikePattern(t *testing.T) {
-	need.Long(t)
+	need.CI(t) // the restore waits for about ten seconds
 	t.Parallel()
 	f := newOddFolder(t)
 	rows := []byte("label,text\n" + strings.Repeat("spam,cheap pills\nham,see you at lunch\n", 10))

@@ -46,6 +46,7 @@ func expectRemedy(t *testing.T, wantCode int, args ...string) string {
 // A laptop passes over its first interface, which is unplugged. In another network, the printed commands repair it.
 func TestLaptop(t *testing.T) {
 	need.CI(t)
+	t.Parallel()
 	if !harness.OwnNetwork(t) {
 		return
 	}
