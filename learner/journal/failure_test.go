@@ -37,6 +37,7 @@ func device(t *testing.T, path string) *os.File {
 // While the disk is full, commits fail. When there is space, everything is written.
 func TestFullDisk(t *testing.T) {
 	for _, s := range []Sync{Process, Second, Always} {
+		full := device(t, "/dev/full") // macOS lacks it, and a skipped test must not leave a journal open
 		dir := t.TempDir()
 		l, err := Open(dir, 1, s)
 		if err != nil {
@@ -46,7 +47,7 @@ func TestFullDisk(t *testing.T) {
 		if err := l.Commit(); err != nil {
 			t.Fatal(err)
 		}
-		file := l.replaceFile(device(t, "/dev/full"))
+		file := l.replaceFile(full)
 		for _, record := range []string{"second", "third"} {
 			l.Append([]byte(record))
 			if err := l.Commit(); !errors.Is(err, syscall.ENOSPC) || !errors.Is(l.Err(), syscall.ENOSPC) || l.Broken() {

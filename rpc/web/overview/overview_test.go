@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -83,7 +84,8 @@ func TestFigures(t *testing.T) {
 		if total > 5 {
 			t.Fatalf("%v calls in the samples, want 5", total)
 		}
-		return total == 5 && r.Calls > 0 && r.P50 >= 0.003 && r.P99 >= r.P50 && r.Memory > 0
+		hasMemory := r.Memory > 0 || runtime.GOOS != "linux" // other systems lack /proc
+		return total == 5 && r.Calls > 0 && r.P50 >= 0.003 && r.P99 >= r.P50 && hasMemory
 	})
 }
 
