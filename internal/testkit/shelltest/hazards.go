@@ -27,7 +27,9 @@ var gnuOnly = []*regexp.Regexp{
 }
 
 // program matches a pattern where a command begins.
-func program(pattern string) *regexp.Regexp { return regexp.MustCompile(`(?m)(^|[|;&(] *|\bdo )` + pattern) }
+func program(pattern string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)(^|[|;&(] *|\bdo )` + pattern)
+}
 
 var (
 	// inert matches what no shell expands in a surprising way: escaped characters, arithmetic, parameters and tests.
