@@ -37,7 +37,7 @@ func TestRegressionEvaluation(t *testing.T) {
 			sum, squares, n := 0.0, 0.0, float64(len(errs))
 			for _, x := range errs {
 				sum += math.Abs(x)
-				squares += x * x
+				squares += float64(x * x) // the conversion keeps arm64 from fusing the operations
 			}
 			return client.RegressionWindow{Examples: uint64(n), Mae: sum / n, Rmse: math.Sqrt(squares / n)}
 		}

@@ -27,7 +27,7 @@ func distance(a, b features) float64 {
 	sum := 0.0
 	for _, name := range all.names() {
 		d := a[name] - b[name]
-		sum += d * d
+		sum += float64(d * d) // as in the package, the conversion keeps arm64 from fusing the operations
 	}
 	return math.Sqrt(sum)
 }
@@ -62,7 +62,7 @@ func plain(points []features, weights []float64, k int, random *mt19937.Source) 
 		for i, p := range points {
 			c, _ := nearest(p, centers)
 			for name, x := range p {
-				sums[c][name] += x * weights[i]
+				sums[c][name] += float64(x * weights[i])
 			}
 			totals[c] += weights[i]
 		}

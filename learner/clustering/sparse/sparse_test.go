@@ -27,7 +27,7 @@ func euclid(a, b features) float64 {
 	sum := 0.0
 	for _, name := range all.names() {
 		d := a[name] - b[name]
-		sum += d * d
+		sum += float64(d * d) // as in the package, the conversion keeps arm64 from fusing the operations
 	}
 	return math.Sqrt(sum)
 }
@@ -35,13 +35,13 @@ func euclid(a, b features) float64 {
 func cosineOf(a, b features) float64 {
 	dot, na, nb := 0.0, 0.0, 0.0
 	for _, name := range a.names() {
-		na += a[name] * a[name]
+		na += float64(a[name] * a[name])
 		if x, ok := b[name]; ok {
-			dot += a[name] * x
+			dot += float64(a[name] * x)
 		}
 	}
 	for _, name := range b.names() {
-		nb += b[name] * b[name]
+		nb += float64(b[name] * b[name])
 	}
 	if na == 0 || nb == 0 {
 		return 1
