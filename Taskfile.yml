@@ -56,6 +56,11 @@ tasks:
     cmds:
       - .ci/run {{.CLI_ARGS}}
 
+  platforms:
+    desc: Run tests in an imitation of macOS, and for arm64 under qemu-user; "task platforms -- arm64 ./proxy" selects some
+    cmds:
+      - .ci/platforms {{.CLI_ARGS}}
+
   release:
     desc: Build archives, deb and rpm packages and Python wheels in dist/
     cmds:
