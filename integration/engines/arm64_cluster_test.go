@@ -68,7 +68,12 @@ const mixedRounds = 6
 // run calls update before each MIX. The servers take turns as the master, and each is killed once with unshared updates.
 // It fails if they copy models or rows meanwhile.
 func (p *mixedPair) run(t *testing.T, update func()) {
-	copies := -p.calls(t, copying) // the second server has copied the empty model
+	atStart := p.calls(t, copying)
+	if atStart == 0 {
+		t.Fatal("the metrics do not show that the second server has copied the empty model")
+	}
+
+	copies := 0
 	for round := range mixedRounds {
 		update()
 
@@ -83,8 +88,9 @@ func (p *mixedPair) run(t *testing.T, update func()) {
 		p.Servers[i].Mix(t)
 	}
 
-	if copies += p.calls(t, copying); copies != 0 {
-		t.Errorf("the servers have copied models or rows in %d calls", copies)
+	copies += p.calls(t, copying)
+	if copies != atStart {
+		t.Errorf("the servers have copied models or rows in %d calls", copies-atStart)
 	}
 }
 
