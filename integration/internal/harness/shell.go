@@ -56,7 +56,8 @@ func (s *Shell) Enter(t *testing.T, command string) string {
 		_, port, _ := strings.Cut(s.Server.Addr, ":")
 		args := append(strings.Fields("serve "+m[1]), "--port", port)
 		s.Server.Program = LaunchIn(t, cmp.Or(s.Dir, Path(".")), "jubatus", args...)
-		s.Server.Await(t)
+		// serve opens its port once to see whether it is free, so an open port does not show that it is ready.
+		s.Server.AwaitOutput(t, " server is ready.")
 		return ""
 	}
 	if s.Server != nil {
