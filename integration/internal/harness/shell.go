@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/testkit/rounding"
 )
 
 // Shell is the shell in which the commands of a page are typed.
@@ -38,7 +39,7 @@ func (s *Shell) Play(t *testing.T, page string) {
 				command = strings.TrimSuffix(command, "\\") + more
 			}
 			typed++
-			if got := s.Enter(t, command); got != want {
+			if got := s.Enter(t, command); !rounding.SameText(got, want) {
 				t.Errorf("%s\nsays\n%s\nwant\n%s", command, got, want)
 			}
 		}

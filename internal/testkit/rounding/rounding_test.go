@@ -16,7 +16,21 @@ func TestFused(t *testing.T) {
 	if Fused != want {
 		t.Errorf("Fused = %v on %s", Fused, runtime.GOARCH)
 	}
-	if got := Tolerance(0, 1); (got == 1) != want {
-		t.Errorf("the tolerance is %v on %s", got, runtime.GOARCH)
+	if got := SameText("4.198657086954422", "4.198657086954423"); got != want {
+		t.Errorf("SameText = %v for the last digit on %s", got, runtime.GOARCH)
+	}
+}
+
+func TestNearlySame(t *testing.T) {
+	const text = `{"id":"12","score":4.198657086954422}`
+	for other, want := range map[string]bool{
+		`{"id":"12","score":4.198657086954423}`:  true,
+		`{"id":"12","score":4.198657}`:           false,
+		`{"id":"13","score":4.198657086954422}`:  false,
+		`{"id":"12","score":-4.198657086954422}`: false,
+	} {
+		if got := nearlySame(text, other); got != want {
+			t.Errorf("%s: got %v", other, got)
+		}
 	}
 }
