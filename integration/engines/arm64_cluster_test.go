@@ -165,7 +165,9 @@ func (p *mixedPair) shareClassifier(t *testing.T) {
 		}
 	})
 
-	counted := agree(t, p, func(c *goclient.Client) (map[string]uint64, error) { return c.Classifier(p.Name).GetLabels(t.Context()) })
+	counted := agree(t, p, func(c *goclient.Client) (map[string]uint64, error) {
+		return c.Classifier(p.Name).GetLabels(t.Context())
+	})
 	if diff := cmp.Diff(sent, counted); diff != "" {
 		t.Errorf("examples (-sent +counted):\n%s", diff)
 	}
@@ -198,7 +200,9 @@ func (p *mixedPair) shareRecommender(t *testing.T) {
 	}
 
 	for id, want := range sent {
-		row := agree(t, p, func(c *goclient.Client) (goclient.Datum, error) { return c.Recommender(p.Name).DecodeRow(t.Context(), id) })
+		row := agree(t, p, func(c *goclient.Client) (goclient.Datum, error) {
+			return c.Recommender(p.Name).DecodeRow(t.Context(), id)
+		})
 		if diff := cmp.Diff(want, row, cmpopts.EquateApprox(1e-6, 0)); diff != "" {
 			t.Errorf("%s (-sent +stored):\n%s", id, diff)
 		}
