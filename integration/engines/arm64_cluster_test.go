@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -66,20 +67,27 @@ func startMixedPair(t *testing.T, s *harness.Service, program, typ, config strin
 const mixedRounds = 6
 
 // run calls update before each MIX. The servers take turns as the master, and each is killed once with unshared updates.
-// It fails if they copy models or rows meanwhile.
+// A server may copy the model when it starts, but not later, and it never needs to copy a row.
 func (p *mixedPair) run(t *testing.T, update func()) {
-	atStart := p.calls(t, copying)
-	if atStart == 0 {
-		t.Fatal("the metrics do not show that the second server has copied the empty model")
+	expectNoCopies := func(s *harness.Server) {
+		_, sinceActive, _ := strings.Cut(s.Out.String(), "active created: ")
+		if n := strings.Count(sinceActive, copiedModel); n > 0 {
+			t.Errorf("%s has copied the model %d times while it was active", s.Addr, n)
+		}
+		if n := callsOf(t, s, "get_rows_here"); n > 0 {
+			t.Errorf("rows were copied from %s in %d calls", s.Addr, n)
+		}
+	}
+	if !strings.Contains(p.Servers[1].Out.String(), copiedModel) {
+		t.Fatal("the log does not show that the second server has copied the empty model")
 	}
 
-	copies := 0
 	for round := range mixedRounds {
 		update()
 
 		i := round % 2
 		if round == 2 || round == 3 {
-			copies += callsOf(t, p.Servers[i], copying)
+			expectNoCopies(p.Servers[i])
 			harness.Kill(t, p.Servers[i].Program)
 			p.Servers[i] = p.start[i]()
 			p.Servers[i].Active(t)
@@ -88,22 +96,17 @@ func (p *mixedPair) run(t *testing.T, update func()) {
 		p.Servers[i].Mix(t)
 	}
 
-	copies += p.calls(t, copying)
-	if copies != atStart {
-		t.Errorf("the servers have copied models or rows in %d calls", copies-atStart)
+	for _, s := range p.Servers {
+		expectNoCopies(s)
 	}
 }
 
-// copying matches the methods with which a server gets another one's data.
-const copying = "get_model|get_rows_here"
+// copiedModel is in the log of a server that has copied another one's model.
+const copiedModel = "got model(serialized data)"
 
-// calls returns the number of calls of some methods that both servers have answered.
-func (p *mixedPair) calls(t *testing.T, methods string) int {
-	return callsOf(t, p.Servers[0], methods) + callsOf(t, p.Servers[1], methods)
-}
-
-func callsOf(t *testing.T, s *harness.Server, methods string) (sum int) {
-	line := regexp.MustCompile(`(?m)^jubatus_rpc_calls_total\{.*method="(?:` + methods + `)".*\} (\d+)$`)
+// callsOf returns how many calls of a method a server has answered.
+func callsOf(t *testing.T, s *harness.Server, method string) (sum int) {
+	line := regexp.MustCompile(`(?m)^jubatus_rpc_calls_total\{.*method="` + method + `".*\} (\d+)$`)
 	for _, match := range line.FindAllStringSubmatch(s.Get(t, "/metrics"), -1) {
 		n, _ := strconv.Atoi(match[1]) // it has only digits
 		sum += n
@@ -195,7 +198,7 @@ func (p *mixedPair) shareRecommender(t *testing.T) {
 			sent[id][film] = rating
 		}
 	})
-	if p.calls(t, "list_rows_here") == 0 {
+	if callsOf(t, p.Servers[0], "list_rows_here") == 0 {
 		t.Error("the servers have not compared their rows")
 	}
 
