@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
@@ -13,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -70,7 +72,7 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	if chosen || slices.Contains(offers, d.Slot) && now.Voters > 0 { // removing it also withdraws its offer
 		return false, s.Change(ctx, slots(successor(now, d.Slot, staying, offers)), slots([]string{d.Slot}))
 	}
-	if moving(s, d.Slot) {
+	if !moved(ctx, s, d.Slot, staying, e.look) {
 		return false, nil
 	}
 	if d.Gone {
@@ -82,14 +84,49 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	}), err
 }
 
+// startLimit is how long a slot may be silent because its member is starting. It leaves the planner most of its round.
+const startLimit = 4 * time.Second
+
+// surveyor asks the slots of some machines.
+type surveyor func(context.Context, []wanted.Machine) *member.Survey
+
+// moved reports whether a slot's member has moved, given a first survey. A silent successor on a connected machine
+// may only be starting, so it counts as down only after startLimit.
+func moved(ctx context.Context, s *member.Survey, slot string, staying []wanted.Machine, look surveyor) bool {
+	starting, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+
+	for s.Ensemble != nil && !moving(s, slot) {
+		if !hasSilentSuccessor(s, staying) {
+			return true
+		}
+		if wait.Sleep(starting, startLimit/8) {
+			s = look(starting, staying)
+		}
+		if starting.Err() != nil {
+			return ctx.Err() == nil
+		}
+	}
+	return false
+}
+
+// hasSilentSuccessor reports whether one of some machines has a wanted slot that neither votes nor answers.
+func hasSilentSuccessor(s *member.Survey, machines []wanted.Machine) bool {
+	return slices.ContainsFunc(machines, func(m wanted.Machine) bool {
+		return slices.Contains(s.Ensemble.Wanted, m.Slot) && s.Answers[m.Slot] == nil && !votes(s.Ensemble, m.Slot)
+	})
+}
+
+func votes(e *member.Ensemble, slot string) bool {
+	return slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == slot && !m.Learner })
+}
+
 // moving reports whether a slot that is no longer wanted still has a member, or a successor does not vote yet.
 // It does not wait for machines that are down.
 func moving(s *member.Survey, slot string) bool {
 	members := s.Ensemble.Members
 	return slices.ContainsFunc(members, func(m member.Member) bool { return m.Address == slot }) ||
-		slices.ContainsFunc(s.Ensemble.Wanted, func(w string) bool {
-			return s.Answers[w] != nil && !slices.ContainsFunc(members, func(m member.Member) bool { return m.Address == w && !m.Learner })
-		})
+		slices.ContainsFunc(s.Ensemble.Wanted, func(w string) bool { return s.Answers[w] != nil && !votes(s.Ensemble, w) })
 }
 
 // successor returns the slot that replaces a wanted one, if any can. It prefers the learner, which has the data.

@@ -1,9 +1,13 @@
 package fleet
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // A member has moved when its successor votes. Until then, the loss of any other one stops the ensemble.
@@ -29,5 +33,41 @@ func TestMoving(t *testing.T) {
 		if got := moving(s, "old"); got != tt.moving {
 			t.Errorf("%s: %t", tt.name, got)
 		}
+	}
+}
+
+// A slot does not answer while its member starts. A removal waits for that, but not for a machine that is down.
+func TestSilentSuccessor(t *testing.T) {
+	connected := []wanted.Machine{{Slot: "a"}, {Slot: "new"}}
+	for _, tt := range []struct {
+		name    string
+		staying []wanted.Machine
+		silence time.Duration
+		moved   bool
+		waits   time.Duration // at most
+	}{
+		{"it starts at once", connected, time.Millisecond, false, time.Second},
+		{"it starts slowly", connected, startLimit - time.Second, false, startLimit},
+		{"its port is closed", connected, time.Hour, true, startLimit},
+		{"its machine is down", connected[:1], time.Hour, true, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			look := func(context.Context, []wanted.Machine) *member.Survey {
+				s := &member.Survey{
+					Ensemble: &member.Ensemble{Wanted: []string{"a", "new"}, Members: []member.Member{{Address: "a"}, {Address: "new", Learner: true}}},
+					Answers:  map[string]*member.Answer{"a": {}},
+				}
+				if time.Since(began) >= tt.silence {
+					s.Answers["new"] = &member.Answer{}
+				}
+				return s
+			}
+
+			got := moved(t.Context(), look(t.Context(), nil), "old", tt.staying, look)
+			if waited := time.Since(began); got != tt.moved || waited > tt.waits {
+				t.Errorf("%s: %t after %v", tt.name, got, waited)
+			}
+		})
 	}
 }
