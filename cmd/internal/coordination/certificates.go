@@ -36,7 +36,9 @@ func MachineWith(dir string) *Machine {
 func (l Location) WithTLS(dir string) (Location, error) {
 	dir = cmp.Or(dir, os.Getenv(TLSVariable))
 	m := MachineWith(dir)
-	if m != nil && l.Cluster != "" && (dir == "" || m.Owns(dir)) && m.In(l.Cluster) {
+	// The machine's settings apply only to its own cluster, and only if the user has named no other certificates.
+	ownCertificates := m != nil && (dir == "" || m.Owns(dir))
+	if ownCertificates && l.Cluster != "" && m.In(l.Cluster) {
 		dir, l.Cluster, l.hosted = m.TLS(), m.Cluster(), true
 	}
 	if dir == "" {
