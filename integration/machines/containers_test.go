@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"regexp"
@@ -87,10 +88,25 @@ func (c *containers) create(t *testing.T, first int) {
 			"--network", "jubatus", "--ip", fmt.Sprint("10.89.7.", first+i), "--dns", "10.89.7.1",
 			"--read-only", "--read-only-tmpfs=false", "--cap-drop", "all", "--memory", "256m", "--memory-swap", "256m", "--env", "JUBATUS_JOIN_SECRET="+c.secret,
 			"jubatus", "up", "--cluster", strings.Join(nodes, ","), "--log_file", "-", "--plain", "127.0.0.0/8=none")
+		if i == 0 {
+			c.pinBridge(t)
+		}
 	}
 	for _, name := range nodes {
 		poll.Until(t, name+" is ready", func() bool { return c.command("podman", "exec", name, "jubatus", "health").Run() == nil })
 	}
+}
+
+// pinBridge keeps the MAC address of the bridge, which exists while a container runs. Netavark 1.4 lets the bridge take
+// the lowest address of its ports. A container then loses its DNS server for up to a minute when another one starts.
+func (c *containers) pinBridge(t *testing.T) {
+	t.Helper()
+	name := strings.TrimSpace(c.run(t, "podman", "network", "inspect", "--format", "{{.NetworkInterface}}", "jubatus"))
+	bridge, err := net.InterfaceByName(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.run(t, "ip", "link", "set", name, "address", bridge.HardwareAddr.String())
 }
 
 // call calls the model through the gateway of a node, with a call for each line of an input unless that is nil.
