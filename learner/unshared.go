@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/absent"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/retention"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -214,12 +215,32 @@ func (n *Node) setPartAside() error {
 		return nil
 	}
 
-	to := n.partPath() + "." + stamp
+	to := n.partPath() + "." + stamp + retention.Suffix
 	if err := os.Rename(n.partPath(), to); err != nil {
 		return fmt.Errorf("keep the data of an earlier server: %w", err)
 	}
-	n.log.Warn("the data of an earlier server at this address are kept in " + to + " until you delete them")
+	n.log.Warn("the data of an earlier server at this address are kept in " + to + " " + retention.Rule)
+
+	// In a public folder, the files of another user could displace all of this one's.
+	copies := slices.DeleteFunc(retention.Copies(n.partPath()+".", retention.Suffix), func(path string) bool {
+		info, err := os.Lstat(path)
+		return err != nil || !info.Mode().IsRegular() || isOfOtherUser(n.opts.DataDir, info)
+	})
+	if err := retention.Prune(copies, modelSize); err != nil {
+		n.log.Warn("cannot delete the older copies of these data: " + err.Error())
+	}
 	return nil
+}
+
+// modelSize returns the size of a model file without its configuration, which can be larger than a full model.
+// A damaged file has the size 0, so that it displaces no other.
+func modelSize(path string) int64 {
+	system, err := modelfile.Describe(path)
+	info, statErr := os.Stat(path)
+	if err != nil || statErr != nil {
+		return 0
+	}
+	return info.Size() - int64(len(modelfile.Head(system, nil)))
 }
 
 // warnOfPart warns a standalone node whose file is known to have only one server's part of a model.

@@ -119,6 +119,42 @@ func TestUnloadedPartIsNotOverwritten(t *testing.T) {
 	})
 }
 
+// Nearly empty parts displace each other, but neither the only full one nor a copy that release 1.7.0 has made.
+func TestStopsLeaveFewParts(t *testing.T) {
+	config := `{"window_size": 100}` + strings.Repeat(" ", 10_000) // larger than any model
+	simulateUnmanaged(t, "stat", config, func(t *testing.T, c *unmanagedCluster) {
+		night := func(keys int) (part string) {
+			a := c.start(1, "")
+			for i := range keys {
+				a.must(t, "push", "", fmt.Sprint("key", i), 1.0)
+			}
+			a.stop(t)
+
+			// The file system has the real clock, and may give files of the same millisecond the same time.
+			time.Sleep(24 * time.Hour)
+			if err := os.Chtimes(a.partPath(), time.Now(), time.Now()); err != nil {
+				t.Fatal(err)
+			}
+			return a.partPath()
+		}
+
+		part := night(1)
+		released := part + ".19990101T000000.000000"
+		if err := os.Rename(part, released); err != nil {
+			t.Fatal(err)
+		}
+		for _, keys := range []int{20, 20, 20, 20, 1, 1, 1, 1, 1} {
+			night(keys)
+		}
+
+		c.expectFiles(5)
+		copies := goldentest.Glob(t, part+".*")
+		if copies[0] != released || modelSize(copies[1]) < 10*modelSize(part) {
+			t.Errorf("the copies are %v, and the second has %d bytes", copies, modelSize(copies[1]))
+		}
+	})
+}
+
 func TestAgentStateOnFullDisk(t *testing.T) {
 	simulateStat(t, func(t *testing.T, c *unmanagedCluster) {
 		dir := t.TempDir()
