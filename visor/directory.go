@@ -2,12 +2,16 @@ package visor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/internal/retention"
 	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -15,6 +19,9 @@ import (
 
 // This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own.
 // A directory lasts from start to stop, so the next start begins with an empty model, as in the original.
+
+// currentSuffix ends the name of a directory until it is released. One of release 1.7.0 has no suffix, and is never displaced.
+const currentSuffix = ".current"
 
 // serversDir returns the folder with these directories.
 func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers") }
@@ -29,7 +36,7 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 	if !c.Started.IsZero() { // the previous process had no directory, and may have left a file
 		since = c.Started
 	}
-	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000")
+	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + currentSuffix
 	c.Directory = &supervised.State{Dir: filepath.Join(a.serversDir(), c.Type+"_"+c.Name, name), Since: since}
 }
 
@@ -42,12 +49,38 @@ func (a *Agent) releaseDirectory(c *child) {
 
 	dir := c.Directory.Dir
 	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir() // the path may come from a state file
-	if !c.EndedCleanly || !own {
+	switch {
+	case own && c.EndedCleanly:
+		a.deleteLater(func() error { return os.RemoveAll(dir) })
+	case own && strings.HasSuffix(dir, currentSuffix):
+		a.setDirectoryAside(c)
+	default:
 		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it", c.label(), dir))
+	}
+}
+
+// setDirectoryAside keeps a child's directory as one of the few copies for its address.
+func (a *Agent) setDirectoryAside(c *child) {
+	dir := c.Directory.Dir
+	kept := strings.TrimSuffix(dir, currentSuffix) + retention.Suffix
+	err := os.Rename(dir, kept)
+	if errors.Is(err, fs.ErrNotExist) {
+		return // the server has never used it
+	}
+	if err != nil {
+		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.label(), dir, err))
 		return
 	}
+	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.label(), kept, retention.Rule))
+
+	copies := retention.Copies(filepath.Join(filepath.Dir(dir), c.id()+"_"), retention.Suffix)
+	a.deleteLater(func() error { return retention.Prune(copies, retention.DirSize) })
+}
+
+// deleteLater deletes files outside the agent's loop, because that can take long.
+func (a *Agent) deleteLater(remove func() error) {
 	a.work.Go(func() {
-		if err := os.RemoveAll(dir); err != nil {
+		if err := remove(); err != nil {
 			a.Log.Warn(err.Error())
 		}
 	})

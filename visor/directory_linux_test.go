@@ -1,12 +1,18 @@
 package visor
 
 import (
+	"errors"
+	"log/slog"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/retention"
 )
 
 // directory returns the state directory that the only child has got.
@@ -54,4 +60,34 @@ func TestDirectoryLastsFromStartToStop(t *testing.T) {
 		_, err := os.Stat(first)
 		return os.IsNotExist(err)
 	})
+}
+
+// The directories that reboots leave displace each other, but neither the only full one nor one of release 1.7.0.
+func TestRebootsLeaveFewDirectories(t *testing.T) {
+	a := &Agent{Options: Options{StateDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
+	reboot := func(day, size int, suffix string) string {
+		c := &child{server: server{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: 9199}}
+		c.Options.Mixer = "linear_mixer"
+		a.assignDirectory(c, noon.AddDate(0, 0, day))
+		c.Directory.Dir = strings.TrimSuffix(c.Directory.Dir, currentSuffix) + suffix
+		if err := errors.Join(os.MkdirAll(c.Directory.Dir, 0o700), os.WriteFile(c.Directory.Dir+"/model", make([]byte, size), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		a.releaseDirectory(c)
+		a.work.Wait()
+		return c.Directory.Dir
+	}
+
+	released := reboot(0, 5, "")
+	for day, size := range []int{100, 101, 102, 1, 2, 3, 4} {
+		reboot(1+day, size, currentSuffix)
+	}
+
+	var left []int64
+	for _, dir := range files.Glob(filepath.Dir(released), "*") {
+		left = append(left, retention.DirSize(dir))
+	}
+	if want := []int64{5, 102, 3, 4}; !slices.Equal(left, want) {
+		t.Errorf("the directories have %v bytes, want %v", left, want)
+	}
 }
