@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/jubatus/jubatus-go/internal/retention"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 )
@@ -49,9 +50,10 @@ func (d *directory) choose() error {
 	}
 	switch own {
 	case member.Foreign:
-		var to string
-		if to, err = d.retire(); err == nil {
-			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + d.recovery())
+		var to, until string
+		to, until, err = d.retire()
+		if err == nil {
+			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recovery())
 			d.inherit(false)
 		}
 	case member.Unknown, member.Former:
@@ -140,19 +142,29 @@ func directories(folder string) (all []fs.FileInfo, err error) {
 	return all, err
 }
 
-// retire moves the whole directory to a sibling that no server uses or deletes, and returns its path.
-func (d *directory) retire() (string, error) {
-	to := d.Dir + replaced
-	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
-		to = d.Dir + "." + stamp(d.Now()) + replaced
+// retire moves the whole directory to a sibling that no server uses. It returns that path, and for how long it stays.
+// The first such sibling is never deleted, while the others displace each other.
+func (d *directory) retire() (path, until string, err error) {
+	first := d.Dir + replaced
+	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {
+		return first, "until you delete them", os.Rename(d.Dir, first)
 	}
-	return to, os.Rename(d.Dir, to)
+
+	const suffix = retention.Suffix + replaced
+	path = d.Dir + "." + stamp(d.Now()) + suffix
+	if err := os.Rename(d.Dir, path); err != nil {
+		return "", "", err
+	}
+	if err := retention.Prune(retention.Copies(d.Dir+".", suffix), retention.DirSize); err != nil {
+		d.Log.Warn("cannot delete the older state directories: " + err.Error())
+	}
+	return path, retention.Rule, nil
 }
 
 // renew sets the directory aside, because its model does not fit the configuration, and creates an empty one.
 func (d *directory) renew(reason *configError) error {
 	defer d.lock.Close() // of the old files
-	old, err := d.retire()
+	old, until, err := d.retire()
 	if err == nil {
 		err = d.create()
 	}
@@ -163,7 +175,7 @@ func (d *directory) renew(reason *configError) error {
 		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, d.recovery()))
+		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, until, d.recovery()))
 	if dir := d.earlier(); dir != "" {
 		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recovery())
 	}
