@@ -69,7 +69,7 @@ func (q *quick) launch(typeOrFile string, stdout, stderr io.Writer) (code int, e
 	}
 	return q.run(
 		q.identify, q.settleMemory, q.check, q.validate, // these change nothing
-		q.createHome, q.openLog, q.openAudit, q.main), nil
+		q.createHome, q.openLog, q.pruneHomes, q.openAudit, q.main), nil
 }
 
 // plan chooses the folder and the defaults that do not need its files. It changes nothing.
@@ -182,6 +182,26 @@ func (q *quick) createHome() error {
 		err = errors.Join(err, q.options.Default("log_file", filepath.Join(q.home.path, "log")))
 	}
 	return cmp.Or(err, resolve(&q.dataDir), resolve(&q.configPath))
+}
+
+// pruneHomes limits the folders that earlier contents of the model file have left. A failure does not stop the server.
+func (q *quick) pruneHomes() error {
+	if q.subject.model == "" || q.configTest {
+		return nil
+	}
+	if q.state != q.home.state() {
+		q.home.forgetSource() // without a lock in it, nothing shows that this server uses the folder
+		return nil
+	}
+
+	model, err := filepath.Abs(q.subject.model)
+	if err == nil {
+		err = errors.Join(q.home.noteSource(model), q.home.pruneEarlier(model))
+	}
+	if err != nil {
+		q.logger.Warn("cannot limit the folders of earlier model files: " + err.Error())
+	}
+	return nil
 }
 
 // subject is what "jubatus serve" starts.

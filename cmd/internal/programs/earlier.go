@@ -1,0 +1,85 @@
+package programs
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/retention"
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/journal"
+)
+
+// Each content of a model file gets a home of its own, so a file that is learned again every night leaves one behind
+// each time. This file deletes those that have nothing but a copy of such an earlier content.
+
+// sourceFile, in a home, has the path of the model file. Its time is that of the last start. A home without it stays.
+const sourceFile = "source"
+
+// noteSource records that a server starts in this home with the model file at an absolute path.
+func (h home) noteSource(model string) error {
+	if _, noted := h.source(); h.continues && noted.IsZero() {
+		return nil // an earlier release has made the home
+	}
+	return files.Replace(filepath.Join(h.path, sourceFile), []byte(model))
+}
+
+// forgetSource keeps the home from being deleted.
+func (h home) forgetSource() {
+	_ = os.Remove(filepath.Join(h.path, sourceFile)) // it may not exist
+}
+
+// source returns what noteSource has recorded, and when.
+func (h home) source() (model string, noted time.Time) {
+	path := filepath.Join(h.path, sourceFile)
+	text, err := os.ReadFile(path)
+	info, statErr := os.Stat(path)
+	if err != nil || statErr != nil {
+		return "", time.Time{}
+	}
+	return string(text), info.ModTime()
+}
+
+// pruneEarlier limits the other homes of a model file in which nothing was learned or saved.
+func (h home) pruneEarlier(model string) error {
+	var earlier []string
+	started := map[string]time.Time{}
+	for _, path := range files.Glob(filepath.Dir(h.path), "*") {
+		other := home{path: path}
+		source, noted := other.source()
+		if source != model || path == h.path || other.inUse() {
+			continue
+		}
+		if !other.hasUserFiles() && !other.hasLearned() {
+			earlier = append(earlier, path)
+			started[path] = noted
+		}
+	}
+
+	slices.SortStableFunc(earlier, func(a, b string) int { return started[a].Compare(started[b]) })
+	return retention.Prune(earlier, func(path string) int64 { return retention.DirSize(home{path: path}.state()) })
+}
+
+// hasUserFiles reports whether the home may have more than the server puts there by itself, such as saved models.
+func (h home) hasUserFiles() bool {
+	entries, err := os.ReadDir(h.path)
+	return err != nil || slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		isRotatedLog := strings.HasPrefix(e.Name(), "log-2") // followed by the rest of a time
+		return !isRotatedLog && !slices.Contains([]string{"state", "log", sourceFile}, e.Name())
+	})
+}
+
+// hasLearned reports whether the state directory may have more than the model with which it began.
+func (h home) hasLearned() bool {
+	const firstRecord = 1
+	checkpoints, err := checkpoint.List(h.state())
+	if err != nil || !slices.Equal(checkpoints, []uint64{firstRecord}) {
+		return true
+	}
+	_, err = journal.Read(h.state(), firstRecord, func(uint64, []byte, journal.Progress) error { return errors.New("there is a record") })
+	return err != nil
+}
