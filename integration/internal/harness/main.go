@@ -64,7 +64,13 @@ func Environment(t testing.TB) []string {
 	name, _, _ := strings.Cut(t.Name(), "/")
 	own, _ := variables.Load(name)
 	more, _ := own.([]string)
-	return slices.Concat(os.Environ(), more, []string{stateVariable + "=" + filepath.Join(Scratch, "state", name)})
+	return slices.Concat(os.Environ(), more, []string{stateVariable + "=" + StateDir(t)})
+}
+
+// StateDir returns that directory, which a test shares with its subtests.
+func StateDir(t testing.TB) string {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	return filepath.Join(Scratch, "state", name)
 }
 
 // variables has further entries for the environment, by the name of a test.
