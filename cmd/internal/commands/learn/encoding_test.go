@@ -6,16 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/japanese"
+	"golang.org/x/text/encoding/korean"
+	"golang.org/x/text/encoding/simplifiedchinese"
 )
 
 func inShiftJIS(t *testing.T, text string) string {
 	t.Helper()
-	raw, err := japanese.ShiftJIS.NewEncoder().String(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return raw
+	return inEncoding(t, japanese.ShiftJIS, text)
 }
 
 // A file is read in the way in which a model has learned it, wherever the model keeps the text.
@@ -45,6 +44,97 @@ func TestModelDecidesEncoding(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func inEncoding(t *testing.T, e encoding.Encoding, text string) string {
+	t.Helper()
+	raw, err := e.NewEncoder().String(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return raw
+}
+
+// A model of hashes has no text to show. It still gets a file as it has learned it, also if most hashes are in use.
+func TestHashesDecideEncoding(t *testing.T) {
+	converter := func(splitter, more string) string {
+		return `"converter": {"num_rules": [{"key": "*", "type": "num"}], "string_types": {"pair": {"method": "ngram", "char_num": "2"}},
+			"string_rules": [{"key": "*", "type": "` + splitter + `", "sample_weight": "bin", "global_weight": "bin"}]` + more + `}}`
+	}
+	const (
+		arow   = `{"method": "AROW", "parameter": {"regularization_weight": 1.0}, `
+		sparse = `, "hash_max_size": 100000`
+	)
+	for _, test := range []struct{ name, header, config, args string }{
+		{"categories", "word,x,y", arow + converter("str", sparse), "--label y"},
+		{"few hashes", "word,x,y", arow + converter("pair", `, "hash_max_size": 64`), "--label y"},
+		{"names", "商品,x,y", arow + converter("str", sparse), "--label y"},
+		{"regression", "word,x,y", `{"method": "PA1", "parameter": {"sensitivity": 0.1, "regularization_weight": 1.0}, ` + converter("str", sparse),
+			"--label y --type regression"},
+		{"voting neighbors", "word,x,y", `{"method": "NN", "parameter": {"method": "lsh", "parameter": {"hash_num": 64},
+			"nearest_neighbor_num": 3, "local_sensitivity": 1.0}, ` + converter("str", sparse), "--label y"},
+		{"neighbors", "word,x,y", `{"method": "lsh", "parameter": {"hash_num": 64}, ` + converter("str", sparse), "--type nearest_neighbor --id x"},
+		{"anomaly", "word,x,y", `{"method": "light_lof", "parameter": {"method": "euclid_lsh", "parameter": {"hash_num": 64},
+			"nearest_neighbor_num": 3, "reverse_nearest_neighbor_num": 10}, ` + converter("str", sparse), "--type anomaly"},
+	} {
+		for _, language := range []struct {
+			encoding    encoding.Encoding
+			guess, text string
+		}{
+			{japanese.ShiftJIS, "shift_jis", "りんご にんじん みかん だいこん ぶどう たまねぎ"},
+			{simplifiedchinese.GBK, "euc-jp", "方便 不满 快速 故障 放心 破损"},
+		} {
+			t.Run(test.name+"/"+language.guess, func(t *testing.T) {
+				words := strings.Fields(language.text)
+				text := repeat(test.header, 60, func(i int) string { return fmt.Sprintf("%s,0.%02d,%d", words[i%6], i*37%100, i%2*5) })
+				folder(t, map[string]string{"t.csv": inEncoding(t, language.encoding, text), "config.json": test.config})
+
+				for _, learned := range []string{language.guess, "windows-1252"} {
+					resultOf(t, "", strings.Fields("t.csv --config config.json --encoding "+learned+" "+test.args)...)
+					want, _ := predicted(t, "", "t.jubatus", "t.csv", "--encoding", learned)
+					got, warnings := predicted(t, "", "t.jubatus", "t.csv")
+					if !slices.EqualFunc(got, want, slices.Equal) {
+						t.Errorf("%s: %q, want %q\n%s", learned, got[:2], want[:2], warnings)
+					}
+				}
+			})
+		}
+	}
+}
+
+// The rows that decide are far behind the header.
+func TestHashesDecideLateEncoding(t *testing.T) {
+	const config = `{"method": "PA", "converter": {"hash_max_size": 100000,
+		"string_rules": [{"key": "*", "type": "str", "sample_weight": "bin", "global_weight": "bin"}]}}`
+	rows := inShiftJIS(t, strings.Repeat("りんご;a\nにんじん;b\n", 10))
+	folder(t, map[string]string{
+		"config.json": config,
+		"t.csv":       "word;y\n" + rows,
+		"late.csv":    "word;y\n" + strings.Repeat(strings.Repeat("plain ", 200)+";a\n", 2000) + rows,
+	})
+	resultOf(t, "", "t.csv", "--label", "y", "--config", "config.json", "--encoding", "windows-1252")
+
+	_, warnings := predicted(t, "", "t.jubatus", "late.csv")
+	expect(t, warnings, "is read as Windows-1252")
+}
+
+func TestWarningNamesChineseAndKorean(t *testing.T) {
+	for _, test := range []struct {
+		encoding    encoding.Encoding
+		even, odd   string
+		isAmbiguous bool
+	}{
+		{simplifiedchinese.GBK, "方便", "故障", true},
+		{korean.EUCKR, "사과", "당근", true},
+		{japanese.EUCJP, "りんご", "にんじん", false},
+		{japanese.ShiftJIS, "果物", "野菜", false},
+	} {
+		folder(t, map[string]string{"t.csv": inEncoding(t, test.encoding, labeled(test.even, test.odd))})
+		warnings := strings.Join(resultOf(t, "", "t.csv", "--label", "y").Warnings, "\n")
+		if strings.Contains(warnings, "--encoding gbk, big5 or euc-kr") != test.isAmbiguous {
+			t.Errorf("%s: %s", test.even, warnings)
+		}
 	}
 }
 

@@ -2,7 +2,6 @@ package dataset
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -114,7 +113,7 @@ func (d *decoder) convert(text string, line int) string {
 }
 
 func (d *decoder) choose(sample string) {
-	chosen := d.options.Encoding.choose(sample, func(c *charset) []string { return d.names(sample, c) })
+	chosen := d.options.Encoding.choose(sample, sampleParser{text: sample, file: d.reader, options: d.options})
 	stray := d.seenUTF8 || chosen.isMinority(sample)
 	d.decoding = decoding{charset: chosen.charset, everyLine: !stray && chosen.charset != western}
 	d.warnings = append(d.warnings, chosen.describe(sample, stray))
@@ -124,7 +123,7 @@ func (d *decoder) choose(sample string) {
 func (c choice) describe(sample string, stray bool) string {
 	if c.apparent != nil {
 		return fmt.Sprintf("the file seems to be in %s, but is read as %s, because the model or an option has text that was garbled in this way. "+
-			"For readable text, train a new model", c.apparent.name, c.name)
+			"For readable text, train a new model%s", c.apparent.name, c.name, c.apparent.lookalikes(sample))
 	}
 
 	subject := "the file is not in UTF-8, and is"
@@ -135,30 +134,13 @@ func (c choice) describe(sample string, stray bool) string {
 	if values := valuesIn(sample, c.charset); len(values) > 0 {
 		example = fmt.Sprintf(", as in %q", excerpt(values[0]))
 	}
-	return fmt.Sprintf("%s read as %s%s. If that is wrong, add --encoding NAME", subject, c.name, example)
+	return fmt.Sprintf("%s read as %s%s. If that is wrong, add --encoding NAME%s", subject, c.name, example, c.lookalikes(sample))
 }
 
 // excerpt returns a short part of a value, from the first word that is not in ASCII.
 func excerpt(value string) string {
 	foreign := strings.IndexFunc(value, func(r rune) bool { return r >= utf8.RuneSelf })
 	return short(value[strings.LastIndexByte(value[:max(foreign, 0)], ' ')+1:])
-}
-
-// names returns those of the columns. If none has been read yet, they are those of a sample in a charset.
-func (d *decoder) names(sample string, c *charset) []string {
-	if len(d.reader.names) > 0 {
-		return d.reader.names
-	}
-
-	o := d.options
-	o.Encoding = &Encoding{stated: c}
-	o.Skip = 0
-	r, err := Open(context.Background(), strings.NewReader(sample), o)
-	if err != nil {
-		return nil
-	}
-	_, _ = r.Read() // The names of JSON come with a row. The file's own reader reports errors.
-	return r.names
 }
 
 // endsWithTrailByte reports whether the last byte of a text that has just been read is the second one of a character.

@@ -33,6 +33,17 @@ type Vocabulary interface {
 	Texts() []string
 	// Familiarity rates how well the model knows a reading. Only the order of the results has a meaning.
 	Familiarity(Reading) float64
+	// Response is like Familiarity for a model that has only hashes of its text. Other models do not call rows.
+	Response(rows func() []Cells) float64
+}
+
+// Cells are the strings and numbers of a row, by the names of their columns.
+type Cells map[string]any
+
+// parsedSample reads the sample of a file in a charset.
+type parsedSample interface {
+	names(*charset) []string // of the columns
+	rows(*charset) []Cells
 }
 
 // Reading is the sample of a file in one encoding.
@@ -82,12 +93,12 @@ type choice struct {
 	apparent *charset // the file's own, if it is garbled for a model; otherwise nil
 }
 
-// choose returns the charset for a sample that is not in UTF-8. names returns those of its columns in a charset.
-func (e *Encoding) choose(sample string, names func(*charset) []string) choice {
+// choose returns the charset for a sample that is not in UTF-8.
+func (e *Encoding) choose(sample string, parsed parsedSample) choice {
 	guess := guessCharset(sample, e.last.charset)
 	chosen := choice{charset: guess}
 	if all := candidates(sample, guess); len(all) > 1 {
-		chosen.charset = e.bestKnown(all, guess, sample, names)
+		chosen.charset = e.bestKnown(all, guess, sample, parsed)
 	}
 	if chosen.charset == western && guess != western {
 		chosen.apparent = guess
@@ -109,7 +120,7 @@ func candidates(sample string, guess *charset) []*charset {
 }
 
 // bestKnown returns the candidate in which a sample has the texts of the model and the options, or else the guess.
-func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, names func(*charset) []string) *charset {
+func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, parsed parsedSample) *charset {
 	texts := e.Given
 	if e.Model != nil {
 		texts = slices.Concat(texts, e.Model.Texts())
@@ -129,7 +140,12 @@ func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, name
 	})
 	if best == nil && e.Model != nil {
 		best = highest(all, func(c *charset) float64 {
-			return e.Model.Familiarity(Reading{Names: names(c), Values: valuesIn(sample, c)})
+			return e.Model.Familiarity(Reading{Names: parsed.names(c), Values: valuesIn(sample, c)})
+		})
+	}
+	if best == nil && e.Model != nil {
+		best = highest(all, func(c *charset) float64 {
+			return e.Model.Response(func() []Cells { return parsed.rows(c) })
 		})
 	}
 

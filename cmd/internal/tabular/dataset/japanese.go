@@ -164,6 +164,26 @@ func (c *charset) hasMostlyRare(text string) bool {
 	return lead > 0
 }
 
+// lookalikes returns a sentence for a warning if a sample in this charset could also be Chinese or Korean. Their usual
+// characters have the bytes of kanji in EUC-JP, so only kana prove that a text is Japanese.
+func (c *charset) lookalikes(sample string) string {
+	if c != eucJP {
+		return ""
+	}
+
+	var kana, foreign int
+	for _, r := range strings.Map(dropASCII, c.decode(invalidLines(sample))) {
+		foreign++
+		if unicode.In(r, unicode.Hiragana, unicode.Katakana) {
+			kana++
+		}
+	}
+	if 5*kana >= foreign { // Korean chat has some single letters, such as ㅋ, with the bytes of kana.
+		return ""
+	}
+	return ". The text could also be Chinese or Korean, which need --encoding gbk, big5 or euc-kr"
+}
+
 // areGarbled reports whether texts are Japanese that has been decoded as Windows-1252.
 func areGarbled(texts []string) bool {
 	const undefined = "\x8f" // one of the bytes that Windows-1252 loses
