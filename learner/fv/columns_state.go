@@ -3,6 +3,7 @@ package fv
 import (
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -17,6 +18,14 @@ type columnsState struct {
 
 // AppendMedians answers get_example for columns.ExampleHandler.
 func (s columnsState) AppendMedians(b []byte) []byte { return s.columns.AppendMedians(b) }
+
+// Declare implements declarations.Reader.
+func (s columnsState) Declare(cfg *config.Value) (use func(), err error) {
+	return s.columns.Declare(cfg)
+}
+
+// Empty implements declarations.Reader.
+func (s columnsState) Empty() bool { return s.columns.Empty() }
 
 // Version implements engine.Mixable.
 func (s columnsState) Version() uint64 { return s.weights.Version() }

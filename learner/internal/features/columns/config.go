@@ -56,3 +56,19 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 	}
 	return all, cfg.Without("columns"), nil
 }
+
+// Declare implements declarations.Reader.
+func (t *Table) Declare(cfg *config.Value) (use func(), err error) {
+	if *t.declared.Load() == nil { // its keys are not those of data
+		return func() {}, nil
+	}
+	all, _, err := Split(cfg)
+	return func() { t.declared.Store(&all) }, err
+}
+
+// Empty implements declarations.Reader.
+func (t *Table) Empty() bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.rows == 0
+}

@@ -11,8 +11,9 @@ import (
 // layout is what follows from the keys of a datum: the order of its values, and their columns.
 // Most data have the same keys as the previous one, which saves sorting them and looking them up.
 type layout struct {
-	table *Table // nil if the layout cannot be reused
-	slots []slot // ordered by column, and then by index
+	table    *Table    // nil if the layout cannot be reused
+	declared *Declared // of the table, when the slots were made
+	slots    []slot    // ordered by column, and then by index
 
 	nums, strings [][]byte // the keys in the order of the datum
 	text          []byte   // their memory
@@ -63,6 +64,9 @@ func (s *slot) value(d *datum.Datum) value {
 	return v
 }
 
+// belongsTo reports whether the layout was made for a table with its present declarations.
+func (l *layout) belongsTo(t *Table) bool { return l.table == t && l.declared == t.declared.Load() }
+
 // fits reports whether a datum has the keys of the layout, in the same order, and only finite
 // numbers.
 func (l *layout) fits(d *datum.Datum) bool {
@@ -95,13 +99,14 @@ func (l *layout) keep(list [][]byte, key []byte) [][]byte {
 // arrange makes the layout that of a datum. It does not look up rows, so the table need not be
 // locked.
 func (l *layout) arrange(t *Table, d *datum.Datum) {
-	if l.table == t && l.fits(d) {
+	if l.belongsTo(t) && l.fits(d) {
 		return
 	}
+	l.declared = t.declared.Load()
 	l.table, l.nums, l.strings, l.text = t, l.nums[:0], l.strings[:0], l.text[:0]
 	l.slots = slices.Grow(l.slots[:0], len(d.Nums)+len(d.Strings)+len(d.Binaries))
 	add := func(key []byte, i int, f form) {
-		l.slots = append(l.slots, slot{index: int32(i), base: int32(t.base(key)), form: f, row: -1})
+		l.slots = append(l.slots, slot{index: int32(i), base: int32(l.declared.base(key)), form: f, row: -1})
 	}
 	for i, p := range d.Strings {
 		add(p.Key, i, stringForm)
@@ -132,7 +137,7 @@ func (l *layout) arrange(t *Table, d *datum.Datum) {
 		s := &l.slots[i]
 		key := s.key(d)
 		if first == nil || string(key[:s.base]) != string(first.key(d)[:first.base]) {
-			first, s.declaration = s, t.declared.of(key[:s.base])
+			first, s.declaration = s, l.declared.of(key[:s.base])
 		}
 		l.sorted = l.sorted && s.index == next[s.form]
 		next[s.form]++
@@ -142,9 +147,9 @@ func (l *layout) arrange(t *Table, d *datum.Datum) {
 }
 
 // base returns the length of a key without indexes, unless it is declared with them.
-func (t *Table) base(key []byte) int {
+func (all Declared) base(key []byte) int {
 	n := cell.Base(key)
-	if n < len(key) && t.declared[string(key)].kind != cell.Unknown {
+	if n < len(key) && all[string(key)].kind != cell.Unknown {
 		return len(key)
 	}
 	return n

@@ -29,7 +29,7 @@ func (t *Table) isPlain(slots []slot) bool {
 func (t *Table) ReadPlain(d *datum.Datum, r *Row) *datum.Datum {
 	r.Release()
 	l := &r.layout
-	if l.table != t || !l.plain || r.epoch != t.epoch.Load() || !l.fits(d) {
+	if !l.belongsTo(t) || !l.plain || r.epoch != t.epoch.Load() || !l.fits(d) {
 		return nil
 	}
 	r.plain = d

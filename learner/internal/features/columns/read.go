@@ -22,7 +22,7 @@ type column struct {
 }
 
 func (t *Table) column(key []byte) column {
-	return t.columnAt(key, t.find(key), t.declared.of(key))
+	return t.columnAt(key, t.find(key), t.declared.Load().of(key))
 }
 
 // columnAt returns the column in a row, which may be -1.

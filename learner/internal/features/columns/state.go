@@ -132,7 +132,8 @@ func (t *Table) AppendList(b []byte) []byte {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	keys := slices.DeleteFunc(slices.Clone(t.summaries.IDs()), func(id string) bool { return id == string(allData) })
-	keys = slices.AppendSeq(keys, maps.Keys(t.declared))
+	declarations := *t.declared.Load()
+	keys = slices.AppendSeq(keys, maps.Keys(declarations))
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
 	b = mpack.AppendArrayHeader(b, len(keys))
@@ -142,7 +143,7 @@ func (t *Table) AppendList(b []byte) []byte {
 			s, _ = t.summaries.Value(int(row))
 		}
 		kind, declared := s.kind(), false
-		if d, ok := t.declared[key]; ok {
+		if d, ok := declarations[key]; ok {
 			kind, declared = d.kind, true
 		}
 		if kind != cell.Number && kind != cell.Time {

@@ -27,7 +27,7 @@ type Table struct {
 	Edition edition.Edition
 	Example Example
 
-	declared Declared
+	declared atomic.Pointer[Declared]
 	literal  bool
 
 	mu        sync.RWMutex
@@ -57,9 +57,11 @@ var allData = []byte("\x00")
 // maxKey is the length of the longest key that is recorded.
 const maxKey = 256
 
-// New returns a table that has learned nothing.
+// New returns a table that has learned nothing. declared is nil if its keys are not those of data.
 func New(declared Declared) *Table {
-	return &Table{declared: declared, summaries: shared.New(summaries), all: -1}
+	t := &Table{summaries: shared.New(summaries), all: -1}
+	t.declared.Store(&declared)
+	return t
 }
 
 // NewLiteral is like New for converters with rules, which treat strings and numbers differently.

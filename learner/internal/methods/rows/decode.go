@@ -37,7 +37,7 @@ type Reader struct {
 }
 
 // NewReader returns a reader for a model with some declarations.
-func NewReader(d Declarations) *Reader { return &Reader{keys: keys{declarations: d}} }
+func NewReader(s *Source) *Reader { return &Reader{keys: keys{source: s, declarations: s.Load()}} }
 
 // value is a value as it was sent.
 type value struct {

@@ -25,7 +25,7 @@ const (
 // Handlers makes the handlers of a model that learns heads of type H, such as labels. The functions that
 // they call have the model locked, and get a scratch S that later calls reuse.
 type Handlers[H, S any] struct {
-	Declarations Declarations
+	Declarations *Source
 	Head         func(r *mpack.Reader) (H, error)
 	Pending      *waiting.Store
 	Evaluation   prequential.Evaluation[H] // nil if it is off
@@ -230,7 +230,7 @@ func (h *Handlers[H, S]) Weight(datum []byte) float64 {
 
 // weighted reports whether a column states the weight.
 func (h *Handlers[H, S]) weighted() bool {
-	for _, c := range h.Declarations {
+	for _, c := range *h.Declarations.Load() {
 		if c.Kind == cell.Weight {
 			return true
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
@@ -31,6 +32,16 @@ func Declare(cfg *config.Value) (Declarations, error) {
 		weight = i
 	}
 	return byKey, nil
+}
+
+// Source has the declarations that readers follow. They may change between two data.
+type Source struct{ atomic.Pointer[Declarations] }
+
+// NewSource returns a source with its first declarations.
+func NewSource(d Declarations) *Source {
+	s := new(Source)
+	s.Store(&d)
+	return s
 }
 
 // Key is a key of some data. It belongs to the Reader that has met it. The fields that each value needs
@@ -64,7 +75,8 @@ func (k *Key) Declared() bool { return k.kind != cell.Unknown && !k.guessed }
 // keys finds the Key for a name. Most data have their keys in the same order, so readers try the
 // successor of the previous key first.
 type keys struct {
-	declarations Declarations
+	source       *Source
+	declarations *Declarations // by which the keys were made
 	byName       map[string]*Key
 	bytes        int // of the names and their Keys
 	start        Key // precedes the first key of a datum
@@ -97,7 +109,7 @@ func (k *keys) named(name []byte) *Key {
 	}
 	key := &Key{Name: string(name), Hash: Hash(0, name), spelling: &usualSpelling}
 	key.Array = key
-	if d := k.declarations[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
+	if d := (*k.declarations)[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
@@ -118,16 +130,16 @@ func (k *keys) named(name []byte) *Key {
 // inIgnored reports whether the configuration declares an object around a key as ignored.
 func (k *keys) inIgnored(name string) bool {
 	for parent := range cell.Parents(name) {
-		if d := k.declarations[parent]; d != nil && d.Kind == cell.Ignored && !d.Guessed && !d.Target {
+		if d := (*k.declarations)[parent]; d != nil && d.Kind == cell.Ignored && !d.Guessed && !d.Target {
 			return true
 		}
 	}
 	return false
 }
 
-// trim forgets all keys if there are too many.
+// trim forgets all keys if there are too many, or if the declarations have changed.
 func (k *keys) trim() {
-	if k.bytes > keptKeys {
-		*k = keys{declarations: k.declarations}
+	if present := k.source.Load(); k.bytes > keptKeys || present != k.declarations {
+		*k = keys{source: k.source, declarations: present}
 	}
 }

@@ -1,6 +1,6 @@
 // Package rows resolves encoded data to typed columns for edition 3 of the method adaptive. Files,
 // RPC, HTTP and embedded engines all reach a model through it. How a datum is read depends only on
-// the declarations of the configuration, so no lock is needed.
+// the declarations of the columns, so no lock is needed.
 package rows
 
 import (

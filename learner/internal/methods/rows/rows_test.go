@@ -45,7 +45,7 @@ func reader(t testing.TB, columns string) *Reader {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return NewReader(declarations)
+	return NewReader(NewSource(declarations))
 }
 
 // describe reads a datum, which is followed by other bytes, and lists its values.

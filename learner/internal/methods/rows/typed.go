@@ -36,7 +36,7 @@ type typedBatch[H any] struct {
 
 // NewBatch returns an empty batch that the handler of Train can learn. head converts a truth, and may
 // reuse the memory of an earlier head.
-func NewBatch[H any](d Declarations, ahead Lookahead, head func(truth typed.Value, spare H) (H, error)) typed.Batch {
+func NewBatch[H any](d *Source, ahead Lookahead, head func(truth typed.Value, spare H) (H, error)) typed.Batch {
 	return &typedBatch[H]{reader: NewReader(d), ahead: ahead, head: head}
 }
 

@@ -9,16 +9,16 @@ import (
 
 // Model gives access to what a model knows about its examples. Its functions lock the model themselves.
 type Model struct {
-	Declarations rows.Declarations
-	Columns      func() ([]byte, error) // returns the result of get_columns without optional fields
-	Describe     func(*Examples)        // nil unless the engine is a Describer
+	Config   func() *config.Value   // returns a valid one with the present declarations
+	Columns  func() ([]byte, error) // returns the result of get_columns without optional fields
+	Describe func(*Examples)        // nil unless the engine is a Describer
 }
 
-// NewModel returns the model for a valid configuration, without its functions. It fails for an edition without columns.
+// NewModel returns the model for a valid configuration, without its other functions. It fails for an edition without columns.
 func NewModel(cfg *config.Value) (m Model, ok bool) {
 	e, _, _ := edition.Read(cfg)
-	declarations, err := rows.Declare(cfg)
-	return Model{Declarations: declarations}, e >= edition.Second && err == nil
+	_, err := rows.Declare(cfg)
+	return Model{Config: func() *config.Value { return cfg }}, e >= edition.Second && err == nil
 }
 
 // Compare compares an encoded list of data with the examples. It ignores those beyond the limits of a window.
@@ -48,7 +48,12 @@ func (m *Model) summarize(data [][]byte) (*queries, error) {
 		return nil, err
 	}
 
-	q := summarize(data, m.Declarations, columns, learned)
+	declarations, err := rows.Declare(m.Config())
+	if err != nil {
+		return nil, err
+	}
+
+	q := summarize(data, declarations, columns, learned)
 	if m.Describe == nil {
 		return q, nil
 	}

@@ -50,7 +50,7 @@ func summarize(data [][]byte, declarations rows.Declarations, columns []Examples
 		q.columns[columns[i].Key] = &column{examples: &columns[i]}
 	}
 
-	reader := rows.NewReader(declarations)
+	reader := rows.NewReader(rows.NewSource(declarations))
 	var row rows.Row
 	for _, datum := range data {
 		if reader.Read(nil, new(mpack.NewReader(datum)), &row) == nil {

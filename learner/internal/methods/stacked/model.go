@@ -29,7 +29,7 @@ func Wanted(cfg *config.Value) bool {
 
 // Options are what a model is built from.
 type Options struct {
-	Declarations rows.Declarations
+	Declarations *rows.Source
 	Regression   bool
 	Linear       bool // whether there is no network
 	Shared       bool // whether the model takes part in MIX
@@ -47,9 +47,11 @@ type Options struct {
 // parameter. Errors are those of package config.
 func Configure(cfg *config.Value, env engine.Env, more func(parameter *config.Reader)) (o Options, err error) {
 	o.Shared, o.Log = env.Cluster, env.Log
-	if o.Declarations, err = rows.Declare(cfg); err != nil {
+	declarations, err := rows.Declare(cfg)
+	if err != nil {
 		return o, err
 	}
+	o.Declarations = rows.NewSource(declarations)
 
 	top := config.Read(cfg.Without("edition").Without("columns").Without("converter").Without("method"), "")
 	given := top.OptAny("parameter")
@@ -223,7 +225,22 @@ func (m *Model) Settle() {
 
 // AppendColumns appends the answer of get_columns.
 func (m *Model) AppendColumns(b []byte) []byte {
-	return m.catalog.appendList(b, m.options.Declarations)
+	return m.catalog.appendList(b, *m.options.Declarations.Load())
+}
+
+// Declare implements declarations.Reader.
+func (m *Model) Declare(cfg *config.Value) (use func(), err error) {
+	d, err := rows.Declare(cfg)
+	return func() { m.options.Declarations.Store(&d) }, err
+}
+
+// Empty implements declarations.Reader.
+func (m *Model) Empty() bool { return m.rows() == 0 }
+
+// HasLearned reports whether a row had a key. By this method, a node knows that declarations may be guessed.
+func (m *Model) HasLearned(key string) bool {
+	_, ok := m.catalog.numbers[key]
+	return ok
 }
 
 // Examples returns the number of learned rows.

@@ -11,8 +11,8 @@ import (
 
 // Targets that keep growing move their scale all the time. A refit for each move would cost far more than the rows themselves.
 func TestRefitsStayWithinTheirBudget(t *testing.T) {
-	m := New(Options{Regression: true, Linear: true})
-	reader := rows.NewReader(nil)
+	m := New(Options{Declarations: rows.NewSource(nil), Regression: true, Linear: true})
+	reader := rows.NewReader(rows.NewSource(nil))
 	var row rows.Row
 	var s Scratch
 	most := 0.0
