@@ -216,7 +216,14 @@ func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Se
 		if err != nil {
 			return fmt.Errorf("%s: %w", server.Identity.Addr(), err)
 		}
-		if err := to.model(before.Cluster, server, before.config, model); err != nil {
+
+		config := before.config
+		if s.Config != nil {
+			if config, err = s.Config(ctx, server.Identity.Addr()); err != nil {
+				return fmt.Errorf("%s: %w", server.Identity.Addr(), err)
+			}
+		}
+		if err := to.model(before.Cluster, server, config, model); err != nil {
 			return finalError{err}
 		}
 	}

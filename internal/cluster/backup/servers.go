@@ -24,6 +24,9 @@ type Servers struct {
 	Hold string
 	// Copy, unless it is nil, gets the model of a server for a backup, after the servers have shared their updates.
 	Copy func(ctx context.Context, addr string) ([]byte, error)
+	// Config, unless it is nil, gets the configuration of the model that has just been copied from a server. Its
+	// declarations can differ from those of the cluster.
+	Config func(ctx context.Context, addr string) (string, error)
 
 	// Partial lets Save continue after a model has failed, for a partial backup.
 	Partial bool

@@ -288,3 +288,19 @@ func TestIDsPassThoseOfBackup(t *testing.T) {
 		}
 	})
 }
+
+func TestBackupHasTheModelsDeclarations(t *testing.T) {
+	onSite(t, func(x *site) {
+		const own = graphConfig + " "
+		x.Config = func(context.Context, string) (string, error) { return own, nil }
+		_, err := x.backUp(x.cluster)
+		x.must(err)
+
+		a, err := Open(x.file)
+		x.must(err)
+		defer a.Close()
+		if got, err := a.Config(x.cluster); got != own {
+			t.Errorf("the configuration is %q: %v", got, err)
+		}
+	})
+}

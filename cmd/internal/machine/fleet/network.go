@@ -84,5 +84,17 @@ func (n Network) Children(ctx context.Context, agent string) ([]visor.Child, err
 
 // Servers returns the servers of all clusters, which the caller must close.
 func (n Network) Servers(c coord.Coordinator) *backup.Servers {
-	return backup.Connect(c, mix.NewClientWithDial(n.Certs, n.Dial))
+	servers := backup.Connect(c, mix.NewClientWithDial(n.Certs, n.Dial))
+	servers.Config = n.config
+	return servers
+}
+
+// config returns the configuration of a server, with the declarations of its model.
+func (n Network) config(ctx context.Context, addr string) (string, error) {
+	result, err := n.Call(ctx, addr, "get_config", "")
+	if err != nil {
+		return "", err
+	}
+	r := mpack.NewReader(result)
+	return r.String()
 }

@@ -169,6 +169,8 @@ func (s *servers) Save(ctx context.Context, path string, room func(int64) error)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	sizes := map[string]int64{} // by server, since a backup may begin again
+	configs := map[string]string{}
+	all.Config = func(_ context.Context, addr string) (string, error) { return configs[addr], nil }
 	all.Hold, all.Copy = s.request.Hold, func(ctx context.Context, addr string) ([]byte, error) {
 		r, err := s.report(ctx, addr)
 		if err != nil {
@@ -186,6 +188,7 @@ func (s *servers) Save(ctx context.Context, path string, room func(int64) error)
 			return nil, err
 		}
 		examples, sizes[addr] = r.Examples, int64(len(model))
+		configs[addr] = r.Config
 		var size int64
 		for _, n := range sizes {
 			size += n
