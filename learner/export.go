@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // exports has a copy of a standalone node's model while a command reads it. That needs neither a version nor the disk.
@@ -38,14 +37,14 @@ func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.C
 			return versions.Copy{}, err
 		}
 	}
-	model, err := n.files.Copies.Get(ctx)
+	head, model, err := n.copyFile(ctx, "export")
 	if err != nil {
 		return versions.Copy{}, err
 	}
 	id := rand.Text()
 	e.id = id
 	e.model, e.release = model.Bytes, model.Release
-	e.head = modelfile.Head(n.system("export"), e.model)
+	e.head = head
 	e.expiry = time.AfterFunc(exportPause, func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()

@@ -13,13 +13,14 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/internal/wire/export"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -109,9 +110,12 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 		return "", err
 	}
 	n.log.Info("starting save to " + path)
-	system := n.system(id)
-	if err := n.files.Save(ctx, path, system); err != nil {
-		return "", err
+	var system modelfile.System
+	for current := false; !current; current = system.Config == n.modelConfig() { // a load or clear may change the declarations
+		system = n.system(id)
+		if err := n.files.Save(ctx, path, system); err != nil {
+			return "", err
+		}
 	}
 	n.files.saved.Store(&event{system.Time, path, id})
 	n.log.Info("saved to " + path)
@@ -120,19 +124,33 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 
 // exportTo passes the content of a model file with an id to a receiver.
 func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
-	model, err := n.files.Copies.Get(ctx)
+	head, model, err := n.copyFile(ctx, id)
 	if err != nil {
 		return err
 	}
 	defer model.Release()
 
-	receive(modelfile.Head(n.system(id), model.Bytes), model.Bytes)
+	receive(head, model.Bytes)
 	return nil
+}
+
+// copyFile returns the two parts of a model file with an id. The model must be released.
+func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
+	for {
+		system := n.system(id)
+		if model, err = n.files.Copies.Get(ctx); err != nil {
+			return nil, nil, err
+		}
+		if system.Config == n.modelConfig() {
+			return modelfile.Head(system, model.Bytes), model, nil
+		}
+		model.Release() // a load or clear has changed the declarations meanwhile
+	}
 }
 
 // system describes a file with the node's model that is written now.
 func (n *Node) system(id string) modelfile.System {
-	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.configText}
+	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.modelConfig()}
 }
 
 // load handles the method load, which replaces the model with a saved one. If
@@ -210,11 +228,17 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
-	otherZones := !declared.SameZones(f.System.Config, n.configText)
-	otherDates := !declared.SameDateNotations(f.System.Config, n.configText)
-	id := f.System.ID // so that the file is not kept in memory
+	declarations := n.stored.Declarations
+	own, err := declarations.For(f.System.Config)
+	if err != nil {
+		return nil, modelfile.Broken(err)
+	}
+
+	learned, _ := config.Parse([]byte(f.System.Config)) // modelIn has checked it
+	id := f.System.ID                                   // so that the file is not kept in memory
 	return func() {
 		replace()
+		declarations.Use(own)
 		if notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
@@ -222,14 +246,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		n.second.missing.Store(true)
 		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
-		if otherZones {
-			n.log.Warn(path + " declares other time zones than the server's configuration, which still applies. " +
-				"To use the file's zones, start a server from the file")
-		}
-		if otherDates {
-			n.log.Warn(path + " declares other notations of dates than the server's configuration, so the model may not understand the dates of queries. " +
-				"Start a server from the file, or learn the file with --dates none")
-		}
+		declarations.Report(n.log, learned)
 	}, nil
 }
 
@@ -272,8 +289,8 @@ func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 }
 
 // getConfig handles the method get_config, which returns the text of the
-// configuration.
+// configuration with the model's declarations.
 func (n *Node) getConfig(c *engine.Call) error {
-	c.Out = mpack.AppendRaw(c.Out, n.configText)
+	c.Out = mpack.AppendRaw(c.Out, n.modelConfig())
 	return nil
 }

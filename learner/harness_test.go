@@ -27,6 +27,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/classifier"
+	"github.com/jubatus/jubatus-go/learner/clustering"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/graph"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -51,7 +52,8 @@ const (
 
 // factories are the engines of test nodes. That of type stat is a fake.
 var factories = map[string]engine.Factory{
-	"classifier": classifier.New, "graph": graph.New, "nearest_neighbor": nearestneighbor.New, "recommender": recommender.New, "stat": newSums,
+	"classifier": classifier.New, "clustering": clustering.New,
+	"graph": graph.New, "nearest_neighbor": nearestneighbor.New, "recommender": recommender.New, "stat": newSums,
 }
 
 // journal is a log that tests look into.

@@ -113,7 +113,7 @@ func (h *history) importFirstModel(ctx context.Context) {
 		return
 	}
 
-	f := versions.ModelFile{Path: path, Config: h.n.configText}
+	f := versions.ModelFile{Path: path, Config: h.n.modelConfig()}
 	h.n.model.RLock()
 	if e, ok := h.n.engine.(counted); ok {
 		f.Examples = e.Examples()

@@ -53,7 +53,7 @@ type Node struct {
 	replica     *replica.Replica
 	journal     replica.Journal
 	durable     *durable.Store // the journal; nil if what the node learns is only in memory
-	config      *config.Value
+	config      *config.Value  // as it was given; stored.Declarations has that of the present model
 	configText  string
 	configPath  string // as get_status reports it
 	engine      engine.Engine

@@ -249,7 +249,7 @@ func (n *Node) build(text, source string, remote bool) error {
 		n.log.Warn(warning)
 	}
 	n.config, n.configText = v, text
-	n.engine, n.stored = e, positioned.Wrap(e)
+	n.engine, n.stored = e, positioned.Configured(e, text, v)
 	n.replica = replica.New(n.stored, &n.model, &n.common)
 	return nil
 }

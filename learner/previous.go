@@ -94,7 +94,10 @@ func (n *Node) writeEmpty(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return path, modelfile.Detailed(modelfile.Write(path, files.Private, n.system("version"), e.Pack(nil)))
+
+	system := n.system("version")
+	system.Config = n.configText // the declarations of the present model are not those of an empty one
+	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
 // replay does in this process what Options.Checkpoint does in another.

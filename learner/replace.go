@@ -106,7 +106,10 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	if err != nil {
 		return err
 	}
-	if err := modelfile.Write(path, files.Private, n.system("checkpoint"), model.Rest()); err != nil {
+
+	system := n.system("checkpoint")
+	system.Config = n.configFor(f.System.Config)
+	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
 		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // which names the cause
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/skew"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -35,6 +36,7 @@ func (n *Node) bindSkew() {
 		return
 	}
 
+	model.Config = func() *config.Value { return n.stored.Declarations.Present().Value }
 	model.Columns = func() ([]byte, error) {
 		call := &engine.Call{Context: context.Background()}
 		call.Begin(&n.model, service.Analysis)

@@ -129,14 +129,14 @@ func (n *Node) fits(config string) bool {
 // keep returns the RPC handler of an engine's method. If the node has a state directory, what
 // calls change is recorded there before they are answered.
 func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
+	if !durable.Records(m) {
+		return n.rereading(n.handler(m, h))
+	}
 	if n.durable == nil {
 		if m.Name == "clear" {
 			h = n.clear(h)
 		}
 		return n.handler(m, n.advancing(m, h, h))
-	}
-	if !durable.Records(m) {
-		return n.handler(m, h)
 	}
 	handle := n.handler(m, n.advancing(m, h, func(c *engine.Call) error {
 		return replay.Record(n.durable, m.Name, n.durable.NextCall(), c, h)

@@ -53,7 +53,7 @@ func (n *Node) reportModel() (r versions.Report, err error) {
 	t := n.tally
 	r = versions.Report{
 		Run: t.run, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
-		Config: n.configText, Fresh: n.durable != nil && n.durable.Fresh(), Quality: map[string]float64{},
+		Config: n.modelConfig(), Fresh: n.durable != nil && n.durable.Fresh(), Quality: map[string]float64{},
 	}
 	for _, f := range n.report().quality {
 		if qualityFigures[f.Name] {

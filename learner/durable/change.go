@@ -3,16 +3,14 @@ package durable
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // adjustable lists, by type of server, the parameters that only affect what follows: what the
@@ -26,7 +24,7 @@ var adjustable = map[string][]string{
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
 // the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
-// zones and notations of times, which "jubatus learn" infers from each run's data, and the options of the recommender "items".
+// declarations that "jubatus learn" infers from each run's data, and the options of the recommender "items".
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -39,32 +37,9 @@ func keeps(typ string, before, after *config.Value) bool {
 		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 	}
 
-	// Without its notation, a column of dates has another kind or no declaration.
-	dated := declared.DateNotations(before)
-	maps.Copy(dated, declared.DateNotations(after))
-
-	p, before := fixed(withoutTimes(itemsconfig.Without(before), dated))
-	q, after := fixed(withoutTimes(itemsconfig.Without(after), dated))
-	return config.Equal(p, q) && config.Equal(before, after)
-}
-
-// withoutTimes returns a configuration without some columns of dates, and without the zones of the others. It does not change c.
-func withoutTimes(c *config.Value, dated map[string]cell.DateNotation) *config.Value {
-	columns, ok := c.Member("columns")
-	if !ok {
-		return c
-	}
-	plain := *columns
-	plain.Members = slices.DeleteFunc(slices.Clone(columns.Members), func(m config.Member) bool { return dated[m.Name] != cell.ISOOnly })
-	for i, column := range plain.Members {
-		plain.Members[i].Value = column.Value.Without("zone")
-	}
-
-	rest := c.Without("columns")
-	if len(plain.Members) > 0 {
-		rest.Members = append(rest.Members, config.Member{Name: "columns", Value: &plain})
-	}
-	return rest
+	p, a := fixed(itemsconfig.Without(before).Without("columns"))
+	q, b := fixed(itemsconfig.Without(after).Without("columns"))
+	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
 }
 
 // Keeps reports whether the model of a type of server stays valid when its configuration
@@ -112,17 +87,48 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 		err = old.checkpoints.packTo(next)
 	}
 	if err == nil {
-		r.origin, err = r.checkpoints.load(next, other.text)
+		r.origin, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
 	}
 	if err != nil {
 		return 0, err
 	}
 	r.Log.Info("the configuration has changed, and the model is kept")
-	if !declared.SameZones(other.text, r.Text) {
-		r.Log.Warn("the time zones of the columns have changed, but the model has learned its hours in the earlier ones")
-	}
-	if !declared.SameDateNotations(other.text, r.Text) {
-		r.Log.Warn("the notations of dates have changed, but the model has learned its dates as they were read before")
-	}
 	return next, r.checkpoints.packTo(next)
+}
+
+// opens reports whether the engine can replay the journal after a checkpoint, once it has that checkpoint's declarations.
+func (c *checkpointer) opens(f *modelfile.File) bool {
+	saved, err := config.Parse([]byte(f.System.Config))
+	if err != nil || !declared.Compatible(saved, c.Config) {
+		return false
+	}
+	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
+}
+
+// redeclare gives a restored model the declarations with which it continues. If these are not those of the journal,
+// it writes a checkpoint, whose next record is next.
+func (r *restorer) redeclare(next uint64) error {
+	changed, err := r.useRestoredDeclarations()
+	if err != nil {
+		return fmt.Errorf("the declarations of the model in %s: %w", r.Dir, err)
+	}
+	if !changed {
+		return nil
+	}
+	return r.checkpoints.packTo(next)
+}
+
+func (r *restorer) useRestoredDeclarations() (changed bool, err error) {
+	r.Model.Lock()
+	defer r.Model.Unlock()
+	state := r.rec.declarations
+	learned := state.Present().Value
+	wanted, err := state.ForRestored()
+	if err != nil {
+		return false, err
+	}
+
+	state.Use(wanted)
+	state.Report(r.Log, learned)
+	return !declared.Same(learned, wanted.Value), nil
 }

@@ -25,6 +25,7 @@ type snapshot struct {
 	checkpointed
 	start        time.Time
 	model, state []byte // state is what the model lacks
+	config       string // with the model's declarations
 }
 
 // copy begins a segment of the journal, and copies the model. The gate is shut.
@@ -55,6 +56,7 @@ func (c *checkpointer) pack(x checkpointed, m memory) (s snapshot, err error) {
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.since}
 	s.state = engine.AppendState(o.append(nil), c.Engine)
 	s.model = c.Engine.Pack(b)
+	s.config = c.rec.declarations.Present().Text
 	s.size, s.mixed, s.paused = int64(len(s.model)+len(s.state)), o.Shared.Changes, x.paused+time.Since(s.start)
 	return s, nil
 }
@@ -69,7 +71,7 @@ func (c *checkpointer) write(s snapshot) error {
 		}
 	}
 	s.at = c.Now()
-	system := modelfile.System{Time: s.at.Unix(), Type: c.Service.Type, ID: "checkpoint", Config: c.Text}
+	system := modelfile.System{Time: s.at.Unix(), Type: c.Service.Type, ID: "checkpoint", Config: s.config}
 	if err := checkpoint.Write(c.Dir, s.next, system, s.model, s.state); err != nil {
 		return err
 	}
@@ -132,9 +134,14 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	if err := f.CheckType(c.Service.Type); err != nil {
 		return "", fmt.Errorf("the state directory %s belongs to another server: %w", c.Dir, err)
 	}
-	if text := f.System.Config; text != other && f.Check(c.Service.Type, c.Text, c.Config) != nil {
+	if text := f.System.Config; text != other && !c.opens(f) {
 		return "", &configError{c.Dir, c.Service.Type, text}
 	}
+	learned, err := c.rec.declarations.Exactly(f.System.Config)
+	if err != nil {
+		return "", fmt.Errorf("checkpoint %d in %s cannot be loaded: %w", next, c.Dir, err)
+	}
+
 	var o Origin
 	r, err := f.Model()
 	if err == nil {
@@ -145,6 +152,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 			rest := mpack.NewReader(state)
 			if err = o.read(&rest); err == nil {
 				c.rec.reset(commit, o.Shared, o.since)
+				c.rec.declarations.Use(learned)
 				err = engine.ReadState(&rest, c.Engine)
 			}
 		}

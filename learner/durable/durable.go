@@ -112,10 +112,12 @@ func New(o Options) *Store {
 	if o.Locked == nil {
 		o.Locked = func() error { return nil }
 	}
-	o.Engine = positioned.Wrap(o.Engine)
+	stored := positioned.Configured(o.Engine, o.Text, o.Config)
+	o.Engine = stored
 	s := &Store{Options: o}
 	s.directory = directory{Options: &s.Options}
 	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), changed: make(chan struct{}, 1)}
+	s.recorder.declarations = stored.Declarations
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.recorder, requests: make(chan chan<- error)}
 	s.restorer = restorer{Options: &s.Options, rec: &s.recorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {
@@ -166,6 +168,9 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		err = s.restorer.move(ctx, next)
 	}
 	if err == nil {
+		err = s.restorer.redeclare(next)
+	}
+	if err == nil {
 		err = s.recorder.open(next, s.restorer.sent, s.restorer.imported)
 	}
 	if err != nil {
@@ -177,7 +182,12 @@ func (s *Store) tryOpen(ctx context.Context) error {
 }
 
 // Restore only restores the model from the directory. The store cannot be opened afterwards.
-func (s *Store) Restore(ctx context.Context) error { return s.offline(ctx, toRead) }
+// Text then has the model's declarations.
+func (s *Store) Restore(ctx context.Context) error {
+	err := s.offline(ctx, toRead)
+	s.Text = s.recorder.declarations.Present().Text
+	return err
+}
 
 // Repeat restores the model from the directory and writes a checkpoint of it. The store cannot
 // be opened afterwards. If a MIX has not ended, the checkpoint has the model before it: models do

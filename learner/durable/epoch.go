@@ -21,17 +21,30 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 	if c.Method, c.Outside = clearing, mpack.AppendUint(nil, r.Shared.Clears); reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
+	if r.declarations.Variable() { // the server may have another configuration when it replays the records after this one
+		c.N = 0 // so that earlier releases ignore the text
+		c.Args = []byte(r.declarations.Present().Text)
+	}
 	r.since = r.journal.Stats().Next
 	r.record(c)
 }
 
 // repeatClear follows the replay of a record that recordClear has written. The model is locked.
 func (r *recorder) repeatClear(number uint64, c engine.Change) error {
+	learned := r.declarations.Present() // which earlier releases have kept
+	if c.N == 0 && len(c.Args) > 0 {
+		var err error
+		if learned, err = r.declarations.Exactly(string(c.Args)); err != nil {
+			return fmt.Errorf("the declarations after a clear: %w", err)
+		}
+	}
+
 	outside := mpack.NewReader(c.Outside)
 	epoch, err := outside.Uint64()
 	if r.replica.Cleared(epoch); outside.Len() > 0 {
 		r.replica.ResetVersions()
 	}
+	r.declarations.Use(learned)
 	r.since = number
 	return err
 }
@@ -110,9 +123,10 @@ func (r *recorder) outdate(ctx context.Context) error {
 		r.Model.Unlock()
 		return r.required(r.journal.Commit())
 	}
-	version := r.replica.Current()
+	version, adopted := r.replica.Current(), r.declarations.Present()
 	err := r.replica.Clear(ctx, version.Clears, func() {
 		r.replica.Replace(nil, version)
+		r.declarations.Use(adopted)
 		r.recordClear(engine.Change{}, false)
 	})
 	if err != nil {

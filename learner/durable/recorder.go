@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -20,10 +21,11 @@ import (
 // recorder writes the journal, and knows whether that leads from a checkpoint to the present model.
 type recorder struct {
 	*Options
-	replica *replica.Replica
-	gate    gate
-	calls   atomic.Uint64 // the number of the last one; the first is random, so that each is unique
-	changed chan struct{} // wakes a resting checkpointer
+	replica      *replica.Replica
+	declarations *declarations.State
+	gate         gate
+	calls        atomic.Uint64 // the number of the last one; the first is random, so that each is unique
+	changed      chan struct{} // wakes a resting checkpointer
 
 	// bestEffort is set for the directory of an agent. While that cannot be written, changes are accepted without
 	// records, and a checkpoint catches up with them later.

@@ -9,7 +9,9 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -103,7 +105,34 @@ func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) 
 	if err != nil {
 		return err
 	}
-	return m.participant.take(ctx, described, commit)
+	own, err := m.declarationsOf(ctx, pool, from)
+	if err != nil {
+		return fmt.Errorf("get the model's declarations: %w", err)
+	}
+	return m.participant.take(ctx, described, func() {
+		commit()
+		m.participant.stored.Declarations.Use(own)
+	})
+}
+
+// declarationsOf returns the configuration for the model of another node. It is called after that was copied: if the
+// other node has replaced it meanwhile, the copy is outdated and will be replaced, too.
+func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
+	state := m.participant.stored.Declarations
+	if !state.Variable() {
+		return state.Given(), nil
+	}
+
+	result, err := pool.Call(ctx, from.Addr(), 0, "get_config", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), m.Name))
+	if err != nil {
+		return nil, err
+	}
+	r := mpack.NewReader(result)
+	learned, err := r.String()
+	if err != nil {
+		return nil, err
+	}
+	return state.For(learned)
 }
 
 // activeEpoch is member.Server.ActiveEpoch. It gets a whole model, because released servers describe theirs in

@@ -32,7 +32,7 @@ func SameZones(a, b string) bool { return a == b || maps.Equal(zones(a), zones(b
 
 // SameDateNotations reports whether two configurations give each column of times the same notation, or none.
 func SameDateNotations(a, b string) bool {
-	return a == b || maps.Equal(DateNotations(parsed(a)), DateNotations(parsed(b)))
+	return a == b || maps.Equal(dateNotations(a), dateNotations(b))
 }
 
 // parsed returns nil for an invalid configuration, which thus has no columns.
@@ -53,9 +53,9 @@ func zones(text string) map[string]string {
 	return byKey
 }
 
-// DateNotations returns those that a configuration declares, by key.
-func DateNotations(cfg *config.Value) map[string]cell.DateNotation {
-	columns, _ := All(cfg)
+// dateNotations returns those that a configuration declares, by key.
+func dateNotations(text string) map[string]cell.DateNotation {
+	columns, _ := All(parsed(text))
 	byKey := map[string]cell.DateNotation{}
 	for _, c := range columns {
 		if c.Dates != cell.ISOOnly {

@@ -172,7 +172,7 @@ func (l *loading) check(c backup.Cluster, record wanted.Record, agents bool) err
 	case err != nil:
 	case t.Restart == "":
 		err = l.servers.Check(l.ctx, l.archive, c)
-	case t.ChangesMoreThanZones() && !slices.Contains(l.archive.Clusters(), c) && !l.hadConfig(t, record):
+	case t.ChangesMoreThanGuesses() && !slices.Contains(l.archive.Clusters(), c) && !l.hadConfig(t, record):
 		err = fmt.Errorf("the model does not fit the cluster's configuration. It was learned with %.2000s\n"+
 			"To replace the configuration, too: jubatus model rollback %s --to FILE", strings.Join(strings.Fields(learned), " "), shell.Quote(t.Name))
 	default:

@@ -9,7 +9,7 @@ import (
 )
 
 // Releases before 1.7.0 learn local dates as texts. A script that trains such a model again may load it into a running
-// server, which would refuse a notation or not apply it. So a run that replaces the model keeps those columns as they were.
+// server before 1.8.0, which would refuse a notation or not apply it. So a run that replaces the model keeps those columns as they were.
 
 // textDatesMark ends the id of a model whose dates are texts for another reason, such as an unproven order. It does not
 // bind the next run.

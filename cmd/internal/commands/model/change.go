@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -217,14 +219,16 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 	if err := r.network.CheckConfig(r.ctx, r.c, m.Model, string(text)); err != nil {
 		return err
 	}
-	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
+	machines, err := wanted.Machines(r.ctx, r.c)
+	if err != nil {
+		return err
+	}
+	kept := keepsModel(m.Type, r.learnedWith(m, string(before)), next, machines)
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
-		if !declared.SameZones(string(before), string(text)) {
-			r.warn("the time zones of the columns change, but the model has learned its hours in the earlier ones")
-		}
-		if !declared.SameDateNotations(string(before), string(text)) {
-			r.warn("the notations of dates change, but the model has learned its dates as they were read before")
+		if present, _ := config.Parse(before); !declared.Same(present, next) {
+			r.warn("the declarations of columns change, but the model has learned with the earlier ones, " +
+				"and keeps those that were inferred (docs/editions.md)")
 		}
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
@@ -262,6 +266,16 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 		return err
 	}
 	return r.awaitConfig(m, string(text))
+}
+
+// keepsModel reports whether the servers on any of some machines keep a model if its configuration changes.
+func keepsModel(typ, learned string, next *config.Value, machines []wanted.Machine) bool {
+	if !durable.Keeps(typ, learned, next) {
+		return false
+	}
+	before, _ := config.Parse([]byte(learned)) // Keeps has checked it
+	earlier := slices.ContainsFunc(machines, func(m wanted.Machine) bool { return version.Before(m.Release, "1.8.0") })
+	return !earlier || declared.CompatibleBefore180(before, next)
 }
 
 // overtaken reports whether replaceConfig is known to fail, because another command has changed the model.

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -30,6 +32,18 @@ func TestOlderMachinesGetWhatTheyAccept(t *testing.T) {
 	} {
 		if got := accepted(whole, func(text string) bool { return strings.Contains(text, unknown) }); got != want {
 			t.Errorf("a machine that rejects %q gets %s, want %s", unknown, got, want)
+		}
+	}
+}
+
+// An earlier server begins an empty model if a guess changes, so the command must not promise to keep it.
+func TestOtherGuessWithEarlierMachine(t *testing.T) {
+	guessing := func(kind string) string { return `{"columns": {"x": {"kind": "` + kind + `", "guessed": true}}}` }
+	next, _ := config.Parse([]byte(guessing("text")))
+	for release, want := range map[string]bool{"1.7.0": false, "1.8.0": true} {
+		machines := []wanted.Machine{{Release: "1.8.0"}, {Release: release}}
+		if keepsModel("classifier", guessing("number"), next, machines) != want {
+			t.Errorf("with a machine of %s: want %t", release, want)
 		}
 	}
 }

@@ -41,8 +41,8 @@ type Target struct {
 // Reconfigures reports whether the model gets another configuration.
 func (t Target) Reconfigures() bool { return t.Restart != "" && t.Restart != t.Config }
 
-// ChangesMoreThanZones is like Reconfigures, but ignores time zones, which "jubatus learn" infers from each run's data.
-func (t Target) ChangesMoreThanZones() bool {
+// ChangesMoreThanGuesses is like Reconfigures, but ignores the declarations that "jubatus learn" infers from each run's data.
+func (t Target) ChangesMoreThanGuesses() bool {
 	return t.Reconfigures() && !fits(t.Model.Type, t.Config, t.Restart)
 }
 
@@ -59,6 +59,14 @@ func Same(a, b string) bool {
 	x, errX := config.Parse([]byte(a))
 	y, errY := config.Parse([]byte(b))
 	return errX == nil && errY == nil && config.Equal(x, y)
+}
+
+// sameColumns reports whether two valid configurations have the same declarations. Servers before release 1.8.0 keep their
+// own when they load a model.
+func sameColumns(a, b string) bool {
+	x, _ := config.Parse([]byte(a))
+	y, _ := config.Parse([]byte(b))
+	return declared.Same(x, y)
 }
 
 // fits reports whether servers with a configuration can load a model that was learned with another.
@@ -88,8 +96,7 @@ func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (
 		return t, err
 	}
 	t.Config = string(stored)
-	sameTimes := declared.SameZones(t.Config, learned) && declared.SameDateNotations(t.Config, learned)
-	needed := !fits(t.Model.Type, t.Config, learned) || !sameTimes
+	needed := !fits(t.Model.Type, t.Config, learned) || !sameColumns(t.Config, learned)
 	switch {
 	case !Same(t.Config, learned) && (exact || needed):
 		t.Restart = learned

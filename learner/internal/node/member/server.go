@@ -35,6 +35,8 @@ type Server struct {
 	Find func(id string) (path string, err error)
 	// Unpack checks and decodes a model. commit replaces the present one, which is locked.
 	Unpack func(f *modelfile.File, source string) (commit func(), err error)
+	// ConfigFor returns the configuration that the server has after it has loaded a model with another.
+	ConfigFor func(learned string) string
 	// Scratch returns a second engine with the model of a file. It returns nil if a server's model can differ from that of
 	// the file after it has loaded that. It may be nil itself.
 	Scratch func(f *modelfile.File) (engine.Engine, error)

@@ -109,7 +109,7 @@ func (f *follower) write(s *staged, file *modelfile.File) error {
 	}
 	system, full := file.System, saves.CheckSpace(dir, 2*int64(s.size)) // with its checkpoint
 	if s.settled {
-		system = modelfile.System{Time: time.Now().Unix(), Type: system.Type, ID: "checkpoint", Config: f.Config}
+		system = modelfile.System{Time: time.Now().Unix(), Type: system.Type, ID: "checkpoint", Config: f.ConfigFor(system.Config)}
 		full = CheckStaging(dir, s.size)
 	}
 	if full != nil {
@@ -160,7 +160,7 @@ func (f *follower) stagedFor(marker uint64) *staged {
 	file, err := modelfile.Read(path)
 	var commit func()
 	if err == nil {
-		file.System.Config = f.Config // the epoch's, or one that fits it
+		file.System.Config = f.ConfigFor(file.System.Config) // the server's own is the epoch's, or one that fits it
 		commit, err = f.Unpack(file, path)
 	}
 	if err != nil {

@@ -1,12 +1,14 @@
 // Package positioned adds to any engine how far its model has learned the partitions of topics. Journals, model files
-// and MIX then carry these positions with the model.
+// and MIX then carry these positions with the model. Its Engine also gives them access to the model's declarations.
 package positioned
 
 import (
 	"maps"
 
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -14,6 +16,8 @@ import (
 type Engine struct {
 	engine.Engine
 	Positions positions.Map // guarded by the model's lock
+
+	Declarations *declarations.State
 }
 
 // Wrap returns an engine with positions, which is the given one if that has them.
@@ -21,7 +25,16 @@ func Wrap(e engine.Engine) *Engine {
 	if wrapped, ok := e.(*Engine); ok {
 		return wrapped
 	}
-	return &Engine{Engine: e, Positions: positions.Map{}}
+	return &Engine{Engine: e, Positions: positions.Map{}, Declarations: declarations.Fixed()}
+}
+
+// Configured is like Wrap for an engine whose configuration is known, so that its declarations can change.
+func Configured(e engine.Engine, text string, cfg *config.Value) *Engine {
+	wrapped := Wrap(e)
+	if wrapped.Declarations.Given().Text == "" {
+		wrapped.Declarations = declarations.New(wrapped.Engine, text, cfg)
+	}
+	return wrapped
 }
 
 // Handlers adds the handler that replays positions.Set.

@@ -85,10 +85,12 @@ func (r *Replica) Adopt(replace func()) {
 	}
 }
 
-// Cleared records that the engine's method clear has begun an epoch (exclusive lock).
+// Cleared records that the engine's method clear has begun an epoch (exclusive lock). The empty model has the
+// declarations of the server's configuration.
 func (r *Replica) Cleared(epoch uint64) {
 	*r.version = changes.Model{Clears: epoch, Changes: r.version.Changes}
 	r.stored.Positions.NoteClear()
+	r.stored.Declarations.Use(r.stored.Declarations.Given())
 }
 
 // NextEpoch returns the epoch that a clear begins in a cluster without a manifest (shared lock).

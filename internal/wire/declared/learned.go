@@ -1,0 +1,183 @@
+package declared
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+// This file decides how a model is read if it has learned with other declarations than its server has.
+
+// Compatible reports whether the columns of two configurations differ only in what "jubatus learn" infers from each
+// run's data: in guesses, zones and dates.
+func Compatible(a, b *config.Value) bool {
+	return allPairs(a, b, func(x, y entry) bool {
+		guesses := x.isGuess() && y.isGuess()
+		times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
+		return guesses || times || differInTimes(x, y)
+	})
+}
+
+// CompatibleBefore180 is Compatible for the servers of releases before 1.8.0, which accept no other guesses.
+func CompatibleBefore180(a, b *config.Value) bool { return allPairs(a, b, differInTimes) }
+
+// Same reports whether two configurations have the same columns.
+func Same(a, b *config.Value) bool { return len(Differences(a, b)) == 0 }
+
+// Differences returns the keys of the columns that two configurations declare differently.
+func Differences(a, b *config.Value) (keys []string) {
+	for _, p := range pairs(a, b) {
+		if !config.Equal(p.first.value, p.second.value) {
+			keys = append(keys, p.key)
+		}
+	}
+	return keys
+}
+
+// Resolve returns a server's configuration with the columns by which it reads a model that has learned with another.
+// guesses reports whether the server's method accepts the option "guessed".
+func Resolve(own, learned *config.Value, guesses bool) *config.Value {
+	choose := chooseUnmarked
+	if guesses {
+		choose = chooseMarked
+	}
+
+	columns := &config.Value{Kind: config.Object}
+	for _, p := range pairs(learned, own) { // the order of a model's columns is that of its table
+		if v := choose(p.second, p.first); v != nil {
+			columns.Members = append(columns.Members, config.Member{Name: p.key, Value: v})
+		}
+	}
+	return with(own, "columns", columns)
+}
+
+// WithNewTimes returns a model's configuration with the columns of times that only a server's declares, unless the model
+// has learned them without a declaration.
+func WithNewTimes(learned, own *config.Value, hasLearned func(key string) bool) *config.Value {
+	columns := &config.Value{Kind: config.Object, Members: slices.Clone(members(learned))}
+	for _, p := range pairs(learned, own) {
+		isNew := p.first.value == nil && !hasLearned(p.key)
+		if isNew && p.second.Kind == cell.Time {
+			columns.Members = append(columns.Members, config.Member{Name: p.key, Value: p.second.value})
+		}
+	}
+	return with(learned, "columns", columns)
+}
+
+// WithColumnsOf returns a configuration with the columns of another.
+func WithColumnsOf(cfg, other *config.Value) *config.Value {
+	if columns, ok := other.Member("columns"); ok {
+		return with(cfg, "columns", columns)
+	}
+	return cfg.Without("columns")
+}
+
+// chooseMarked returns the declaration of a column, or nil, if all that are not marked as guesses are the user's.
+func chooseMarked(own, learned entry) *config.Value {
+	switch {
+	case !own.isGuess():
+		return own.value
+	case own.Kind == cell.Time && learned.Kind == cell.Time:
+		// The model has learned instants, so a notation only lets it understand more of them.
+		return learned.completed(own, "notation")
+	}
+	return learned.value
+}
+
+// chooseUnmarked is like chooseMarked if inferred declarations look like the user's. Only the model can say whether
+// it has learned a column as times. The configuration says how times are written, as far as it states that.
+func chooseUnmarked(own, learned entry) *config.Value {
+	_, insists := own.value.Member("guessed")
+	switch {
+	case insists || learned.value == nil:
+		return own.value
+	case own.Kind == cell.Time && learned.Kind == cell.Time:
+		return own.completed(learned, "notation", "zone")
+	}
+	return learned.value
+}
+
+// entry is the declaration of a column in one configuration. It is zero if there is none.
+type entry struct {
+	Column // zero if the value is not valid
+	value  *config.Value
+}
+
+// isGuess reports whether the user has not declared the column.
+func (e entry) isGuess() bool { return e.value == nil || e.Guessed }
+
+// completed returns the declaration with those of some options that only another one has.
+func (e entry) completed(other entry, options ...string) *config.Value {
+	v := e.value
+	for _, name := range options {
+		_, has := v.Member(name)
+		option, offered := other.value.Member(name)
+		if has || !offered {
+			continue
+		}
+
+		if v.Kind == config.String {
+			v = with(&config.Value{Kind: config.Object}, "kind", v)
+		}
+		v = with(v, name, option)
+	}
+	return v
+}
+
+// differInTimes reports whether two declarations differ at most in their zones, or one has a notation of dates. Without
+// its notation, such a column has another kind or no declaration.
+func differInTimes(a, b entry) bool {
+	dated := a.Dates != cell.ISOOnly || b.Dates != cell.ISOOnly
+	return dated || config.Equal(a.value.Without("zone"), b.value.Without("zone"))
+}
+
+// pair is a column in two configurations.
+type pair struct {
+	key           string
+	first, second entry
+}
+
+// pairs returns the columns of a, and then those that only b has.
+func pairs(a, b *config.Value) (all []pair) {
+	places := map[string]int{}
+	for _, m := range members(a) {
+		places[m.Name] = len(all)
+		all = append(all, pair{key: m.Name, first: entryOf(m)})
+	}
+
+	for _, m := range members(b) {
+		if i, ok := places[m.Name]; ok {
+			all[i].second = entryOf(m)
+		} else {
+			all = append(all, pair{key: m.Name, second: entryOf(m)})
+		}
+	}
+	return all
+}
+
+func allPairs(a, b *config.Value, ok func(x, y entry) bool) bool {
+	return !slices.ContainsFunc(pairs(a, b), func(p pair) bool { return !ok(p.first, p.second) })
+}
+
+func members(cfg *config.Value) []config.Member {
+	if columns, ok := cfg.Member("columns"); ok {
+		return columns.Members
+	}
+	return nil
+}
+
+func entryOf(m config.Member) entry {
+	c, err := Read(m.Name, m.Value)
+	if err != nil {
+		return entry{value: m.Value}
+	}
+	return entry{c, m.Value}
+}
+
+// with returns a copy of an object whose last member is the given one.
+func with(object *config.Value, name string, v *config.Value) *config.Value {
+	result := *object.Without(name)
+	result.Members = append(slices.Clip(result.Members), config.Member{Name: name, Value: v})
+	return &result
+}

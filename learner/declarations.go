@@ -1,0 +1,39 @@
+package learner
+
+import (
+	"context"
+
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file connects a node with the declarations of its model.
+
+// modelConfig returns the text of the configuration with the declarations of the present model.
+func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Text }
+
+// configFor is member.Server.ConfigFor.
+func (n *Node) configFor(learned string) string {
+	c, err := n.stored.Declarations.For(learned)
+	if err != nil {
+		return learned // which unpack refuses
+	}
+	return c.Text
+}
+
+// rereading returns a handler that repeats a query if the declarations have changed during it. A query reads its data
+// before it locks the model, so it may have passed them to another model than they were read for.
+func (n *Node) rereading(query rpc.Handler) rpc.Handler {
+	declarations := n.stored.Declarations
+	if !declarations.Variable() {
+		return query
+	}
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		for {
+			before := declarations.Present()
+			result, err := query(ctx, req, out)
+			if declarations.Present() == before {
+				return result, err
+			}
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package declarations
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+// appendJSON appends a text that config.Parse reads as an equal value, with its members in the same order.
+func appendJSON(b []byte, v *config.Value) []byte {
+	switch v.Kind {
+	case config.Bool:
+		return strconv.AppendBool(b, v.Bool)
+	case config.Integer:
+		return strconv.AppendInt(b, v.Int, 10)
+	case config.Float:
+		return strconv.AppendFloat(b, v.Float, 'e', -1, 64) // 1.0 must not become an integer
+	case config.String:
+		return appendString(b, v.Str)
+	case config.Array:
+		b = append(b, '[')
+		for i, element := range v.Elems {
+			b = appendJSON(appendComma(b, i), element)
+		}
+		return append(b, ']')
+	case config.Object:
+		b = append(b, '{')
+		for i, m := range v.Members {
+			b = appendString(appendComma(b, i), m.Name)
+			b = appendJSON(append(b, ": "...), m.Value)
+		}
+		return append(b, '}')
+	}
+	return append(b, "null"...)
+}
+
+func appendComma(b []byte, index int) []byte {
+	if index == 0 {
+		return b
+	}
+	return append(b, ", "...)
+}
+
+func appendString(b []byte, s string) []byte {
+	quoted, _ := json.Marshal(s) // which accepts any string
+	return append(b, quoted...)
+}
