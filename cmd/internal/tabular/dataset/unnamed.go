@@ -8,13 +8,44 @@ import (
 	"strings"
 )
 
-// isProbableHeader reports whether fields have a known name. If the label is not known, which an empty name
+// isProbableHeader reports whether fields have known names. If the label is not known, which an empty name
 // stands for, it suffices that they look like a header that leaves a column unnamed.
 func isProbableHeader(fields []string, rows []record, known []string) bool {
 	if hasKnownName(fields, rows, known) {
 		return true
 	}
-	return slices.Contains(known, "") && !knownByPosition(fields, known) && leavesUnnamed(fields, rows)
+
+	hasGap := filled(fields) < len(fields)
+	if !hasGap || len(rows) == 0 || knownByPosition(fields, known) {
+		return false
+	}
+	if hasKnownNumbers(fields, known) {
+		return true
+	}
+	return slices.Contains(known, "") && (leavesUnnamed(fields, rows) || weighsAsHeader(fields, rows))
+}
+
+// hasKnownNumbers reports whether a model has learned a table with an unnamed index, and most of the other fields as names.
+// One number could be a name by chance, so hasKnownName ignores it.
+func hasKnownNumbers(fields, known []string) bool {
+	if !slices.Contains(known, "column1") {
+		return false
+	}
+
+	numbers := map[string]bool{}
+	for _, field := range fields {
+		if isNumber(field) {
+			numbers[strings.TrimSpace(field)] = true
+		}
+	}
+
+	matches := 0
+	for _, name := range known {
+		if numbers[name] {
+			matches++
+		}
+	}
+	return 2*matches > filled(fields)
 }
 
 // knownByPosition reports whether a column that has one of the fields is known by a name such as column2. A model or
@@ -30,10 +61,6 @@ func knownByPosition(fields, known []string) bool {
 // leavesUnnamed reports whether fields are names with a gap, as above the index of pandas or after a final
 // separator, rather than a row with a missing value. These names can be numbers.
 func leavesUnnamed(fields []string, rows []record) bool {
-	if filled(fields) == len(fields) || len(rows) == 0 {
-		return false
-	}
-
 	var alike []string // the fields that look like the values below them
 	var textAboveNumbers, emptyColumn bool
 	for i, field := range fields {
