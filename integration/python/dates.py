@@ -4,6 +4,7 @@ import io
 import json
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -63,6 +64,17 @@ def answers(table, encoding):
     return found, JubatusRegressor().fit(X, table["load"]).predict(X)
 
 
+def expand(text):
+    """Yields the words of a text, with ranges such as {01..12} expanded as in bash."""
+    for word in text.split():
+        numbers = re.search(r"\{(\d+)\.\.(\d+)\}", word)
+        if numbers is None:
+            yield word
+            continue
+        for n in range(int(numbers[1]), int(numbers[2]) + 1):
+            yield from expand(word.replace(numbers[0], str(n).zfill(len(numbers[1])), 1))
+
+
 class Dates(unittest.TestCase):
     def test_every_notation_and_encoding(self):
         plain = {places: answers(series(places, ISO), "utf-8") for places in (JAPAN, FRANCE)}
@@ -80,6 +92,19 @@ class Dates(unittest.TestCase):
             evidence = _dates._Evidence()
             evidence.add(text)
             self.assertEqual(evidence.dates, 1 if iso else 0, text)
+
+    def test_the_program_finds_the_same_codes(self):
+        cases = json.loads(pathlib.Path("../cmd/internal/tabular/dates/testdata/codes.json").read_bytes())
+        for kind, columns in cases.items():
+            for key, values in columns:
+                evidence = _dates._Evidence()
+                for value in expand(values):
+                    evidence.add(value)
+                self.assertEqual(evidence.like_codes(key), kind == "codes", (key, values))
+
+    def test_codes_get_no_notation(self):
+        versions = ["2024.1.1"] * 6000 + ["2023.3.2", "2024.1.4", "2024.2.1"]
+        self.assertEqual(notations(pd.DataFrame({"app": versions, "date": versions})), {"date": "ymd"})
 
     def test_declarations(self):
         american = list(TIMES.strftime("%m/%d/%Y"))

@@ -1,10 +1,12 @@
 """Finds the notations of a table's dates, by the rules of jubatus learn. The program reads the values."""
 
 import datetime
+import functools
 import re
 import warnings
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Tuple
 
+from . import _codes
 from ._tables import Columns, Table, _is_missing, _parts
 from .common import _nested
 
@@ -61,6 +63,13 @@ def _exists(fields: Sequence[str], order: str) -> bool:
     return len(year) == 4 and len(month) <= 2 and len(day) <= 2
 
 
+@functools.lru_cache(maxsize=4096)  # a column that may have codes is read to its end
+def _read(text: str) -> Tuple[Sequence[str], Optional[str], Sequence[str]]:
+    """Returns the results of _split, and the orders in which the text is no date."""
+    fields, shown = _split(text) or ((), None)
+    return fields, shown, tuple(order for order in _ORDERS if not fields or not _exists(fields, shown or order))
+
+
 def _are_days(days: Set[int], years: Set[int]) -> bool:
     """21.07.15 exists in two orders, but days run through a whole month while years change little."""
     return len(days) >= 20 and max(days) >= 28 and 2 * len(years) <= len(days)
@@ -74,6 +83,7 @@ class _Evidence:
         self.dates = 0  # that are not in ISO 8601
         self.others = 0
         self.shown: Optional[str] = None  # by the first date that shows its own order
+        self.codes = _codes.Evidence()
 
         # These attributes describe the dates that do not show their order.
         self.examples: Set[str] = set()
@@ -87,6 +97,7 @@ class _Evidence:
             self._add_text(value.strip().lower())
         elif isinstance(value, datetime.date):
             self.iso += 1
+            self.codes.add_iso(str(value))
         elif not _is_missing(value):
             self.others += 1
 
@@ -95,15 +106,16 @@ class _Evidence:
             return
         if _ISO.fullmatch(text):
             self.iso += 1
+            self.codes.add_iso(text)
             return
 
-        fields, shown = _split(text) or ((), None)
-        misfits = [order for order in _ORDERS if not fields or not _exists(fields, shown or order)]
+        fields, shown, misfits = _read(text)
         if len(misfits) == len(_ORDERS):
             self.others += 1
             return
 
         self.dates += 1
+        self.codes.add_date(text, fields)
         if shown:
             self.shown = self.shown or shown
             return
@@ -118,16 +130,23 @@ class _Evidence:
 
     def has_dates(self) -> bool:
         times = self.iso + self.dates
-        like_codes = not self.shown and not self.long_years and len(self.examples) < _FEW_CODES
-        return self.dates > 0 and times >= _USUAL * (times + self.others) and not like_codes
+        too_few = not self.shown and not self.long_years and len(self.examples) < _FEW_CODES
+        return self.dates > 0 and times >= _USUAL * (times + self.others) and not too_few
+
+    def like_codes(self, key: str) -> bool:
+        return self.codes.like_codes(key, self._possible() if self.examples else ["ymd"])
+
+    def _possible(self) -> List[str]:
+        """Returns the orders that the dates do not rule out."""
+        fewest = min(self.misfits.values())
+        return [order for order in _ORDERS if self.misfits[order] <= _PROOFS_PER_TYPO * fewest]
 
     def notation(self) -> Optional[str]:
         """Returns the one that the values prove."""
         if not self.examples:
             return self.shown
 
-        fewest = min(self.misfits.values())
-        possible = [order for order in _ORDERS if self.misfits[order] <= _PROOFS_PER_TYPO * fewest]
+        possible = self._possible()
         if possible == ["dmy", "ymd"] and _are_days(self.first, self.last):
             return "dmy"
         if possible == ["dmy", "ymd"] and _are_days(self.last, self.first):
@@ -138,7 +157,12 @@ class _Evidence:
         """Reports whether further values are unlikely to change the result."""
         if self.others >= _ENOUGH_OTHERS and self.others > self.iso + self.dates:
             return True
-        return self.iso + self.dates >= _ENOUGH_DATES and (not self.dates or self.notation() is not None)
+        if self.iso + self.dates < _ENOUGH_DATES:
+            return False
+
+        # The first rows of a log may all have one version.
+        may_be_codes = not (self.codes.explicit or self.codes.slashes or self.long_years)
+        return not self.dates or not may_be_codes and self.notation() is not None
 
 
 def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, str]:
@@ -146,7 +170,8 @@ def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[st
     if table.sparse:
         return {}
 
-    dated = {key: evidence for key, evidence in sorted(_scan(table, columns).items()) if evidence.has_dates()}
+    dated = {key: evidence for key, evidence in sorted(_scan(table, columns).items())
+             if evidence.has_dates() and not evidence.like_codes(key)}
     proven: List[str] = list(filter(None, {evidence.notation() for evidence in dated.values() if evidence.examples}))
 
     chosen = {}

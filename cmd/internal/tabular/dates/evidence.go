@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -25,6 +26,8 @@ type Evidence struct {
 	longYears   bool
 
 	swappable, unswappable int // the dates in ISO 8601 whose day could be a month, and the others
+
+	codes codeEvidence
 }
 
 // Is reports whether a text is a date in some order.
@@ -40,11 +43,8 @@ func exists(date *cell.WrittenDate, order cell.DateNotation) bool {
 
 // Add examines a value.
 func (e *Evidence) Add(text string) {
-	if t, iso := cell.ParseTime([]byte(text)); iso && t.Day() <= 12 {
-		e.swappable++
-		return
-	} else if iso {
-		e.unswappable++
+	if t, iso := cell.ParseTime([]byte(text)); iso {
+		e.addISO(t)
 		return
 	}
 
@@ -64,6 +64,7 @@ func (e *Evidence) Add(text string) {
 
 	e.Count++
 	e.Example = cmp.Or(e.Example, text)
+	e.codes.addDate(text, &date)
 	if date.Order != cell.ISOOnly {
 		e.shown = cmp.Or(e.shown, date.Order)
 		return
@@ -76,6 +77,15 @@ func (e *Evidence) Add(text string) {
 	e.first |= 1 << (date.Fields[0].Value % 64)
 	e.last |= 1 << (date.Fields[2].Value % 64)
 	e.longYears = e.longYears || date.Fields[2].Digits == 4
+}
+
+func (e *Evidence) addISO(t time.Time) {
+	if t.Day() <= 12 {
+		e.swappable++
+	} else {
+		e.unswappable++
+	}
+	e.codes.addISO(t)
 }
 
 // proofsPerTypo is how many dates must speak for an order to outweigh one that speaks against it.

@@ -22,6 +22,8 @@ type dateStats struct {
 	stated    bool              // whether it is the user's
 	chosen    bool              // whether the user has named the column as one of times
 	inherited bool              // whether the replaced model has them as texts
+	likeCodes bool              // whether they are more likely versions or other codes
+	ifTimes   cell.DateNotation // the notation for a model that has learned the column as times, even if they are like codes
 }
 
 // hasDates reports whether a column has times, of which some need a notation.
@@ -40,7 +42,6 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 	earlierTexts := replacedTexts(want.Replaced, t.Names(), all)
 
 	var inferred []*dateStats
-	var evidence []*dates.Evidence
 	for i := range all {
 		s, name := &all[i], t.Names()[i]
 		s.dates.chosen = want.Dates.Named(name, i) != cell.ISOOnly || want.Time != "" && name == want.Time
@@ -61,16 +62,30 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 
 		// The consumers of a topic have different first rows, but must read all rows alike.
 		infers := !s.dates.stated && !s.dates.inherited && !want.Dates.None && !t.Endless
-		likeCodes := s.dates.ShortYears() && len(s.seen) < fewCodes && !s.dates.chosen
-		if infers && s.hasDates() && !likeCodes {
+		tooFew := s.dates.ShortYears() && len(s.seen) < fewCodes && !s.dates.chosen
+		if infers && s.hasDates() && !tooFew {
+			s.dates.likeCodes = !s.dates.chosen && s.dates.LikeCodes(name)
 			inferred = append(inferred, &s.dates)
-			evidence = append(evidence, &s.dates.Evidence)
 		}
 	}
 
-	for i, notation := range dates.Notations(evidence) {
+	for i, notation := range notationsOf(inferred) {
+		inferred[i].ifTimes = notation
+	}
+
+	// Codes must not prove the order of other columns.
+	inferred = slices.DeleteFunc(inferred, func(d *dateStats) bool { return d.likeCodes })
+	for i, notation := range notationsOf(inferred) {
 		inferred[i].notation = notation
 	}
+}
+
+func notationsOf(columns []*dateStats) []cell.DateNotation {
+	evidence := make([]*dates.Evidence, len(columns))
+	for i, d := range columns {
+		evidence[i] = &d.Evidence
+	}
+	return dates.Notations(evidence)
 }
 
 // replacedTexts returns the columns that a replaced model has as texts or ignores, provided that it is a model of the same table.
@@ -95,7 +110,7 @@ func (d *dateStats) reread(learned cell.DateNotation) cell.DateNotation {
 	if !d.stated && d.NeedsOrder() && d.Allows(learned) {
 		return learned
 	}
-	return cmp.Or(d.notation, learned)
+	return cmp.Or(d.notation, d.ifTimes, learned)
 }
 
 // findTime returns the name of the column of --time, or "".

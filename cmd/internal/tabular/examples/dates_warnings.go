@@ -69,6 +69,8 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 		return taken("The model that this run replaces has them as texts, and so may its servers. To learn their times, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && want.Dates.None:
 		return taken("State their order with --dates dmy, mdy or ymd")
+	case s.dates.likeCodes && !want.Undeclared:
+		return taken("They may be codes, such as versions. If they are dates, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && s.dates.notation == cell.ISOOnly:
 		return taken("The file does not prove the order of day, month and year. State it with --dates dmy, mdy or ymd")
 	case s.hasDates() && want.kinds:

@@ -48,7 +48,7 @@ func (r *Reader) guessTime(row dataset.Row) {
 		}
 		if isTime {
 			plain = append(plain, column)
-		} else if dates.Is(v.Text) && !r.dates.None {
+		} else if dates.Is(v.Text) && !r.dates.None && !r.hasCodes(column) {
 			noted = append(noted, column)
 		}
 	}
@@ -67,6 +67,17 @@ func (r *Reader) guessTime(row dataset.Row) {
 		evidence := dates.Examine(r.Table, r.time)
 		r.notation = evidence.Notation()
 	}
+}
+
+// hasCodes reports whether a column's values only resemble dates, and the user has stated no notation for it.
+func (r *Reader) hasCodes(column int) bool {
+	name := r.Names()[column]
+	if r.Endless || r.dates.For(name, column) != cell.ISOOnly {
+		return false
+	}
+
+	evidence := dates.Examine(r.Table, column)
+	return evidence.LikeCodes(name)
 }
 
 // timeOf returns the time of a row in Unix seconds, or the number that stands for it. Without --time, it may be NaN.

@@ -1,0 +1,131 @@
+package dates
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// calendar has the different days of a column in ascending order. Its methods compare them with what real dates are like.
+type calendar []time.Time
+
+// values returns the different values of a part of the days, in ascending order.
+func (c calendar) values(part func(time.Time) int) []int {
+	all := make([]int, len(c))
+	for i, day := range c {
+		all[i] = part(day)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func monthOfYear(day time.Time) int { return int(day.Month()) }
+func monthOfEra(day time.Time) int  { return 12*day.Year() + int(day.Month()) }
+
+// haveUsualYears reports whether at least half of the years could be those of records, also in the Buddhist era.
+func (c calendar) haveUsualYears() bool {
+	usual := 0
+	for _, day := range c {
+		year := day.Year()
+		meansNever := year == 1 || year == 9999
+		if 1500 <= year && year <= 2100 || 2450 <= year && year <= 2650 || meansNever {
+			usual++
+		}
+	}
+	return 2*usual >= len(c)
+}
+
+// countUp reports whether a part of the days behaves like a counter, which knows nothing of the lengths of months and years.
+func (c calendar) countUp(longYears, neverPadded bool) bool {
+	// Made-up and seasonal dates stop somewhat short of the ends of months and years.
+	const lateDay, lateMonth, fullMonth = 25, 10, 20
+	if len(c) < 2 {
+		return false
+	}
+	days := c.values(time.Time.Day)
+	months := c.values(monthOfYear)
+	years := c.values(time.Time.Year)
+
+	regular := c.areRegular()
+	if regular && len(months) > 1 {
+		return false
+	}
+
+	// 5.15.10 to 5.15.99 would be the same day of 90 years, of which many have not begun.
+	const farFuture = 2040
+	fewDays := 2*len(days)*len(months) <= len(years)
+	if fewDays && !longYears {
+		return neverPadded || years[len(years)-1] >= farFuture
+	}
+	if regular {
+		return false
+	}
+
+	// Two-digit years in the 30s are too late for events, and too early for births.
+	const decades = 50
+	inThirties := slices.ContainsFunc(years, func(year int) bool { return year/10 == 203 })
+	if inThirties && years[len(years)-1]-years[0] >= decades && !longYears {
+		return true
+	}
+
+	periods := len(c.values(monthOfEra))
+	fullMonths := len(c) >= fullMonth*periods && days[len(days)-1] >= lateDay
+	seasonal := fullMonths && (longYears || !neverPadded)
+
+	const rarely = 0.05
+	chance := 1.0
+	if len(years) > 1 && !seasonal {
+		chance *= chanceToStayLow(months, lateMonth, periods)
+	}
+	if len(days) > 1 {
+		chance *= chanceToStayLow(days, lateDay, len(c))
+	}
+	return chance < rarely
+}
+
+// chanceToStayLow returns the probability that n random numbers up to a limit are as low as some ascending values.
+func chanceToStayLow(values []int, limit, n int) float64 {
+	share := float64(values[len(values)-1]) / float64(limit)
+	return math.Pow(min(share, 1), float64(n))
+}
+
+// areRegular reports whether the days are a series, such as working days, weeks or months, of which some may be missing.
+func (c calendar) areRegular() bool {
+	if len(c) < 2 {
+		return false
+	}
+
+	gaps := make([]int, len(c)-1)
+	for i := range gaps {
+		gaps[i] = daysBetween(c[i], c[i+1])
+	}
+	slices.Sort(gaps)
+	step := gaps[(len(gaps)-1)/2]
+
+	const week = 7
+	tolerance := min(step/4, week)
+	steady := 0
+	for _, gap := range gaps {
+		if step-tolerance <= gap && gap <= step+tolerance {
+			steady++
+		}
+	}
+	repeats := steady > 1 || step == 1
+	coversPeriod := 2*step*len(gaps) >= daysBetween(c[0], c[len(c)-1])
+	return repeats && 3*steady >= 2*len(gaps) && coversPeriod
+}
+
+func daysBetween(first, last time.Time) int {
+	return int((last.Unix() - first.Unix()) / (24 * 60 * 60))
+}
+
+// followCalendar reports whether the days run through whole months, or are a series that continues in another month.
+func (c calendar) followCalendar() bool {
+	const mostDays, endOfMonth, longSeries = 20, 28, 13
+	days := c.values(time.Time.Day)
+	fillMonths := len(days) >= mostDays && days[len(days)-1] >= endOfMonth
+
+	// The first days of a few months are also the first patches of a few versions.
+	unlikePatches := len(c) >= longSeries || days[len(days)-1] > 12
+	return fillMonths || c.areRegular() && len(c.values(monthOfEra)) > 1 && unlikePatches
+}
