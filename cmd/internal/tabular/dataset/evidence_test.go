@@ -84,7 +84,7 @@ func TestNumbersWithAGapAreData(t *testing.T) {
 		"a remark":                {",offline,31.5,20.5", "N,DD.D,DD.D,DD.D"},
 		"a value of its column":   {",group1,2,4,6", "N,G,D,D,D"},
 		"repeated values":         {",0,0,0,5", "N,D.D,D.D,D.D,D"},
-		"measured values":         {",0.12345,0.23417,0.45671,0.56789,0.71234,0.91234", "N,0.DK,0.DK,0.DK,0.DK,0.DK,0.DK"},
+		"measured values":         {",0.12345,0.23417,0.45671,0.56789,0.71234,0.83456,0.91234", "N,0.DK,0.DK,0.DK,0.DK,0.DK,0.DK,0.DK"},
 	} {
 		for _, rows := range []int{20, 200} {
 			if hasHeader(t, test.first+"\n"+randomRows(test.row, rows), "") {
