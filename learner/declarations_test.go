@@ -20,6 +20,7 @@ import (
 const (
 	asText     = `{"kind": "text", "guessed": true}`
 	asDates    = `{"kind": "time", "notation": "dmy", "guessed": true}`
+	asNGrams   = `{"kind": "text", "ngrams": true, "guessed": true}`
 	asNumber   = `{"kind": "number", "guessed": true}`
 	usersDates = `{"kind": "time", "notation": "mdy"}`
 )
@@ -93,7 +94,9 @@ func (r *running) loadContent(t testing.TB, content []byte) {
 // eachChange runs a test for pairs of a server's declaration and a model's.
 func eachChange(t *testing.T, test func(t *testing.T, own, learned string)) {
 	t.Parallel()
-	for name, pair := range map[string][2]string{"to dates": {asText, asDates}, "to text": {asDates, asText}, "other kind": {asNumber, asText}} {
+	for name, pair := range map[string][2]string{
+		"to dates": {asText, asDates}, "to text": {asDates, asText}, "other kind": {asNumber, asText}, "to n-grams": {asText, asNGrams},
+	} {
 		t.Run(name, func(t *testing.T) {
 			nettest.Simulate(t, func(t *testing.T) { test(t, pair[0], pair[1]) })
 		})

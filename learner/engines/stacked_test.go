@@ -209,6 +209,7 @@ func TestDeclarationsOfThirdEdition(t *testing.T) {
 		`{"edition":3,"method":"PA","converter":"auto","columns":{"k":{"kind":"text","guessed":true}}}`: `"adaptive"`,
 		`{"edition":3,"method":"adaptive","columns":{"v":"weight","w":"weight"}}`:                       "only one column",
 		`{"edition":3,"method":"adaptive","parameter":{"rate":1}}`:                                      "rate",
+		`{"edition":2,"method":"adaptive","columns":{"k":{"kind":"text","ngrams":true}}}`:               `has "ngrams"`,
 		`{"edition":3,"method":"adaptive","colums":{}}`:                                                 "colums",
 		`{"edition":4,"method":"adaptive"}`:                                                             "needs a later version",
 	} {

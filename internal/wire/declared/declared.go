@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -19,6 +20,7 @@ type Column struct {
 	Target bool // the model predicts this column, which engines ignore
 	// Guessed marks a kind that a program has inferred from some rows. Values that do not fit it are still learned.
 	Guessed bool
+	NGrams  bool // a text also has pairs of words and sequences of characters as features
 }
 
 // maxMarks is the number of marks for missing values that a column may have.
@@ -39,6 +41,7 @@ func Read(key string, v *config.Value) (Column, error) {
 		zone, zoned = o.OptString("zone")
 		c.Target, _ = o.OptBool("target")
 		c.Guessed, _ = o.OptBool("guessed")
+		c.NGrams, _ = o.OptBool("ngrams")
 		if err := o.Err(); err != nil {
 			return c, err
 		}
@@ -59,6 +62,9 @@ func Read(key string, v *config.Value) (Column, error) {
 	}
 	if c.Zone, ok = cell.ZoneNamed(zone); zoned && !ok {
 		return invalid(`the column %.100q has the unknown zone %.100q: use one such as "America/New_York", "UTC" or "+09:00"`, zone)
+	}
+	if c.NGrams && c.Kind != cell.Text {
+		return invalid(`the column %.100q cannot have "ngrams": only columns of the kind "text" have them`)
 	}
 	if c.Target && c.Kind != cell.Ignored {
 		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
@@ -123,6 +129,12 @@ func Checked(cfg *config.Value) ([]Column, error) {
 	return All(cfg)
 }
 
+// HasNGrams reports whether a valid configuration gives a column n-grams.
+func HasNGrams(cfg *config.Value) bool {
+	columns, _ := All(cfg)
+	return slices.ContainsFunc(columns, func(c Column) bool { return c.NGrams })
+}
+
 // String returns the column as a member of "columns".
 func (c Column) String() string {
 	more := ""
@@ -140,6 +152,9 @@ func (c Column) String() string {
 	}
 	if c.Missing != nil {
 		more += `, "missing": ` + encode(c.Missing)
+	}
+	if c.NGrams {
+		more += `, "ngrams": true`
 	}
 	if c.Target {
 		more += `, "target": true`

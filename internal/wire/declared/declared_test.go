@@ -10,6 +10,8 @@ import (
 func TestReadAndWrite(t *testing.T) {
 	for member, problem := range map[string]string{
 		`"a<b": "text"`: "",
+		`"a": {"kind": "text", "ngrams": true, "guessed": true}`:                                   "",
+		`"a": {"kind": "category", "ngrams": true}`:                                                `cannot have "ngrams"`,
 		`"price": {"kind": "number", "notation": "1.234,5", "unit": "€", "missing": ["-999","x"]}`: "",
 		`"region": {"kind": "category", "missing": []}`:                                            "",
 		`"y": {"kind": "ignored", "target": true}`:                                                 "",

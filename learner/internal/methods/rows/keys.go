@@ -34,6 +34,16 @@ func Declare(cfg *config.Value) (Declarations, error) {
 	return byKey, nil
 }
 
+// HasNGrams reports whether a column has n-grams.
+func (d Declarations) HasNGrams() bool {
+	for _, c := range d {
+		if c.NGrams {
+			return true
+		}
+	}
+	return false
+}
+
 // Source has the declarations that readers follow. They may change between two data.
 type Source struct{ atomic.Pointer[Declarations] }
 
@@ -66,6 +76,7 @@ type Key struct {
 	Array    *Key
 	spelling *cell.Spelling
 	target   bool
+	ngrams   bool
 	_        [24]byte // aligns keys with cache lines
 }
 
@@ -111,6 +122,7 @@ func (k *keys) named(name []byte) *Key {
 	key.Array = key
 	if d := (*k.declarations)[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
+		key.ngrams = d.NGrams
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
 		if key.Array, key.spelling = a, a.spelling; a.kind == cell.Number || a.kind == cell.Time {

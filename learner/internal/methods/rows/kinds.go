@@ -155,6 +155,12 @@ func (r *Reader) addString(v *value, row *Row) error {
 	}
 	c := r.splitter.open(k, kind)
 	text, err := r.addWords(v, row)
+	var share float32
+	if k.ngrams {
+		share = ngramShare(text)
+	}
+	c.NGramShare = share
+
 	switch r.splitter.close(c); {
 	case kind == cell.Set:
 		row.strings = append(row.strings, text)
@@ -164,6 +170,10 @@ func (r *Reader) addString(v *value, row *Row) error {
 		row.Words, row.Cells = row.Words[:c.From], row.Cells[:len(row.Cells)-1]
 	case kind == cell.Category:
 		r.categories = append(r.categories, Category{k, r.splitter.phrase, text})
+	}
+
+	if k.ngrams && err == nil {
+		return r.splitter.addNGrams(k, text, share)
 	}
 	return err
 }

@@ -21,6 +21,7 @@ type Row struct {
 	Cells      []Cell // all other values, and the words of categories that have several
 	Words      []Word
 	Elements   []Element
+	NGrams     []NGrams // of the texts whose columns have that option
 
 	Weight  float64 // of the example; 1 unless a column states it
 	Print   uint64  // a hash of the values
@@ -70,6 +71,7 @@ type Cell struct {
 	// Ambiguous marks a set of numbers that the row also has as separate columns. A model takes one of
 	// the two readings. Quoted reports whether they were strings.
 	Ambiguous, Quoted bool
+	NGramShare        float32 // that of the text's NGrams, or 0 if it has none
 }
 
 // Word is a word of a cell, with how often it occurs there.
@@ -92,7 +94,7 @@ func (r *Row) values() int { return len(r.Numbers) + len(r.Categories) + len(r.C
 
 func (r *Row) reset() {
 	*r = Row{Numbers: r.Numbers[:0], Categories: r.Categories[:0], Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0],
-		Features: r.Features[:0], strings: r.strings[:0], text: r.text[:0], Weight: 1}
+		NGrams: r.NGrams[:0], Features: r.Features[:0], strings: r.strings[:0], text: r.text[:0], Weight: 1}
 }
 
 func (r *Row) add(key *Key, kind cell.Kind) *Cell {

@@ -24,6 +24,8 @@ type splitter struct {
 	// cell, so that it never needs to be cleared. The first word has the number base+1.
 	slots []uint64
 	base  uint64
+
+	passage passage
 }
 
 // maxWord is the number of a word's bytes that are kept for its name.
@@ -33,9 +35,14 @@ func (s *splitter) begin(call *engine.Call, row *Row) { s.call, s.row, s.ended =
 
 // open adds a cell, which gets all words until close.
 func (s *splitter) open(key *Key, kind cell.Kind) *Cell {
-	s.seed, s.phrase, s.first = key.Hash, key.Hash, len(s.row.Words)
-	s.base += uint64(len(s.slots))
+	s.start(key.Hash)
 	return s.row.add(key, kind)
+}
+
+// start begins a list of different words, whose hashes depend on a seed.
+func (s *splitter) start(seed uint64) {
+	s.seed, s.phrase, s.first = seed, seed, len(s.row.Words)
+	s.base += uint64(len(s.slots))
 }
 
 func (s *splitter) close(c *Cell) { c.From, c.To = s.first, len(s.row.Words) }

@@ -81,6 +81,7 @@ func (m *Model) explainLinear(s *Scratch, all Reasons) {
 		places[1] = 1
 	}
 
+	words := s.features.sequenceWords()
 	for model := range m.models() {
 		var shares [2]float64 // the factors of the current and the averaged weights in the answer
 		for which := range shares {
@@ -99,7 +100,7 @@ func (m *Model) explainLinear(s *Scratch, all Reasons) {
 			if id == 0 {
 				continue
 			}
-			name := string(m.linear.Index().Name(id))
+			name := cmp.Or(words[id], string(m.linear.Index().Name(id)))
 			m.linear.Weights(model, id, m.clock(), func(label int, current, averaged float64) {
 				if label < len(places) && places[label] > 0 {
 					list := &all[places[label]-1]

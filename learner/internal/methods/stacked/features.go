@@ -98,6 +98,9 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 			f.addWords(x)
 		}
 	}
+	for i := range row.NGrams {
+		f.addNGrams(&row.NGrams[i])
+	}
 	first.Pad()
 
 	if m.regression {
@@ -291,6 +294,7 @@ func (f *features) addWords(x *rows.Cell) {
 	}
 
 	scale := float32(min(categoryValue*math.Sqrt(math.Sqrt(n)), textLength) / math.Sqrt(squares+1e-9))
+	scale *= wordFactor(x)
 	for i := start; i < len(v.Values); i++ {
 		v.Values[i] *= scale
 	}

@@ -26,6 +26,7 @@ type diff struct {
 	trend   trendExpert
 	linear  *linear.Diff
 	network *deep.Diff // nil if the model is only linear
+	marked  bool       // whether it is from a model with n-grams
 }
 
 type columnDiff struct {
@@ -39,7 +40,7 @@ type columnDiff struct {
 func (x *diff) append(b []byte) []byte {
 	const others = 1 << 18 // the bytes that the other members usually need
 	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
-	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 10), x.version), uint64(x.nodes))
+	b = mpack.AppendUint(mpack.AppendUint(appendHeader(b, 10, x.marked), x.version), uint64(x.nodes))
 	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
 	b = mpack.AppendArrayHeader(b, len(x.columns))
 	for i := range x.columns {
@@ -57,8 +58,9 @@ func (x *diff) append(b []byte) []byte {
 
 func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	d := mpack.Decode(r)
-	d.ArrayOf(10)
+	marked := readHeader(r, d, 10)
 	x := &diff{version: d.Uint64(), nodes: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
+	x.marked = marked
 	x.columns = mpack.List(d, func(d *mpack.Decoder) columnDiff {
 		d.ArrayOf(4)
 		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
@@ -105,6 +107,7 @@ func (m *Model) Diff(b []byte) []byte {
 	m.totals.sent = m.totals.all
 
 	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
+	x.marked = m.needsNGrams()
 	add(x.totals[:], m.totals.common[:], -1)
 	if x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
@@ -255,6 +258,7 @@ func (f *fold) Add(r *mpack.Reader) error {
 
 	sum := &f.sum
 	sum.nodes += x.nodes
+	sum.marked = sum.marked || x.marked
 	sum.cutoff = max(sum.cutoff, x.cutoff)
 	clock := max(sum.totals[clockAt], x.totals[clockAt])
 	add(sum.totals[:], x.totals[:], 1)

@@ -98,6 +98,7 @@ type state struct {
 	trend   trendExpert // a classifier leaves it empty
 	settled uint32      // the highest feature that an earlier row had
 	growth  growth
+	marked  bool // whether it was unpacked from a model with n-grams
 	local
 }
 

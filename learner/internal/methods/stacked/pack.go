@@ -20,7 +20,7 @@ func (m *Model) Pack(b []byte) []byte {
 	if !m.options.Shared { // a node without MIX does not keep the common counts up to date
 		common = m.totals.all
 	}
-	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), m.version)
+	b = mpack.AppendUint(appendHeader(b, 13, m.needsNGrams()), m.version)
 	b = flat.Append(b, []float64{m.growth.peers, m.growth.mixed})
 	b = m.labels.append(flat.Append(flat.Append(b, m.totals.all[:]), common[:]))
 
@@ -57,7 +57,7 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	common := from == engine.FromPeer // whether to leave out the counts since the last MIX
 
 	d := mpack.Decode(r)
-	d.ArrayOf(13)
+	s.marked = readHeader(r, d, 13)
 	version := d.Uint64()
 	var grown [2]float64
 	flat.Fill(d, grown[:], largestCount)
