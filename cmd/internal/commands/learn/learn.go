@@ -75,6 +75,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
 			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
+			&cli.BoolFlag{Name: "ngrams", Usage: "also learn pairs of words and sequences of characters: slower, but more accurate on most short texts"},
 			&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
 			&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
 			&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
@@ -135,6 +136,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
 		in: c.App.Reader, out: io.Discard, diag: c.App.ErrWriter,
 	}
+	r.NGrams = c.Bool("ngrams")
 	if r.Dates, err = dates.ParseOption(c.StringSlice("dates")); err != nil {
 		return err
 	}
@@ -266,6 +268,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		r.Replaced = r.replacedColumns()
 	}
 	if err := r.checkZone(); err != nil {
+		return nil, err
+	}
+	if err := r.checkNGrams(); err != nil {
 		return nil, err
 	}
 	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
@@ -421,6 +426,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	}
 	if err == nil {
 		p.ShowGroup(ctx, best)
+		r.suggestNGrams()
 		r.next(r.out, p, best)
 	}
 	return p, err

@@ -79,7 +79,11 @@ type published struct {
 	Skipped, Weightless int
 	Files               []string
 	Warnings            []string
-	Results             []struct {
+	Columns             []struct {
+		Name   string
+		NGrams bool
+	}
+	Results []struct {
 		Method                  string
 		Learned, Baseline, Test figures
 		Error                   string

@@ -82,6 +82,9 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if t.known, err = t.model.Knowledge(ctx); err != nil {
 		return p, err
 	}
+	if err := t.checkNGrams(); err != nil {
+		return p, err
+	}
 	if p.Input = t.input; p.Input.Missing == nil {
 		p.Input.Missing = t.known.Missing()
 	}

@@ -25,7 +25,7 @@ func kindOf(c *Column, s *stats) cell.Kind {
 		return cell.Time
 	case c.Use != asText:
 		return cell.Ignored
-	case s.words && len(s.seen) > fewValues:
+	case c.NGrams || s.words && len(s.seen) > fewValues:
 		return cell.Text
 	}
 	return cell.Category
@@ -93,7 +93,7 @@ func (s *schema) listKinds() {
 	arrays, listed, rare := s.arrays(), map[string]bool{}, 0
 	for i := range s.Columns {
 		c := &s.Columns[i]
-		d, array := declared.Column{Key: c.Name, Kind: kindOf(c, &s.stats[i])}, c.Name[:cell.Base(c.Name)]
+		d, array := declared.Column{Key: c.Name, Kind: kindOf(c, &s.stats[i]), NGrams: c.NGrams}, c.Name[:cell.Base(c.Name)]
 		if kind, ok := arrays[array]; i == s.Label {
 			d.Kind, d.Target = cell.Ignored, true
 		} else if ok && !c.forced {

@@ -62,6 +62,7 @@ type Choices struct {
 	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
 	continues             bool   // whether it has learned before
 	Strict                bool   // whether the first rows of an endless table must fit the model, like those of a file
+	NGrams                bool   // whether texts get n-grams
 	Undeclared            bool   // whether its configuration cannot say which columns are rare
 
 	// Replaced are the columns of a model that the new one replaces. No notation is inferred for its texts.
@@ -121,6 +122,11 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	s.keepSome(want.kinds)
 	if !s.used() && !t.Endless {
 		return nil, s.noInput()
+	}
+	if want.NGrams && !want.Undeclared {
+		if err := s.chooseNGrams(); err != nil {
+			return nil, err
+		}
 	}
 	if want.kinds {
 		s.chooseZones(t, want.Zone, Supervised(typ))

@@ -114,6 +114,9 @@ func (p *Report) describe(w io.Writer, r *training.Trainer) {
 		if c.Why != "" {
 			c.Use += ": " + c.Why
 		}
+		if c.NGrams {
+			c.Use += " with n-grams"
+		}
 		if c.Other > 0 {
 			c.Values += fmt.Sprintf(", %s no number", display.Count(c.Other))
 		}
