@@ -9,7 +9,7 @@ import random
 import warnings
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _dates, _labels, _locks, _model, _modelfile, _stored_columns, _tables, _zones
+from . import _dates, _labels, _locks, _model, _modelfile, _ngrams, _stored_columns, _tables, _zones
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _forms, _values
@@ -77,13 +77,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _CONFIG: Mapping[str, Any] = {}
     _declared: Optional[Dict[str, Any]]  # the configuration, if it can declare columns
     _present_forms = False  # whether the model is known to have no values in the forms of clients before 1.6.0
+    ngrams = False  # for the pickles of clients before 1.8.0
 
     def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
-                 shuffle: bool = True, program: Optional[_modelfile.Path] = None) -> None:
+                 shuffle: bool = True, program: Optional[_modelfile.Path] = None, ngrams: bool = False) -> None:
         self.config = config
         self.passes = passes
         self.shuffle = shuffle
         self.program = program
+        self.ngrams = ngrams
 
     def fit(self: _Self, X: Any, y: Any, sample_weight: Any = None) -> _Self:
         """Learns a new model. By default, it learns the rows once, in random order.
@@ -231,7 +233,10 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         own are the table's columns. They lose their names if the model knows them by position.
         """
         self._declared = None
-        self._open(path)
+        config = self._open(path)
+        if self.ngrams and not _ngrams.has_any(config.get("columns") or {}):
+            raise ValueError("ngrams needs a new model: that of %s has learned without n-grams" % path)
+
         try:
             positions = self._columns._match(table)
         except ValueError as error:
@@ -274,6 +279,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     def _declare(self, table: _tables.Table) -> None:
         """Adds the kinds of a table's columns and the column of weights to the configuration, if it can have them."""
         self._declared, self._weighted = _declarable(self.config or self._CONFIG), False
+        if self._declared is None and self.ngrams:
+            raise ValueError('ngrams needs a model with "edition": 3, "method": "adaptive" and no converter but "auto"')
         if self._declared is None:
             return
         columns = self._declared["columns"]
@@ -284,6 +291,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         for name, kind in self._columns.declarations(table).items():
             if len(columns) < _MAX_DECLARATIONS:
                 columns.setdefault(self._key(name), kind)
+        if self.ngrams:
+            _ngrams.declare(table, self._columns, columns, self._key)
 
     def _declare_times(self, table: _tables.Table) -> None:
         """Replaces the empty model by one that knows the zones and notations of undeclared columns.
@@ -404,6 +413,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     config is a configuration instead of the recommended one: a dictionary, JSON text or the name of a file. passes is
     how often fit learns all rows, and shuffle whether it changes their order. program is as for jubatus.local.
+    With ngrams, a new model also learns pairs of words and sequences of characters from the columns of texts.
     """
 
     _SERVICE = _Classifier

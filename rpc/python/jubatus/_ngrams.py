@@ -1,0 +1,73 @@
+"""Chooses the columns that get n-grams, by the rules of jubatus learn --ngrams."""
+
+import collections
+import re
+from typing import Any, Callable, Dict, List, Mapping, Set
+
+from . import _dates
+from ._tables import Columns, Table, _is_missing, _parts
+
+_FEW_VALUES = 32  # a column with no more different values than these is a category, if they repeat
+_ENOUGH_VALUES = 1000  # after these, a column is not examined further
+
+_LETTER = re.compile(r"[^\W\d_]")
+_SEPARATOR = re.compile("[ \u0e00-\U0010ffff]")  # a space, or a character of a script that may have none
+
+
+def has_any(declared: Mapping[str, Any]) -> bool:
+    """Reports whether some declarations give a column n-grams."""
+    return any(isinstance(each, Mapping) and each.get("ngrams") for each in declared.values())
+
+
+def declare(table: Table, columns: Columns, declared: Dict[str, Any], rename: Callable[[str], str]) -> None:
+    """Gives n-grams to the declared columns of texts, and to the undeclared ones of the table. Raises ValueError
+    if there are none. rename returns the key for a column's name."""
+    for key, declaration in declared.items():
+        options = declaration if isinstance(declaration, Mapping) else {"kind": declaration}
+        if options.get("kind") == "text":
+            declared[key] = {"ngrams": True, **options}
+
+    strings = _strings(table, columns, lambda name: rename(name) not in declared)
+    texts = [name for name, values in strings.items() if _is_free_text(values)]
+    if not texts and not has_any(declared):  # the user must mean the other strings, such as names
+        texts = list(strings)
+    for name in texts:
+        declared[rename(name)] = {"kind": "text", "ngrams": True, "guessed": True}
+
+    if not has_any(declared):
+        raise ValueError('ngrams needs a column of texts, but X has none. config can declare one as "text"')
+
+
+def _strings(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, List[str]]:
+    """Returns the first strings of the wanted columns that have mostly words, rather than numbers or times."""
+    seen: Dict[Any, int] = collections.Counter()
+    worded: Dict[Any, List[str]] = collections.defaultdict(list)
+    complete: Set[Any] = set()
+    for part in _parts(table):
+        for key, values in part:
+            if key in complete:
+                continue
+            present = [value for value in values if not _is_missing(value)][:_ENOUGH_VALUES]
+            seen[key] += len(present)
+            worded[key].extend(str(value) for value in present if _has_words(value))
+            if seen[key] >= _ENOUGH_VALUES:
+                complete.add(key)
+        if len(complete) == table.width:
+            break
+
+    named = {columns._name(key): values for key, values in worded.items() if 2 * len(values) > seen[key]}
+    return {name: named[name] for name in sorted(named) if wanted(name)}
+
+
+def _has_words(value: Any) -> bool:
+    if not isinstance(value, str) or not _LETTER.search(value):
+        return False
+    text = value.strip().lower()
+    return not _dates._ISO.fullmatch(text) and not _dates._DATE.fullmatch(text)
+
+
+def _is_free_text(values: List[str]) -> bool:
+    """Reports whether some values have several words, and all are too varied for categories."""
+    different = set(values)
+    varied = len(different) > _FEW_VALUES or 2 * len(different) > len(values)
+    return varied and any(map(_SEPARATOR.search, different))
