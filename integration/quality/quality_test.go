@@ -143,7 +143,13 @@ func score(t *testing.T, method string, set *dataSet, rows []observation) float6
 // to all rows, each before it is learned, if learned is 0.
 func answers(t *testing.T, method string, rows []observation, learned int) float64 {
 	t.Helper()
-	c := inProcess(t, "classifier", method).Classifier("")
+	return rightAnswers(t, inProcess(t, "classifier", method), rows, learned)
+}
+
+// rightAnswers is like answers for an empty model.
+func rightAnswers(t *testing.T, model *client.Client, rows []observation, learned int) float64 {
+	t.Helper()
+	c := model.Classifier("")
 	right := 0
 	for i, row := range rows {
 		if i >= learned {
