@@ -26,7 +26,7 @@ import (
 // FileFlags returns the options that say how a file is written.
 func FileFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, if it is not recognized"},
+		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, or for texts lines, fasttext or folders, if it is not recognized"},
 		&cli.StringFlag{Name: "encoding", Usage: "the `NAME` of the encoding of text files, such as shift_jis or windows-1250, if it is not recognized"},
 		&cli.StringFlag{Name: "sheet", Usage: "the `NAME` of the sheet of a workbook (default: the first one)"},
 		&cli.StringFlag{Name: "record", Usage: "the `PATH` of the row within each JSON object or Avro record, such as payload/after"},

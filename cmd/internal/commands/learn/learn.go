@@ -50,6 +50,8 @@ table:
 
    jubatus learn iris.csv --label species
 
+Texts can also be in a file of fastText, or in a folder for each label.
+
 The label decides what is trained: a classifier for texts and a few integers, and
 otherwise a regression. Every row is predicted before it is learned, so that all of
 them test the model. The result is a model file, its configuration and a picture of
@@ -326,13 +328,23 @@ func (r *run) adopt(m *estimator.Model) error {
 
 // open opens the table to learn from.
 func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, error) {
+	return r.openAccepted(input, first, func(*table.Table) error { return nil })
+}
+
+// openAccepted is like open, with the check of table.OpenAccepted.
+func (r *run) openAccepted(input dataset.Options, first table.Ahead, accept func(*table.Table) error) (*table.Table, error) {
 	if r.topic != nil {
-		return r.topic.Open(r.reading, input, first, progress.Bars(r.diag), r.diag)
+		t, err := r.topic.Open(r.reading, input, first, progress.Bars(r.diag), r.diag)
+		if err != nil {
+			return nil, err
+		}
+		return t.Checked(accept)
 	}
+
 	if r.outcomes != nil {
 		input.Complete = r.outcomes.Completer(false)
 	}
-	return table.OpenAll(r.reading, r.files, r.in, input, first, progress.Bars(r.diag))
+	return table.OpenAccepted(r.reading, r.files, r.in, input, first, progress.Bars(r.diag), accept)
 }
 
 // knowledge returns what is known about the model before it learns.
@@ -391,14 +403,15 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		return nil, err
 	}
 	defer r.reportOutcomes()
-	t, err := r.open(input, first)
+	t, err := r.openAccepted(r.withTexts(input), first, func(t *table.Table) (err error) {
+		r.Rows, err = r.examplesOf(t)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
 	defer t.Close()
-	if r.Rows, err = r.examplesOf(t); err != nil {
-		return nil, err
-	}
+
 	// Whether all rows of a pipe arrive in time for a server is chance.
 	shuffles := (r.known.Edition >= 3 || r.compare) && !(t.Pipe() && r.addr != "")
 	order, err := r.Rows.Arrange(r.keepOrder, shuffles, r.openTests)
@@ -461,7 +474,7 @@ func (r *run) openTests() error {
 	if r.outcomes != nil {
 		input.Complete = r.outcomes.Completer(true)
 	}
-	tests, err := table.Open(r.reading, r.test, r.in, input, table.Ahead{Bytes: table.Memory}, progress.Bars(r.diag))
+	tests, err := r.openTestFile(input)
 	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
 		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
 	} else if err == nil {

@@ -42,6 +42,7 @@ func Command() *cli.Command {
 FILE is read as by "jubatus learn", and - is standard input:
 
    jubatus predict iris.jubatus flowers.csv > answers.csv
+   echo "what is the weather" | jubatus predict intents.jubatus -
 
 Each row is written with its answer as soon as it has arrived. If the file has the
 label, standard error shows how good the answers were.
@@ -73,6 +74,9 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 // firstToPredict are the rows from which predict takes the columns of its output.
 var firstToPredict = table.Ahead{Bytes: 4 << 20, Pause: 100 * time.Millisecond, Fields: true}
 
+// opener opens the input of the command, like table.OpenAccepted.
+type opener func(ctx context.Context, input dataset.Options, accept func(*table.Table) error) (*table.Table, error)
+
 func predict(c *cli.Context, args []string) error {
 	input, decimal, err := inputs.ParseFile(c)
 	switch format := c.String("format"); {
@@ -96,11 +100,15 @@ func predict(c *cli.Context, args []string) error {
 	case c.IsSet("to"):
 		return consume(c, args[0], topic, input, choices)
 	}
-	open := func(ctx context.Context, input dataset.Options) (*table.Table, error) {
-		if topic != nil {
-			return topic.Open(ctx, input, firstToPredict, nil, c.App.ErrWriter)
+	open := func(ctx context.Context, input dataset.Options, accept func(*table.Table) error) (*table.Table, error) {
+		if topic == nil {
+			return table.OpenAccepted(ctx, args[1:], c.App.Reader, input, firstToPredict, nil, accept)
 		}
-		return table.OpenAll(ctx, args[1:], c.App.Reader, input, firstToPredict, nil)
+		t, err := topic.Open(ctx, input, firstToPredict, nil, c.App.ErrWriter)
+		if err != nil {
+			return nil, err
+		}
+		return t.Checked(accept)
 	}
 	m, err := locate(c.Context, c, args[0], inputs.Patience(c.Context, c.App.ErrWriter))
 	if err != nil {
@@ -126,15 +134,18 @@ func predict(c *cli.Context, args []string) error {
 	input.Learned = known.Learned()
 	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
-	t, err := open(reading, input)
+
+	var rows *examples.Converter
+	var warnings []string
+	t, err := open(reading, known.WithTexts(input), func(t *table.Table) (err error) {
+		rows, warnings, err = examples.ForPrediction(t, known, choices)
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	defer t.Close()
-	rows, warnings, err := examples.ForPrediction(t, known, choices)
-	if err != nil {
-		return err
-	}
+
 	p := &prediction{model: m, known: known, rows: rows, score: score.New(m.Type), diag: c.App.ErrWriter}
 	if m.Type == "classifier" {
 		p.score.CompareWith(examples.Truth{Label: known.Labels[0]})

@@ -30,7 +30,7 @@ func parseTop(c *cli.Context) (int, error) {
 }
 
 // recommend writes the rows of a file with the best items for their users.
-func recommend(c *cli.Context, model client.Recommender, open func(context.Context, dataset.Options) (*table.Table, error), input dataset.Options) error {
+func recommend(c *cli.Context, model client.Recommender, open opener, input dataset.Options) error {
 	name, answers, err := prepareItems(c.Context, c, model)
 	if err != nil {
 		return err
@@ -39,15 +39,17 @@ func recommend(c *cli.Context, model client.Recommender, open func(context.Conte
 	input.Encoding.Given = append(input.Encoding.Given, name)
 	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
-	t, err := open(reading, input)
+
+	var column int
+	t, err := open(reading, input, func(t *table.Table) (err error) {
+		column, err = userColumn(c, t, name)
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	defer t.Close()
-	column, err := userColumn(c, t, name)
-	if err != nil {
-		return err
-	}
+
 	out := newOutput(c.App.Writer, c.String("format"), examples.Unused(t), answers)
 	warnings, err := writeItems(c, model, t, column, out)
 	display.Warn(c.App.ErrWriter, t.Name, append(warnings, append(t.Notes(), out.warnings()...)...)...)

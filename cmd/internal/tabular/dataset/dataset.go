@@ -1,5 +1,5 @@
 // Package dataset reads rows from files as people have them: CSV from a
-// spreadsheet or a program, TSV, JSON, LIBSVM and Vowpal Wabbit text, also
+// spreadsheet or a program, TSV, JSON, LIBSVM, Vowpal Wabbit and plain text, also
 // compressed with gzip or zstd, and xlsx and Parquet.
 //
 //	r, err := dataset.Open(ctx, file, dataset.Options{Name: "iris.csv"})
@@ -38,13 +38,24 @@ const (
 	VW      Format = "vw"
 	XLSX    Format = "xlsx"
 	Parquet Format = "parquet"
+
+	Lines    Format = "lines"    // a text in each line
+	FastText Format = "fasttext" // the same with a label
+	Folders  Format = "folders"  // a text in each file, whose folder is its label
 )
 
 // Formats returns all formats.
-func Formats() []Format { return []Format{CSV, TSV, JSON, LIBSVM, VW, XLSX, Parquet} }
+func Formats() []Format {
+	return []Format{CSV, TSV, JSON, LIBSVM, VW, XLSX, Parquet, Lines, FastText, Folders}
+}
 
 // Sparse reports whether a number that a row omits is 0, and the first column is the label.
 func (f Format) Sparse() bool { return f == LIBSVM || f == VW }
+
+// Labeled reports whether a format has texts, with their labels in the column LabelIndex.
+func (f Format) Labeled() bool { return f == FastText || f == Folders }
+
+func (f Format) hasTexts() bool { return f == Lines || f.Labeled() }
 
 // Limits of what a file can make a Reader allocate.
 const (
@@ -71,6 +82,12 @@ type Options struct {
 	// the rows, which Learns says, the rows have no influence on that.
 	Learned map[string]bool
 	Learns  bool
+
+	// For texts.
+	TextName, LabelName string    // of their columns; empty for "text" and "label"
+	Shuffle             bool      // whether the files of Folders are read in random order
+	Fallback            *Fallback // may be nil
+	label               string    // of one such file
 
 	// For tables.
 	Header       string // "yes" or "no" says whether the first line has the names of the columns
@@ -143,20 +160,32 @@ type Reader struct {
 
 // Open starts to read a file. Once the context is done, reading fails with its cause.
 func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
-	lines, err := openLines(ctx, r)
+	in := newInput(ctx, r)
+	in.recording = o.Fallback.applies(o) && (o.Name == "" || in.pipe != nil)
+	d, err := open(in, o)
+	if in.recording && o.Fallback.stream != in {
+		in.stopRecording()
+	}
+	return d, err
+}
+
+func open(in *input, o Options) (*Reader, error) {
+	lines, err := openLines(in)
 	if err != nil {
 		return nil, err
 	}
 	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, repeated: map[string]int{}}
-	switch magic, _ := lines.text.Peek(4); {
+	switch magic := peekMagic(lines.text); {
+	case o.Format.hasTexts():
 	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):
 		return nil, errNoEnvelope
 	case o.Format == Parquet || string(magic) == "PAR1" && lines.binary():
 		d.format = Parquet
-		return d, d.openParquet(r, o)
+		return d, d.openParquet(in.Reader, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
-		return d, d.openWorkbook(r, o)
+		in.stopRecording()
+		return d, d.openWorkbook(in.Reader, o)
 	case o.Sheet != "":
 		return nil, errors.New("--sheet is for a workbook, which this file is not")
 	}
@@ -171,6 +200,12 @@ func (d *Reader) openText(o Options) error {
 		return err
 	}
 
+	mayBeTexts := o.Fallback.applies(o)
+	d.lines.eager = d.format.hasTexts()
+	if mayBeTexts && o.Skip == 0 {
+		d.lines.standsAlone = func(line string) bool { return o.Fallback.isWholeText(line, o) }
+	}
+
 	start, err := d.lines.sample(o.Skip)
 	switch {
 	case err != nil:
@@ -178,14 +213,27 @@ func (d *Reader) openText(o Options) error {
 	case len(bytes.TrimSpace(start)) == 0:
 		return errEmpty
 	case isBinary(start):
-		return errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
+		return errBinary
 	case d.format == "":
 		d.format = guessFormat(o.Name, d.lines.of(start))
 	}
 	if o.Record.Path != "" && !o.Record.Optional && d.format != JSON {
 		return errNoEnvelope
 	}
+
+	if mayBeTexts {
+		o.Fallback.examine(d, start, o)
+	}
+	if d.lines.alone && o.Fallback.Format() == Lines && d.format == CSV {
+		if bytes.ContainsAny(start, `,;|"`) {
+			return errWholeText
+		}
+		o.Header, o.Separator = "no", ',' // as further lines would show
+	}
+
 	switch d.format {
+	case Lines, FastText, Folders:
+		err = d.openTexts(start, o)
 	case CSV, TSV:
 		err = d.openTable(start, o)
 	case JSON:
@@ -233,7 +281,9 @@ func (d *Reader) AddColumn(name string) (int32, error) { return d.column(name) }
 func (d *Reader) Named() bool { return d.named }
 
 // Categorical reports whether the file says that the values of a column are categories.
-func (d *Reader) Categorical(column int) bool { return d.categorical[int32(column)] }
+func (d *Reader) Categorical(column int) bool {
+	return d.categorical[int32(column)] || d.format.Labeled() && column == LabelIndex
+}
 
 // Zone returns the time zone that the file names for a column, or nil.
 func (d *Reader) Zone(column int) *time.Location { return d.zones[int32(column)] }
@@ -252,7 +302,7 @@ func (d *Reader) Offset() int64 {
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
 func (d *Reader) Notes() []string {
 	if d.chain != nil {
-		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.vectorNotes(), d.chain.notesSoFar())
+		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
 	return slices.Concat(d.lines.decoder.warnings, d.general, d.vectorNotes(), d.notes.texts())
 }
@@ -263,6 +313,8 @@ func (d *Reader) AddNotes(notes []string) { d.general = append(d.general, notes.
 var errNoEnvelope = errors.New("--record is for JSON and Avro, which this file is not")
 
 var errEmpty = errors.New("the file is empty")
+
+var errBinary = errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
 
 var errColumns = fmt.Errorf("the file has more than %d columns, or their names more than %d MB", maxColumns, maxNames>>20)
 

@@ -298,7 +298,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(columns(f), uint8(0))
 	formats := append(Formats(), "")
 	f.Fuzz(func(t *testing.T, text []byte, format uint8) {
-		d, err := Open(t.Context(), bytes.NewReader(text), Options{Format: formats[int(format)%len(formats)]})
+		d, err := Open(t.Context(), bytes.NewReader(text), Options{Format: formats[int(format)%len(formats)], Fallback: &Fallback{Lines: true}})
 		for err == nil {
 			var row Row
 			row, err = d.Read()

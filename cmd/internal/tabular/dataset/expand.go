@@ -20,6 +20,8 @@ type Listing struct {
 	Parts   []Part
 	Size    int64 // of all parts, in bytes
 	skipped []omission
+	remarks []string
+	labeled bool // whether a named folder has a subfolder for each label
 }
 
 // omission is what was not read for one reason, although it may have data.
@@ -35,6 +37,12 @@ type Part struct {
 	listed    bool // whether the user has named the file itself
 	partition []partition
 	before    int // the lines of the earlier parts; set when it is opened
+	pipe      bool
+
+	// For Folders.
+	folder    string // whose name can be its label; empty unless it is from a named folder
+	unlabeled bool   // whether it is beside such folders
+	label     string
 }
 
 // partition is a folder such as year=2024, which gives the rows below it a further column.
@@ -55,7 +63,16 @@ func Expand(names []string, o Options) (*Listing, error) {
 		return nil, errors.New(strings.Join(append([]string{names[0] + " has no files with data"}, l.Notes()...), "; "))
 	}
 
+	if o.Format == Folders {
+		if err := l.labelDocuments(o); err != nil {
+			return nil, err
+		}
+	}
 	l.dropCommonPartitions(o)
+	if o.Fallback.applies(o) {
+		o.Fallback.examineListing(l)
+	}
+
 	for _, p := range l.Parts {
 		l.Size += p.size
 	}
@@ -67,7 +84,7 @@ func (l *Listing) IsOnly(name string) bool {
 	return len(l.Parts) == 1 && l.Parts[0].Path == name && len(l.Parts[0].partition) == 0
 }
 
-// Notes returns sentences about what was skipped.
+// Notes returns sentences about what was skipped, or is read in an unusual way.
 func (l *Listing) Notes() (all []string) {
 	const most = 5
 	for _, s := range l.skipped {
@@ -77,7 +94,7 @@ func (l *Listing) Notes() (all []string) {
 		}
 		all = append(all, note)
 	}
-	return all
+	return append(all, l.remarks...)
 }
 
 // skip records a path that is not read.
@@ -103,10 +120,11 @@ func (l *Listing) addName(name string, inList bool, format Format) error {
 		l.skip(hiddenNames, name)
 		return checkLake(filepath.Dir(name))
 	case info.IsDir():
-		return l.addFolder(name, format)
+		return l.addFolder(name, inList, format)
 	default:
 		part := Part{Path: name, listed: true, partition: partitionsOf(filepath.Dir(name), true)}
-		if info.Mode().IsRegular() {
+		part.pipe = !info.Mode().IsRegular()
+		if !part.pipe {
 			part.size = info.Size()
 		}
 		l.Parts = append(l.Parts, part)
@@ -115,13 +133,19 @@ func (l *Listing) addName(name string, inList bool, format Format) error {
 }
 
 // addFolder adds the files in and below a folder that have its main format.
-func (l *Listing) addFolder(dir string, format Format) error {
+func (l *Listing) addFolder(dir string, inList bool, format Format) error {
 	files, err := l.walk(dir, nil)
 	if err != nil {
 		return err
 	}
 	if len(files) == 0 {
 		l.skip("folders without data", dir)
+		return nil
+	}
+
+	l.placeInFolders(dir, files, inList)
+	if format == Folders { // whose files have any names
+		l.Parts = append(l.Parts, files...)
 		return nil
 	}
 
@@ -150,6 +174,8 @@ func rank(typ string, chosen Format) int {
 	switch format := Format(typ); {
 	case typ == documentation:
 		return -1
+	case !slices.Contains(Formats(), format) && chosen.hasTexts():
+		return 3
 	case !slices.Contains(Formats(), format):
 		return 0
 	case format == chosen:

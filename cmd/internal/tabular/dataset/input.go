@@ -6,7 +6,6 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"time"
@@ -22,6 +21,21 @@ type input struct {
 	ctx    context.Context
 	pipe   *os.File // the Reader, unless that never waits
 	offset int64
+
+	ended     bool
+	recording bool
+	recorded  []byte // all that has been read, while recording
+	pending   []byte // what remains to be read again after rewind
+}
+
+func newInput(ctx context.Context, r io.Reader) *input {
+	in := &input{Reader: r, ctx: ctx}
+	if f, ok := r.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+			in.pipe = f
+		}
+	}
+	return in
 }
 
 // pollPeriod is how often a read that waits looks at its context.
@@ -33,16 +47,53 @@ func (in *input) Read(p []byte) (int, error) {
 			return 0, err
 		}
 		if ready {
-			n, err := in.Reader.Read(p)
+			n, err := in.readReady(p)
 			in.offset += int64(n)
 			return n, err
 		}
 	}
 }
 
+// maxRecorded is more than a table in memory can have.
+const maxRecorded = 320 << 20
+
+func (in *input) readReady(p []byte) (int, error) {
+	if len(in.pending) > 0 {
+		n := copy(p, in.pending)
+		in.pending = in.pending[n:]
+		return n, nil
+	}
+	in.pending = nil
+	if in.ended { // A terminal would wait for a second Ctrl-D.
+		return 0, io.EOF
+	}
+
+	n, err := in.Reader.Read(p)
+	in.ended = errors.Is(err, io.EOF)
+	if len(in.recorded)+n > maxRecorded {
+		in.stopRecording()
+	}
+	if in.recording {
+		in.recorded = append(in.recorded, p[:n]...)
+	}
+	return n, err
+}
+
+func (in *input) stopRecording() { in.recording, in.recorded = false, nil }
+
+// rewind makes the recorded bytes the next ones.
+func (in *input) rewind() error {
+	if !in.recording {
+		return errors.New("the input is no table, and too long to be read again")
+	}
+	in.pending, in.offset = in.recorded, 0
+	in.stopRecording()
+	return nil
+}
+
 // ready waits at most for a time until a read would return at once, and reports whether it would.
 func (in *input) ready(limit time.Duration) bool {
-	if in.pipe == nil {
+	if in.pipe == nil || in.ended || len(in.pending) > 0 {
 		return true
 	}
 	for end := time.Now().Add(limit); in.ctx.Err() == nil; {
@@ -58,25 +109,22 @@ func (in *input) ready(limit time.Duration) bool {
 	return true
 }
 
-// openContent returns the decompressed content of a file.
-func openContent(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
-	in := &input{Reader: r, ctx: ctx}
-	if f, ok := r.(*os.File); ok {
-		if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-			in.pipe = f
+// peekMagic returns the first four bytes, which show the type of a file. It does not wait for them after a shorter line.
+// Errors come back with the next read.
+func peekMagic(r *bufio.Reader) []byte {
+	const size = 4
+	for n := 1; ; n++ {
+		start, err := r.Peek(n)
+		if err != nil || n == size || start[n-1] == '\n' {
+			return start
 		}
 	}
-	text, err := decompress(bufio.NewReaderSize(in, sample))
-	if err != nil {
-		return nil, nil, fmt.Errorf("decompress: %w", err)
-	}
-	return in, text, nil
 }
 
 // transcode removes a byte order mark, and converts the text to UTF-8 if the mark is that of UTF-16. Without a mark,
 // it converts the text from the charset that the user has stated, unless that is nil.
 func (l *lines) transcode(stated *charset) error {
-	start, _ := l.text.Peek(4) // errors come back with the next read
+	start := peekMagic(l.text)
 	utf16 := bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
 	utf32 := string(start) == "\xff\xfe\x00\x00"
 
@@ -102,7 +150,7 @@ const maxWindow = 128 << 20
 func decompress(file *bufio.Reader) (_ *bufio.Reader, err error) {
 	const gzipMagic, zstdMagic, skippableFrame = "\x1f\x8b", "\x28\xb5\x2f\xfd", "\x50\x2a\x4d\x18"
 	var content io.Reader
-	switch start, _ := file.Peek(len(zstdMagic)); {
+	switch start := peekMagic(file); {
 	case bytes.HasPrefix(start, []byte(gzipMagic)):
 		content, err = gzip.NewReader(file)
 	case string(start) == zstdMagic || string(start) == skippableFrame:

@@ -3,7 +3,6 @@ package dataset
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -31,11 +30,19 @@ type lines struct {
 	block  strings.Builder // has the latest lines, which saves an allocation for each
 
 	decoder decoder
+
+	// A program may await the answer to a text before it writes another one to the pipe.
+	eager       bool                   // whether the sample needs only one line, and no pause
+	standsAlone func(line string) bool // whether a first line suffices after a pause; may be nil
+	alone       bool                   // whether the sample is such a line
 }
 
-func openLines(ctx context.Context, r io.Reader) (*lines, error) {
-	in, text, err := openContent(ctx, r)
-	return &lines{input: in, text: text, end: '\n'}, err
+func openLines(in *input) (*lines, error) {
+	text, err := decompress(bufio.NewReaderSize(in, sample))
+	if err != nil {
+		return nil, fmt.Errorf("decompress: %w", err)
+	}
+	return &lines{input: in, text: text, end: '\n'}, nil
 }
 
 // of returns the lines of a sample.
@@ -76,6 +83,14 @@ func (l *lines) peek(some int) ([]byte, error) {
 	for {
 		start, _ := l.text.Peek(l.text.Buffered())
 		breaks := max(bytes.Count(start, []byte("\n")), bytes.Count(start, []byte("\r")))
+		if l.eager && l.input.pipe != nil && hasFilledLine(start) {
+			return start, nil
+		}
+		if breaks == 1 && l.input.pipe != nil && l.pausesAfterText(start) {
+			l.alone = true
+			return start, nil
+		}
+
 		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
 			end = time.Now().Add(samplePause)
 		}
@@ -88,6 +103,18 @@ func (l *lines) peek(some int) ([]byte, error) {
 			return nil, fmt.Errorf("read: %w", err)
 		}
 	}
+}
+
+// hasFilledLine reports whether a text has a complete line that is not blank.
+func hasFilledLine(text []byte) bool {
+	complete := text[:bytes.LastIndexAny(text, "\r\n")+1]
+	return len(bytes.TrimSpace(complete)) > 0
+}
+
+// pausesAfterText reports whether the only line so far stands alone, and nothing follows it for a while.
+func (l *lines) pausesAfterText(line []byte) bool {
+	isText := l.standsAlone != nil && bytes.HasSuffix(line, []byte("\n")) && l.standsAlone(string(line))
+	return isText && !l.arrives(time.Now().Add(samplePause))
 }
 
 // binary reports whether the bytes that have arrived are no text.

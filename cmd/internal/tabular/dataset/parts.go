@@ -31,6 +31,8 @@ type chain struct {
 	read      int64    // the bytes of the earlier parts
 	remarks   []string // the notes of these
 	encodings []string // the notes about their encodings, which must not displace the others
+
+	common commonNotes // instead of these two, for Folders
 }
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
@@ -58,13 +60,18 @@ func (c *chain) Close() error { return c.file.Close() }
 // open proceeds to the next part that is not empty, or returns io.EOF. Spark writes an empty file for a task without rows.
 func (c *chain) open() error {
 	for c.opened < len(c.parts) {
-		if err := c.openNext(); !errors.Is(err, errEmpty) {
+		err := c.openNext()
+		path := c.parts[c.opened-1].Path
+		switch {
+		case errors.Is(err, errBinary) && c.options.Format == Folders:
+			c.common.add("binary", path, "skipped, because it is not text")
+		case !errors.Is(err, errEmpty):
 			return err
-		}
-		c.Close()
-		if path := c.parts[c.opened-1].Path; isParquet(path) { // which has a footer even without rows
+		case isParquet(path): // which has a footer even without rows
+			c.Close()
 			return errEmpty
 		}
+		c.Close()
 	}
 	return io.EOF
 }
@@ -84,9 +91,13 @@ func (c *chain) openNext() (err error) {
 	if o.Name = part.Path; c.named {
 		o.Names = c.first
 	}
+	o.label = part.label
 	r, err := Open(c.ctx, c.file, o)
 	if err != nil {
 		return err
+	}
+	if r.format == Folders {
+		c.common.take(part.Path, r)
 	}
 	c.current, c.lines = r, r.lines
 	if c.firstPath == "" {

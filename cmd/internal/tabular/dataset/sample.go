@@ -60,6 +60,7 @@ func (s sampleParser) open(c *charset) (*Reader, error) {
 	o := s.options
 	o.Encoding = &Encoding{stated: c}
 	o.Skip = 0
+	o.Fallback = nil
 	if s.followsHeader() {
 		o.Format = s.file.format
 		o.Separator = s.file.separatedBy

@@ -21,6 +21,8 @@ type table struct {
 	bare    bool // rows have no Fields
 	lazy    bool // plain rows have neither Values nor Fields
 
+	fallback *Fallback // may be nil
+
 	below    [][]string // the rows of the header below the names
 	expected [][]string // those of them that may follow, because the names have been repeated
 
@@ -52,7 +54,7 @@ func (d *Reader) openTable(start []byte, o Options) error {
 	default:
 		t.separator = guessSeparator(t.records, start)
 	}
-	t.lazy = o.Lazy
+	t.lazy, t.fallback = o.Lazy, o.Fallback
 	t.source, t.width = t.records.read, usualWidth(afterPreamble(t.records.sample(start)))
 	return t.begin(guessLayout(t.records.sample(start), t.width, o))
 }
@@ -179,6 +181,9 @@ func (t *table) next() (Row, error) {
 		if x.broken == nil && len(x.fields) > t.width && filled(x.fields[t.width:]) > 0 {
 			x.broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
 				len(x.fields), t.width, t.separator)
+		}
+		if x.broken != nil && t.width == 1 && t.fallback.takesWholeLines() {
+			x.fields, x.broken = []string{x.text}, nil
 		}
 		switch {
 		case err != nil:

@@ -188,6 +188,8 @@ func (k *Knowledge) schema(t *table.Table, want Choices) (s *schema, warnings []
 		_, err = s.findLabel(t, want.Label, Supervised(s.Type))
 	case t.Format().Sparse():
 		s.Label = 0
+	case t.Format().Labeled():
+		s.Label = dataset.LabelIndex
 	case k.target() >= 0:
 		s.Label = slices.Index(keys, k.declared[k.target()].Key)
 	}

@@ -168,6 +168,8 @@ func (s *schema) findLabel(t *table.Table, label string, needed bool) (names []s
 		}
 	case needed && t.Format().Sparse():
 		s.Label = 0
+	case needed && t.Format().Labeled():
+		s.Label = dataset.LabelIndex
 	case needed:
 		err = errors.New("--label COLUMN is needed: which column is to be predicted? " + list(t))
 	}

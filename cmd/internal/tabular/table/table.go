@@ -74,22 +74,30 @@ func NameOf(files []string) string {
 
 // OpenAll is like Open for several names, which are one table. Only a single one can be stdin.
 func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
-	t := &Table{Closer: io.NopCloser(nil), Name: NameOf(names), ctx: ctx}
+	return OpenAccepted(ctx, names, stdin, o, first, progress, func(*Table) error { return nil })
+}
+
+func newTable(ctx context.Context, names []string) *Table {
+	return &Table{Closer: io.NopCloser(nil), Name: NameOf(names), ctx: ctx}
+}
+
+// open reads the first rows. The table has to be closed even after an error.
+func (t *Table) open(names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) error {
 	o.NoFields, o.Lazy = !first.Fields, true
 	var err error
 	switch {
 	case t.Name == "-" && o.Complete != nil:
-		return nil, errors.New("--outcomes needs the events in a file or a topic, not in standard input")
+		return errors.New("--outcomes needs the events in a file or a topic, not in standard input")
 	case t.Name == "-":
-		t.Reader, err = dataset.Open(ctx, stdin, o)
+		t.Reader, err = dataset.Open(t.ctx, stdin, o)
 	case slices.Contains(names, "-"):
-		return nil, errors.New("standard input cannot be combined with other files")
+		return errors.New("standard input cannot be combined with other files")
 	default:
 		if err := t.openFiles(names, o); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return t.begin(err, first, progress)
+	return t.readFirst(err, first, progress)
 }
 
 // openFiles starts to read the files for some names.
@@ -102,7 +110,7 @@ func (t *Table) openFiles(names []string, o dataset.Options) error {
 	if files.IsOnly(t.Name) && o.Complete == nil {
 		err = t.openFile(o)
 	} else {
-		t.Reader, t.Closer, err = dataset.OpenAll(t.ctx, files.Parts, o)
+		err = t.openParts(files.Parts, o)
 	}
 	if err != nil {
 		return err
@@ -112,18 +120,26 @@ func (t *Table) openFiles(names []string, o dataset.Options) error {
 	return nil
 }
 
+// openParts starts to read several files.
+func (t *Table) openParts(parts []dataset.Part, o dataset.Options) error {
+	reader, closer, err := dataset.OpenAll(t.ctx, parts, o)
+	if err == nil {
+		t.Reader, t.Closer = reader, closer
+	}
+	return err
+}
+
 // openFile starts to read the file with the table's name.
 func (t *Table) openFile(o dataset.Options) error {
 	f, err := os.Open(t.Name)
 	if err != nil {
 		return err
 	}
+	t.Closer = f
 	o.Name = t.Name
 	if t.Reader, err = dataset.Open(t.ctx, f, o); err != nil {
-		f.Close()
 		return fmt.Errorf("%s: %w", t.Name, err)
 	}
-	t.Closer = f
 	return nil
 }
 
@@ -131,21 +147,24 @@ func (t *Table) openFile(o dataset.Options) error {
 func OpenMessages(ctx context.Context, name string, source dataset.Messages, closer io.Closer, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	o.NoFields = !first.Fields
 	t := &Table{Reader: dataset.OpenMessages(source, o), Closer: closer, Name: name, ctx: ctx}
-	return t.begin(nil, first, progress)
+	if err := t.readFirst(nil, first, progress); err != nil {
+		t.Close()
+		return nil, err
+	}
+	return t, nil
 }
 
-// begin reads the first rows, unless opening the table has failed with an error.
-func (t *Table) begin(err error, first Ahead, progress Progress) (*Table, error) {
+// readFirst reads the first rows, unless opening the table has failed with an error.
+func (t *Table) readFirst(err error, first Ahead, progress Progress) error {
 	if err == nil {
 		set, end := progress.Begin("reading rows", 0)
 		err = t.load(first, set)
 		end()
 	}
 	if err != nil {
-		t.Close()
-		return nil, fmt.Errorf("%s: %w", t.Name, err)
+		return fmt.Errorf("%s: %w", t.Name, err)
 	}
-	return t, nil
+	return nil
 }
 
 func (t *Table) load(first Ahead, step func(rows int)) error {

@@ -1,0 +1,157 @@
+package dataset
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
+)
+
+// Fallback lets a command read its input as texts after refusing it as a table. Many files of texts are valid tables,
+// too, and releases up to 1.7.0 have read them so. Therefore texts are never the first guess.
+//
+// A Fallback serves one table. Opening that records what it resembles.
+type Fallback struct {
+	Lines  bool     // whether a line can be a whole row, because the model has one text and nothing else
+	Labels []string // of the model
+
+	OnlyAdvises bool // whether messages name the format, but it is never guessed
+
+	examined  bool
+	format    Format // that the input resembles; empty for none
+	doubtful  bool   // like OnlyAdvises, because of the input
+	inFolders bool   // whether the user has named only folders
+	labeled   bool   // whether these could be a folder for each label
+	stream    *input // the recorded input, if it cannot be opened again
+	accepted  bool
+}
+
+// Format returns the format in which to read the input again, or "".
+func (f *Fallback) Format() Format {
+	if f == nil || f.doubtful || f.OnlyAdvises {
+		return ""
+	}
+	return f.format
+}
+
+// Explain adds the option for the format that the input resembles to an error.
+func (f *Fallback) Explain(err error) error {
+	if f == nil || f.format == "" {
+		return err
+	}
+	return fmt.Errorf("%w\n%s", err, f.advice())
+}
+
+// Accept notes that the command uses the input as a table, and warns if that is probably not meant.
+func (f *Fallback) Accept(d *Reader) {
+	if f == nil {
+		return
+	}
+	f.accepted = true
+	if f.stream != nil {
+		f.stream.stopRecording()
+	}
+
+	switch {
+	case f.format == FastText || f.format == Folders && !d.named:
+		d.general = append(d.general, "the input is read as a table. "+f.advice())
+	case f.format == Lines && !d.named && d.separatedBy != 0 && len(d.names) > 1:
+		mark := map[byte]string{',': "commas", ';': "semicolons", '|': "bars", '\t': "tabs", ' ': "spaces"}[d.separatedBy]
+		d.general = append(d.general, fmt.Sprintf("the lines are cut at their %s, so the model gets only a part of each. %s", mark, f.advice()))
+	}
+}
+
+// Replay is like Open for the same input, if that cannot be opened again and has therefore been recorded.
+func (f *Fallback) Replay(o Options) (d *Reader, recorded bool, err error) {
+	if f.stream == nil {
+		return nil, false, nil
+	}
+	if err := f.stream.rewind(); err != nil {
+		return nil, true, f.Explain(err)
+	}
+	d, err = open(f.stream, o)
+	return d, true, err
+}
+
+func (f *Fallback) advice() string {
+	switch {
+	case f.format == FastText:
+		return "For the labels of fastText, add --input-format fasttext"
+	case f.format == Folders:
+		return "If each file is a text in the folder of its label, add --input-format folders"
+	case f.inFolders:
+		return "If each line is a text, add --input-format lines. If each file is one, add --input-format folders"
+	}
+	return "If each line is a text, add --input-format lines"
+}
+
+// applies reports whether the input has yet to be examined, and no option says that it is a table.
+func (f *Fallback) applies(o Options) bool {
+	describesTable := o.Header != "" || o.NoQuotes || o.Escape != undecided || o.SkipBadLines || o.Record.Path != ""
+	return f != nil && !f.examined && o.Format == "" && !describesTable
+}
+
+// known returns what a table would have.
+func (f *Fallback) known(o Options) texts.Known { return texts.Known{Names: o.Names, Labels: f.Labels} }
+
+// examine finds what the sample of the first file resembles.
+func (f *Fallback) examine(d *Reader, start []byte, o Options) {
+	lines := firstLines(d.lines.of(start))
+	switch {
+	case d.format.Sparse():
+	case texts.AreFastText(lines):
+		f.format = FastText
+	case f.known(o).AreTable(lines):
+	case f.labeled:
+		f.format = Folders
+	case f.Lines:
+		f.format = Lines
+		f.doubtful = f.doubtful || f.inFolders
+	}
+
+	_, namesFormat := extensions[extension(o.Name)]
+	f.doubtful = f.doubtful || namesFormat
+	f.examined = true
+	if f.Format() != "" && d.lines.input.recording {
+		f.stream = d.lines.input
+	}
+}
+
+// firstLines returns those from which the format is guessed, without blank ones.
+func firstLines(sample *lines) (all []string) {
+	for len(all) < 100 {
+		line, err := sample.read()
+		if err != nil {
+			break // the text is read again, with errors
+		}
+		if isFilled(line) {
+			all = append(all, line)
+		}
+	}
+	return all
+}
+
+// examineListing notes how the files of the table are arranged.
+func (f *Fallback) examineListing(l *Listing) {
+	f.inFolders = !slices.ContainsFunc(l.Parts, func(p Part) bool { return p.folder == "" && !p.unlabeled })
+	partitioned := slices.ContainsFunc(l.Parts, func(p Part) bool { return len(p.partition) > 0 })
+	f.labeled = f.inFolders && !partitioned && l.hasLabelFolders()
+
+	// Only a single pipe is recorded.
+	f.doubtful = len(l.Parts) > 1 && slices.ContainsFunc(l.Parts, func(p Part) bool { return p.pipe })
+}
+
+// isWholeText reports whether the first line of a pipe needs no further one, for which its writer may first await an answer.
+func (f *Fallback) isWholeText(line string, o Options) bool {
+	line = strings.TrimSpace(line)
+	return f.Lines && line != "" && !isComment(line) && !f.known(o).MayBeginTable(line)
+}
+
+// errWholeText refuses a table whose only line so far would be cut.
+var errWholeText = errors.New("the first line is a text, not a row")
+
+// takesWholeLines reports whether the lines of a table with one column are texts, even if they are malformed as rows.
+// Those before Accept are not, so that the input is then read again as Lines.
+func (f *Fallback) takesWholeLines() bool { return f.Format() == Lines && f.accepted }

@@ -1,0 +1,45 @@
+package dataset
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestTexts(t *testing.T) {
+	for _, test := range []struct {
+		name, text string
+		options    Options
+		want       string
+	}{
+		{"lines", "\xef\xbb\xbfa, b\r\n\r\n# \"c\r\nNA\r\n \r\n", Options{Format: Lines}, "text=\"a, b\"\n\ntext=\"# \\\"c\"\ntext=\"NA\"\n\n"},
+		{"lines to learn", "a\n\nb", Options{Format: Lines, NoFields: true, TextName: "body"}, "body=\"a\"\nbody=\"b\"\n"},
+		{"lines like a workbook", "PK\x03\x04 is its magic", Options{Format: Lines}, "text=\"PK\\x03\\x04 is its magic\"\n"},
+		{"fastText", zipped("__label__NA a\nb __label__1 __label__2\nc\n"), Options{Format: FastText},
+			"text=\"a\" label=NA\ntext=\"b\" label=1\ntext=\"c\"\n! line 2 (\"b __label__1 __label__2\"): " + string(severalLabels) + "\n"},
+		{"document", utf16("größe,\r\n\r\nb\r\n"), Options{Format: Folders, label: "x"}, "text=\"größe,\\n\\nb\" label=x\n"},
+	} {
+		got, err := render(strings.NewReader(test.text), test.options)
+		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {
+			t.Errorf("%s: %v (-want +got)\n%s", test.name, err, diff)
+		}
+	}
+}
+
+func TestLongDocumentIsCut(t *testing.T) {
+	d, err := Open(t.Context(), strings.NewReader(strings.Repeat("語", maxDocument)), Options{Format: Folders})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	row, err := d.Read()
+	text := row.Values[0].Text
+	if err != nil || utf8.RuneCountInString(text) != maxDocument/len("語") || strings.Trim(text, "語") != "" {
+		t.Errorf("the text has %d bytes, and begins with %q; %v", len(text), short(text), err)
+	}
+	if notes := d.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "only the first") {
+		t.Errorf("the notes are %q", notes)
+	}
+}
