@@ -465,6 +465,7 @@ func (r *run) openTests() error {
 		return nil
 	}
 	input := r.input
+	input.Label = "" // The test has the columns of the learned table.
 	if input.Learned = r.known.Learned(); r.known.Kinds && !r.compare {
 		maps.Copy(input.Learned, t.Learned())
 	}

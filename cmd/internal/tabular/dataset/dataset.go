@@ -69,6 +69,7 @@ type Options struct {
 	Name    string   // of the file; its extension can determine the format
 	Format  Format   // if it is not to be guessed
 	Names   []string // that some of its columns probably have; an empty one stands for an unknown label
+	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
 	Encoding *Encoding // of text; may be nil

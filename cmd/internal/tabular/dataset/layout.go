@@ -38,7 +38,8 @@ func guessLayout(all []record, width int, o Options) layout {
 
 	further := countSubheaders(first, rows)
 	aboveSubheaders := further > 0 && !knownByPosition(first, o.Names) && isHeader(first, rows[further:], o.Names)
-	if o.Header != "yes" && !aboveSubheaders && !isHeader(first, rows, o.Names) {
+	named := o.Header == "yes" || aboveSubheaders || isHeader(first, rows, o.Names) || namesLabel(first, rows, o)
+	if !named {
 		l.rowNames = false
 		return l
 	}
