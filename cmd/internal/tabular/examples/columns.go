@@ -122,8 +122,8 @@ func isID(name string) bool {
 const maxLabels = 10
 
 // chooseType decides what to train for a label, and says why, and what to do if that
-// is wrong.
-func chooseType(s *stats) (typ, why, other string) {
+// is wrong. fromTexts is whether no input is a number.
+func chooseType(s *stats, fromTexts bool) (typ, why, other string) {
 	switch {
 	case !s.isNumber():
 		return "classifier", "is text", ""
@@ -134,7 +134,17 @@ func chooseType(s *stats) (typ, why, other string) {
 		return "classifier", fmt.Sprintf("has only %d different numbers", len(s.seen)), other
 	case s.isCodes() && (s.categorical || !s.numbers.fraction):
 		return "classifier", "has numbers that are stored like names", " To estimate the number instead, add --type regression."
+	case s.likeClasses(fromTexts):
+		return "regression", "is a number", " If the numbers stand for classes, add --type classifier."
 	default:
 		return "regression", "is a number", ""
 	}
+}
+
+// likeClasses reports whether a label's numbers may be those of classes: integers that repeat, and that leave few gaps or
+// are predicted from texts.
+func (s *stats) likeClasses(fromTexts bool) bool {
+	repeat := !s.numbers.fraction && len(s.seen) < maxSeen && 2*len(s.seen) <= s.present
+	consecutive := float64(len(s.seen)) >= 0.9*(s.numbers.high-s.numbers.low+1)
+	return repeat && (consecutive || fromTexts)
 }

@@ -195,7 +195,9 @@ func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 		s.Type = want.Server
 		return nil
 	}
-	if s.Type, s.Reason, s.Advice = chooseType(label); want.Type != "" {
+	hasNumbers := slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Use == AsNumber })
+	s.Type, s.Reason, s.Advice = chooseType(label, !hasNumbers)
+	if want.Type != "" {
 		s.Type, s.Reason = want.Type, ""
 	} else if want.Server != "" && want.Server != s.Type {
 		if s.Type == "regression" {
