@@ -22,6 +22,7 @@ type dateStats struct {
 	stated    bool              // whether it is the user's
 	chosen    bool              // whether the user has named the column as one of times
 	inherited bool              // whether the replaced model has them as texts
+	compact   bool              // whether they are numbers such as 20240131
 	likeCodes bool              // whether they are more likely versions or other codes
 	ifTimes   cell.DateNotation // the notation for a model that has learned the column as times, even if they are like codes
 }
@@ -32,6 +33,29 @@ func (s *stats) hasDates() bool { return s.otherDates > 0 && s.mostly(s.times+s.
 // likeSerials reports whether a column's numbers are the days from 1950 to 2079 as Excel counts them.
 func (s *stats) likeSerials() bool {
 	return s.mostly(s.numbers.n+s.times) && s.numbers.low >= 18264 && s.numbers.high < 65746
+}
+
+// hasCompactDates reports whether a column's numbers are dates from 1900 to 2099 without separators, perhaps with a time of day.
+func (s *stats) hasCompactDates(t *table.Table, column int) bool {
+	// One end of the range may be a mark for unknown dates, such as 0 or 99999999.
+	_, beginsWithDate := cell.YearFirst.NumberToISO(s.numbers.low)
+	_, endsWithDate := cell.YearFirst.NumberToISO(s.numbers.high)
+	if !beginsWithDate && !endsWithDate || t.Format().Sparse() {
+		return false
+	}
+
+	all, fitting := 0, 0
+	for _, v := range t.First.Column(column) {
+		if cell.Placeholder(v.Text) {
+			continue
+		}
+
+		all++
+		if iso, ok := dates.ISO(v, cell.YearFirst); ok && "19" <= iso && iso < "21" {
+			fitting++
+		}
+	}
+	return float64(fitting) >= usual*float64(all)
 }
 
 // fewCodes is the number of different values below which those such as 1.14.10 may well be versions.
@@ -49,7 +73,9 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 			s.dates.Evidence = dates.Examine(t, i)
 		}
 
-		covered := s.hasDates()
+		s.dates.compact = s.hasCompactDates(t, i)
+
+		covered := s.hasDates() || s.dates.compact && want.Dates.All == cell.YearFirst
 		if want.Dates.All == cell.Excel {
 			covered = s.likeSerials() && cell.NamesTime(name)
 		}
@@ -196,6 +222,8 @@ func (s *schema) checkDates(t *table.Table, want Choices) error {
 			return fmt.Errorf("--dates: %.40q in the column %.40q is no time in the notation %s", misfit, c.Name, own.notation)
 		case frequent && dates.Is(misfit):
 			return fmt.Errorf("--time: the column %.40q does not show what %.40q means. %s", c.Name, misfit, dates.Advice)
+		case frequent && own.compact:
+			return fmt.Errorf("--time: %.40q in the column %.40q is no time. For dates without separators, add --dates ymd", misfit, c.Name)
 		case frequent:
 			return fmt.Errorf("--time: %.40q in the column %.40q is no time. For serial numbers, add --dates excel", misfit, c.Name)
 		}

@@ -65,6 +65,9 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 		return fmt.Sprintf("--time and --dates have no effect on the column %.40q, which the model does not declare as times", c.Name)
 	case c.Use == AsNumber && s.likeSerials() && dateName.MatchString(c.Name) && !want.Undeclared:
 		return fmt.Sprintf("the column %.40q is read as numbers. If they are Excel's dates, add --dates %s", c.Name, shell.Quote(c.Name+"=excel"))
+	case s.dates.compact && !want.Undeclared && !want.Dates.None:
+		return fmt.Sprintf("values such as %.40q in the column %.40q are not read as times. If they are dates, add --dates %s",
+			s.example, c.Name, shell.Quote(c.Name+"=ymd"))
 	case s.dates.inherited:
 		return taken("The model that this run replaces has them as texts, and so may its servers. To learn their times, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && want.Dates.None:
