@@ -65,10 +65,25 @@ func (s *Spelling) IsPlain() bool {
 }
 
 // Number returns the number that a value stands for. A number with another unit is none.
+// It is for a column of numbers, and so reads full-width digits, too.
 func (s *Spelling) Number(text []byte) (float64, bool) {
 	if x, ok := s.Notation.Read(text); ok {
 		return x, true
 	}
+	if !mayBeWide(text) {
+		return s.amount(text)
+	}
+
+	narrow := []byte(Narrow(string(text)))
+	x, ok := s.Notation.Read(narrow)
+	if !ok {
+		x, ok = s.amount(narrow)
+	}
+	return x, ok && !s.IsMissingNumber(x) // IsMissing knows only the digits of ASCII
+}
+
+// amount is Number for a value with a unit, or in the form of a report.
+func (s *Spelling) amount(text []byte) (float64, bool) {
 	number, unit, ok := Amount(string(text))
 	if !ok || unit != "" && unit != s.Unit {
 		return 0, false

@@ -62,6 +62,9 @@ func (c *Converter) labelOf(v *dataset.Value) string {
 		return display.Number(v.Number)
 	}
 	if v.Kind != dataset.Number && !column.forced {
+		if c.stats[c.Label].isNumber() {
+			label = cell.Narrow(label)
+		}
 		label = canonical(column.spelling.Notation, label)
 	}
 	if len(c.known.all) > 0 && !c.known.all[label] && !column.forced {

@@ -17,9 +17,12 @@ type evidence struct {
 }
 
 // evidenceOf examines the values of a column, with their counts. It finds none in a column of texts.
-func evidenceOf(seen map[string]*tally) (e evidence) {
+func evidenceOf(s *stats) (e evidence) {
 	units, numbers, all := map[string]int{}, 0, 0
-	for value, t := range seen {
+	for value, t := range s.seen {
+		if s.narrows {
+			value = cell.Narrow(value)
+		}
 		n := t.n
 		if !cell.Placeholder(value) {
 			all += n
@@ -71,7 +74,7 @@ func spell(all []stats, separator byte, decimal string) {
 	columns := make([]evidence, len(all))
 	point, comma := false, false
 	for i := range all {
-		e := evidenceOf(all[i].seen)
+		e := evidenceOf(&all[i])
 		columns[i], point, comma = e, point || e.point > e.comma, comma || e.comma > e.point
 	}
 	for i, e := range columns {

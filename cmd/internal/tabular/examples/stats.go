@@ -1,6 +1,7 @@
 package examples
 
 import (
+	"cmp"
 	"math"
 	"runtime"
 	"slices"
@@ -34,6 +35,8 @@ type stats struct {
 	guessing      bool // as in Choices
 
 	spelling  cell.Spelling
+	wide      bool   // whether a value has full-width digits or signs
+	narrows   bool   // whether these are read like those of ASCII
 	decided   bool   // whether the file or the user says which decimal mark it has
 	ambiguous string // a number whose value depends on a decimal mark that had to be guessed
 	either    string // a number that is valid with either decimal mark
@@ -94,6 +97,10 @@ func gather(t *table.Table, label int, want Choices) []stats {
 			}
 		}
 		visit(t, len(t.First), func(i int) bool { return all[i].rows > rows }, add)
+	}
+	for i := range all {
+		needsNumbers := i == label && cmp.Or(want.Type, want.Server) == "regression" || slices.Contains(want.Numbers, t.Names()[i])
+		all[i].narrows = all[i].wide && (needsNumbers || all[i].hasNarrowNumber())
 	}
 	spell(all, t.Separator(), want.Decimal)
 	for _, n := range slices.Compact([]int{rows, len(t.First)}) {
@@ -219,6 +226,7 @@ func (s *stats) add(v *dataset.Value) {
 // examine returns the tally of a value that has not been seen, and keeps it if there is room, already counted.
 func (s *stats) examine(key, text string) tally {
 	s.words = s.words || strings.ContainsFunc(text, separates)
+	s.wide = s.wide || cell.Narrow(text) != text
 	_, time := cell.ParseTime([]byte(text))
 	otherDate := !time && dates.Is(text)
 	placeholder := cell.Placeholder(text)
@@ -242,8 +250,25 @@ func (s *stats) mayHaveNumbers() bool {
 	return s.typed || len(s.seen) == maxSeen
 }
 
+// hasNarrowNumber reports whether a value is a number in the digits of ASCII. A column with only full-width ones
+// has texts, as in earlier releases.
+func (s *stats) hasNarrowNumber() bool {
+	for value := range s.seen {
+		if _, plain := cell.Point.Parse(value); plain {
+			return true
+		}
+		if _, _, amount := cell.Amount(value); amount {
+			return true
+		}
+	}
+	return s.typed
+}
+
 // number returns the number that a text is in the column's spelling. Codes and booleans are none.
 func (s *stats) number(text string) (float64, bool) {
+	if s.narrows {
+		text = cell.Narrow(text)
+	}
 	if isCode(text) || !cell.HasDigit(text) {
 		return 0, false
 	}

@@ -160,13 +160,15 @@ func (r *Reader) number(v *dataset.Value) (float64, bool) {
 	if v.Kind == dataset.Number {
 		return v.Number, true
 	}
-	if r.decimal == "comma" || r.decimal == "" && strings.Contains(v.Text, ",") && !strings.Contains(v.Text, ".") {
-		return cell.Comma.Parse(v.Text)
+
+	text := cell.Narrow(v.Text)
+	if r.decimal == "comma" || r.decimal == "" && strings.Contains(text, ",") && !strings.Contains(text, ".") {
+		return cell.Comma.Parse(text)
 	}
-	if x, ok := cell.Point.Parse(v.Text); ok {
+	if x, ok := cell.Point.Parse(text); ok {
 		return x, true
 	}
-	return cell.Grouped.Parse(v.Text)
+	return cell.Grouped.Parse(text)
 }
 
 // Warnings describes the rows so far that were left out or read in an unusual way.

@@ -295,6 +295,9 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 	x, isNumber := v.code()
 	if c.declared && v.form == stringForm {
 		x, isNumber = spelling.Number(text)
+	} else if !isNumber && c.kind == cell.Number {
+		x, isNumber = cell.WideNumber(text)
+		isNumber = isNumber && finite.Ok(x)
 	}
 	if isNumber && c.kind != cell.Time {
 		added := t.addCell(c, cell.Number, r)

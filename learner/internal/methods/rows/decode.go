@@ -69,9 +69,7 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 	if err := r.readValues(call, row); err != nil {
 		return err
 	}
-	row.Numbers = arrange(row.Numbers, r.numbers, &r.numberOrder, func(a, b Number) int {
-		return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.X, b.X))
-	})
+	row.Numbers = arrange(row.Numbers, r.numbers, &r.numberOrder, compareNumbers)
 	row.Categories = arrange(row.Categories, r.categories, &r.categoryOrder, func(a, b Category) int {
 		return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.Hash, b.Hash))
 	})
@@ -82,6 +80,10 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 	}
 	row.Print = row.print()
 	return call.Steps(row.Size())
+}
+
+func compareNumbers(a, b Number) int {
+	return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.X, b.X))
 }
 
 func (r *Row) print() (h uint64) {

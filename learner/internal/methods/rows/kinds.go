@@ -63,6 +63,9 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	case k.Declared():
 		row.add(k, cell.Ignored)
 	default:
+		if k.kind == cell.Unknown && !row.wide {
+			_, row.wide = cell.WideNumber(v.text)
+		}
 		return r.addString(v, row)
 	}
 	return nil

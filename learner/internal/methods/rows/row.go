@@ -35,6 +35,7 @@ type Row struct {
 	Features  []uint32
 	Numbering uint64
 
+	wide      bool     // whether an undeclared column has a number in full-width digits
 	badWeight error    // matters only if the row is learned
 	strings   [][]byte // the members of sets, and the digits of long integers
 	text      []byte   // the memory of words and digits that are not in the datum

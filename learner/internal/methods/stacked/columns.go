@@ -232,9 +232,11 @@ func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bo
 	}
 }
 
-// resolve gives the arrays of a row the readings that depend on what the model has learned. It fails if
+// resolve gives the values of a row the readings that depend on what the model has learned. It fails if
 // a vector does not fit its column.
 func (t *catalog) resolve(row *rows.Row) error {
+	row.ReadWideNumbers(t.hasNumbers)
+
 	var open map[*rows.Key]*rows.Cell // the arrays that can be read as a set or as numbers
 	for i := range row.Cells {
 		if x := &row.Cells[i]; x.Kind == cell.Vector {
@@ -270,6 +272,12 @@ func (t *catalog) resolve(row *rows.Row) error {
 		return set.Kind == cell.Set
 	})
 	return nil
+}
+
+// hasNumbers reports whether most values of a key's column have been numbers.
+func (t *catalog) hasNumbers(key *rows.Key) bool {
+	c := t.find(key)
+	return c != nil && c.kind() == cell.Number
 }
 
 // retime makes a number a time, because its column has mostly times.

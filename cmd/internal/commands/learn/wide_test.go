@@ -1,0 +1,79 @@
+package learn
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// widen writes a number with full-width characters.
+func widen(number string) string {
+	return strings.Map(func(r rune) rune { return r - '0' + '０' }, number)
+}
+
+func TestFullWidthDigitsInFiles(t *testing.T) {
+	// scores returns a table in which every third row is spelled by a function.
+	scores := func(spell func(string) string) string {
+		return repeat("score\tprice\tgrade", 90, func(i int) string {
+			fields := []string{fmt.Sprint(float64(i%41-9) / 2), fmt.Sprintf("%d,%03d.5", 1+i%5, i), fmt.Sprint(i % 4)}
+			for j := range fields {
+				if i%3 == 0 {
+					fields[j] = spell(fields[j])
+				}
+			}
+			return strings.Join(fields, "\t")
+		})
+	}
+	folder(t, map[string]string{"narrow.tsv": scores(strings.Clone), "wide.tsv": scores(widen)})
+
+	for _, label := range []string{"price", "grade"} {
+		want := resultOf(t, "", "narrow.tsv", "--label", label, "--linear")
+		got := resultOf(t, "", "wide.tsv", "--label", label, "--linear")
+		if got.Type != want.Type || got.Results[0].Learned != want.Results[0].Learned || len(got.Warnings) != len(want.Warnings) {
+			t.Errorf("%s: got %+v, want %+v", label, got, want)
+		}
+	}
+}
+
+func TestColumnOfFullWidthDigitsStaysText(t *testing.T) {
+	folder(t, map[string]string{"t.csv": repeat("floor,y", 40, func(i int) string { return widen(fmt.Sprint(i%4)) + []string{",a", ",b"}[i%2] })})
+	for option, want := range map[string]string{"": `"category"`, " --number floor": `"number"`} {
+		resultOf(t, "", strings.Fields("t.csv --label y --linear"+option)...)
+		if config, err := os.ReadFile("t.json"); err != nil || !strings.Contains(string(config), want) {
+			t.Errorf("%q: the configuration is %s, %v", option, config, err)
+		}
+	}
+}
+
+func TestFullWidthDigitsInCalls(t *testing.T) {
+	for _, edition := range []string{"2", "3"} {
+		for _, columns := range []string{"", `, "columns": {"x": "number"}`} {
+			config := `{"edition": ` + edition + `, "method": "adaptive"` + columns + "}"
+			m, err := embedded.Open(embedded.Config{Type: "regression", Text: config})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer m.Close()
+
+			model := m.Regression("")
+			for i := range 200 {
+				row := client.Datum{"x": float64(i%40 - 20), "floor": []string{"９", "roof"}[i%2], "z": i % 3}
+				if _, err := model.Train(t.Context(), client.Observation{Value: float64(i%40 + 30*(i%2)), Data: row}); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			y, err := model.Estimate(t.Context(), client.Datum{"x": "-12.5", "floor": "roof", "z": 1}, client.Datum{"x": "－１２．５", "floor": "roof", "z": 1})
+			if err != nil || y[0] != y[1] {
+				t.Errorf("%s: got %v, %v", config, y, err)
+			}
+			if all, err := model.GetColumns(t.Context()); err != nil || all[0].Key != "floor" || len(all[0].Values) != 2 {
+				t.Errorf("%s: the categories have changed: %+v, %v", config, all, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package rows
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// ReadWideNumbers makes numbers of the categories in full-width digits whose columns have mostly numbers. Without a
+// declaration, only a model knows these columns.
+func (r *Row) ReadWideNumbers(hasNumbers func(*Key) bool) {
+	if !r.wide {
+		return
+	}
+
+	before := len(r.Numbers)
+	r.Categories = slices.DeleteFunc(r.Categories, func(c Category) bool {
+		x, ok := cell.WideNumber(c.Text)
+		if !ok || c.Key.kind != cell.Unknown || !hasNumbers(c.Key) {
+			return false
+		}
+		r.Numbers = append(r.Numbers, Number{Key: c.Key, X: min(max(x, -largest), largest), Quoted: true})
+		r.dropWords(c.Key)
+		return true
+	})
+
+	if len(r.Numbers) > before {
+		slices.SortFunc(r.Numbers, compareNumbers)
+		r.Numbering = 0 // Features no longer matches the categories.
+	}
+}
+
+// dropWords removes those that a category has if a point or a sign divides it.
+func (r *Row) dropWords(key *Key) {
+	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Key == key && c.Kind == cell.Category })
+}
