@@ -93,6 +93,11 @@ func variantInputs(t *testing.T) []nightlyInput {
 		csvInput("no header", detect, body),
 		csvInput("no header, label", "--label 4", body),
 		csvInput("no header, gap", detect, ",4,red,small\n"+body),
+		csvInput("no header, label named like a value", "--label small", "1,2,small\n"+generate("%[1]v,%[2]v,%[4]v", step.parcel)),
+		csvInput("labels like those of fastText", "--label 1", generate("__label__%[4]v\t%[3]v parcel of %[2]v", step.parcel)),
+		csvInput("only full-width digits", "--label size", "pieces,size\n"+generate("%c,%v", func(s step) []any {
+			return []any{'１' + rune(s.n%4), s.parcel()[3]}
+		})),
 	}
 }
 
@@ -134,6 +139,7 @@ func dateInputs() []nightlyInput {
 		csvInput("local days", "--label load", demand("2006.1.2", 24)),
 		csvInput("local times of a detector", detect, demand("1/2/06 3:04 PM", 5)),
 		csvInput("unproven order", "--label load", demand("02.01.2006 15:04", 1)),
+		csvInput("compact days", "--label load", demand("20060102", 24)),
 		csvInput("versions", detect, calls("version", "2023.3.2", "2024.1.1", "2024.1.4", "2024.2.1")),
 		csvInput("kernels", "--label ms", calls("system", kernels...)),
 	}
