@@ -119,7 +119,7 @@ func TestMalformedTablesAreNoTexts(t *testing.T) {
 		"predict m.jubatus lines.txt --header yes": "",
 		"predict m.jubatus lines.csv":              "--input-format lines",
 		"predict m.jubatus inbox":                  "--input-format folders",
-		"learn t":                                  "",
+		"learn t":                                  "--input-format folders",
 		"learn p":                                  "",
 		"learn i.train --type clustering":          "--input-format fasttext",
 		"learn i.train --from numbers.jubatus":     "",

@@ -38,7 +38,7 @@ func (f *Fallback) Format() Format {
 
 // Explain adds the option for the format that the input resembles to an error.
 func (f *Fallback) Explain(err error) error {
-	if f == nil || f.format == "" {
+	if f == nil || f.format == "" && !f.labeled {
 		return err
 	}
 	return fmt.Errorf("%w\n%s", err, f.advice())
@@ -79,7 +79,7 @@ func (f *Fallback) advice() string {
 	switch {
 	case f.format == FastText:
 		return "For the labels of fastText, add --input-format fasttext"
-	case f.format == Folders:
+	case f.labeled:
 		return "If each file is a text in the folder of its label, add --input-format folders"
 	case f.inFolders:
 		return "If each line is a text, add --input-format lines. If each file is one, add --input-format folders"
@@ -137,7 +137,8 @@ func firstLines(sample *lines) (all []string) {
 func (f *Fallback) examineListing(l *Listing) {
 	f.inFolders = !slices.ContainsFunc(l.Parts, func(p Part) bool { return p.folder == "" && !p.unlabeled })
 	partitioned := slices.ContainsFunc(l.Parts, func(p Part) bool { return len(p.partition) > 0 })
-	f.labeled = f.inFolders && !partitioned && l.hasLabelFolders()
+	hasTables := slices.Contains(Formats(), Format(typeOf(l.Parts[0].Path)))
+	f.labeled = f.inFolders && !partitioned && !hasTables && l.hasLabelFolders()
 
 	// Only a single pipe is recorded.
 	f.doubtful = len(l.Parts) > 1 && slices.ContainsFunc(l.Parts, func(p Part) bool { return p.pipe })
