@@ -20,11 +20,12 @@ type Fallback struct {
 	OnlyAdvises bool // whether messages name the format, but it is never guessed
 
 	examined  bool
-	format    Format // that the input resembles; empty for none
-	doubtful  bool   // like OnlyAdvises, because of the input
-	inFolders bool   // whether the user has named only folders
-	labeled   bool   // whether these could be a folder for each label
-	stream    *input // the recorded input, if it cannot be opened again
+	names     []string // as in Options
+	format    Format   // that the input resembles; empty for none
+	doubtful  bool     // like OnlyAdvises, because of the input
+	inFolders bool     // whether the user has named only folders
+	labeled   bool     // whether these could be a folder for each label
+	stream    *input   // the recorded input, if it cannot be opened again
 	accepted  bool
 }
 
@@ -114,6 +115,7 @@ func (f *Fallback) examine(d *Reader, start []byte, o Options) {
 	_, namesFormat := extensions[extension(o.Name)]
 	f.doubtful = f.doubtful || namesFormat
 	f.examined = true
+	f.names = o.Names
 	if f.Format() != "" && d.lines.input.recording {
 		f.stream = d.lines.input
 	}
@@ -153,6 +155,8 @@ func (f *Fallback) isWholeText(line string, o Options) bool {
 // errWholeText refuses a table whose only line so far would be cut.
 var errWholeText = errors.New("the first line is a text, not a row")
 
-// takesWholeLines reports whether the lines of a table with one column are texts, even if they are malformed as rows.
-// Those before Accept are not, so that the input is then read again as Lines.
-func (f *Fallback) takesWholeLines() bool { return f.Format() == Lines && f.accepted }
+// takesWhole reports whether a line in a table with one column is a text, even if it is malformed as a row. Those before
+// Accept are not, so that the input is then read again as Lines. Nor is a header, which shows that a title was misread.
+func (f *Fallback) takesWhole(line string) bool {
+	return f.Format() == Lines && f.accepted && !texts.Known{Names: f.names}.IsHeader(line)
+}

@@ -182,7 +182,7 @@ func (t *table) next() (Row, error) {
 			x.broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
 				len(x.fields), t.width, t.separator)
 		}
-		if x.broken != nil && t.width == 1 && t.fallback.takesWholeLines() {
+		if x.broken != nil && t.width == 1 && t.fallback.takesWhole(x.text) {
 			x.fields, x.broken = []string{x.text}, nil
 		}
 		switch {

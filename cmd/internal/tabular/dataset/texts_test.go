@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -41,5 +42,30 @@ func TestLongDocumentIsCut(t *testing.T) {
 	}
 	if notes := d.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "only the first") {
 		t.Errorf("the notes are %q", notes)
+	}
+}
+
+func TestLateCommasInOneColumn(t *testing.T) {
+	const sampled = 100
+	lines := ""
+	for i := range sampled {
+		lines += fmt.Sprintln(strings.Repeat("word ", i%5), "and", i)
+	}
+
+	for late, isText := range map[string]bool{"please, wake me": true, "text,label": false} {
+		o := Options{Names: []string{"text", "label"}, Fallback: &Fallback{Lines: true}}
+		d, err := Open(t.Context(), strings.NewReader(lines+late), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.Fallback.Accept(d)
+
+		var row Row
+		for range sampled + 1 {
+			row, err = d.Read()
+		}
+		if isWhole := err == nil && row.Values[0].Text == late; isWhole != isText {
+			t.Errorf("%q: got %v, %v", late, row, err)
+		}
 	}
 }

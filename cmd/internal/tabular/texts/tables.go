@@ -31,7 +31,7 @@ func (k Known) AreTable(lines []string) bool {
 	if len(lines) == 0 {
 		return false
 	}
-	if startOfJSON.MatchString(lines[0]) || slices.ContainsFunc(lines[:min(len(lines), maxTitles+1)], k.isHeader) {
+	if startOfJSON.MatchString(lines[0]) || slices.ContainsFunc(lines[:min(len(lines), maxTitles+1)], k.IsHeader) {
 		return true
 	}
 
@@ -60,8 +60,8 @@ func (k Known) MayBeginTable(line string) bool {
 	return k.AreTable([]string{line}) || k.hasFields(line) || tightSeparator.MatchString(line)
 }
 
-// isHeader reports whether a line has a known name as a field, or no other words than such names.
-func (k Known) isHeader(line string) bool {
+// IsHeader reports whether a line has a known name as a field, or no other words than such names.
+func (k Known) IsHeader(line string) bool {
 	isName := func(field string) bool {
 		return field != "" && slices.ContainsFunc(k.Names, func(name string) bool { return strings.EqualFold(name, field) })
 	}
