@@ -35,9 +35,14 @@ type Options struct {
 // Methods that change the table need exclusive access; the others may be called
 // concurrently.
 type Linear struct {
-	options     Options
-	width       int                 // values of an entry: 2 with variances, 1 without
-	unlearner   unlearner.Unlearner // nil for none
+	options   Options             // never changes, so NewFold can read it without a lock
+	width     int                 // values of an entry: 2 with variances, 1 without
+	unlearner unlearner.Unlearner // nil for none
+	linearState
+}
+
+// linearState is what a table has learned. Clear and Unpack replace it as a whole.
+type linearState struct {
 	labels      *registry
 	firstLabels []Label // 0, 1, 2, …, shared by features that have all of them
 	features    *features
@@ -54,7 +59,7 @@ func NewLinear(o Options) *Linear {
 	if o.MaxStep == 0 {
 		o.MaxStep = finite.Limit
 	}
-	t := &Linear{options: o, width: 1, labels: newRegistry(), features: newFeatures()}
+	t := &Linear{options: o, width: 1, linearState: linearState{labels: newRegistry(), features: newFeatures()}}
 	if o.Variance {
 		t.width = 2
 	}
@@ -144,8 +149,8 @@ func (t *Linear) compact() {
 // Clear removes everything except the version.
 func (t *Linear) Clear() {
 	fresh := NewLinear(t.options)
-	fresh.version, fresh.unlearner = t.version, t.unlearner
-	*t = *fresh
+	fresh.version = t.version
+	t.linearState = fresh.linearState
 }
 
 // Value returns an entry's weight and variance, and reports whether it exists.

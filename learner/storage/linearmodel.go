@@ -112,10 +112,7 @@ func (t *Linear) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err
 	if err := readTable(&diff, ids, enterDiff); err != nil {
 		return nil, err
 	}
-	return func() {
-		fresh.unlearner = t.unlearner
-		*t = *fresh
-	}, nil
+	return func() { t.linearState = fresh.linearState }, nil
 }
 
 // setAside returns a Reader of the next object and skips it.

@@ -51,10 +51,11 @@ type Shape struct {
 type Rows struct {
 	*Content
 	sharing
+	shape *Shape // that of every content, which NewFold cannot read without a lock
 }
 
 // New returns an empty Rows.
-func New(s Shape) *Rows { return &Rows{Content: newContent(&s)} }
+func New(s Shape) *Rows { return &Rows{Content: newContent(&s), shape: &s} }
 
 // NewContent returns an empty content with the same shape.
 func (x *Rows) NewContent() *Content { return newContent(x.shape) }
