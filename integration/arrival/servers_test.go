@@ -37,6 +37,8 @@ type row struct {
 	group  string
 	x, y   float64
 	at     time.Time // is left out if it is zero
+
+	encoded []byte // if set, the datum instead of the fields above
 }
 
 func (r row) head() []byte {
@@ -47,6 +49,10 @@ func (r row) head() []byte {
 }
 
 func (r row) datum() []byte {
+	if r.encoded != nil {
+		return r.encoded
+	}
+
 	var d datum.Datum
 	d.AddString("group", r.group)
 	d.AddNum("x", r.x)
@@ -185,6 +191,19 @@ func (s *servers) classify(r row) string {
 	return slices.MaxFunc(scores, func(a, b goldentest.Value) int {
 		return cmp.Compare(a.(list)[1].(float64), b.(list)[1].(float64))
 	}).(list)[0].(string)
+}
+
+// probability returns that of a row's label.
+func (s *servers) probability(r row) float64 {
+	own, sum := 0.0, 0.0
+	for _, entry := range s.call(s.next(), "classify", array(r.datum())).(list)[0].(list) {
+		odds := math.Exp(entry.(list)[1].(float64))
+		sum += odds
+		if entry.(list)[0] == r.label {
+			own = odds
+		}
+	}
+	return own / sum
 }
 
 // measure returns the share of wrong labels or the RMSE, after a MIX.

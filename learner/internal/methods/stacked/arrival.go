@@ -14,6 +14,11 @@ import "github.com/jubatus/jubatus-go/learner/internal/methods/stacked/burst"
 //   - The stack hardly changes, because it would favor the expert that forgets fastest. The opinions of an earlier
 //     prediction have no such bias, and keep their full weight.
 //
+// A lesson is a burst of new labels, as when people teach one label after another. Its rows may be all that these labels get,
+// so they keep their full pace, and more rehearsals balance them instead. Their order says nothing about time: they count
+// fully in the averaged weights at once, and not at all for the stack. If the node has not kept the earlier rows, it
+// rehearses synthetic ones; see restock.
+//
 // Each special case has a test that fails without it, most of them in integration/arrival.
 
 const (
@@ -31,8 +36,8 @@ const (
 	burstStackPace = 0.03
 	// rehearsals is how many earlier rows are learned again for each row of a burst or a probation.
 	rehearsals = 3
-	// newLabelRows is the number of examples below which a label is new.
-	newLabelRows = 100
+	// lessonRehearsals and lessonReplays are the same in a lesson, for the linear model and for the network.
+	lessonRehearsals, lessonReplays = 6, 12
 	// shortRun is the longest run of one label that a classifier takes for live traffic.
 	shortRun = 8
 
@@ -44,7 +49,7 @@ const (
 func (m *Model) arrive(x *example, s *Scratch, class int) {
 	opinions, delay := m.remember(x.Memo, s)
 	x.opinions = opinions
-	row := burstRow(x, s, class, delay)
+	row := m.burstRow(x, s, class, delay)
 
 	// A trained model whose detector has seen no rows was loaded.
 	loaded := !m.bursts.Started() && m.rows() > 0
@@ -69,6 +74,14 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		}
 	}
 
+	// A lesson needs earlier rows. Synthetic ones cannot stand for those with vectors, which a loaded model thus lacks.
+	hasVectors := len(x.Elements) > 0
+	x.inLesson = selected && row.New() && !(hasVectors && m.warmUp > 0)
+	firstOfLabel := row.Count == 1 // it shows no burst yet, but would already change the labels of synthetic rows
+	if (x.inLesson || firstOfLabel) && !hasVectors {
+		m.restock(x.random)
+	}
+
 	x.pace, x.stackPace = 1, 1
 	if x.order != burst.Burst {
 		return
@@ -85,17 +98,25 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		x.stackPace = burstStackPace
 	}
 
+	if x.inLesson {
+		x.stackPace = 0
+		return
+	}
+
 	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
 	x.pace = m.expertPace(row)
 }
 
 // burstRow returns what the detector of bursts needs to know of a row. delay is the number of rows that the model has learned
 // since it predicted this one.
-func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
+func (m *Model) burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 	row := burst.Row{
 		Class:  class,
 		Prompt: max(delay, float64(x.Batch)) < promptDelay,
 		Bulk:   x.Batch >= bulkRows,
+	}
+	if !m.regression {
+		row.Count = m.examplesOf(class)
 	}
 	if !row.Prompt {
 		return row
@@ -117,7 +138,7 @@ func (m *Model) expertPace(row burst.Row) float64 {
 		return 1
 	}
 	if !m.regression {
-		return m.labelPace(row.Class)
+		return m.labelPace(row)
 	}
 
 	// A regression's network slows down only for imports, which now and then make it forget the other rows. In small calls,
@@ -128,25 +149,29 @@ func (m *Model) expertPace(row burst.Row) float64 {
 	return 1
 }
 
-// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports and runs of one
-// label, because nothing distinguishes another backfill from a real surge, which it must follow at once.
+// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports, runs of one
+// label, and new labels. Nothing distinguishes another backfill from a real surge, which it must follow at once.
 func (m *Model) isWave(row burst.Row) bool {
-	return !m.regression && !row.Bulk && m.bursts.Run() <= shortRun
+	return !m.regression && !row.Bulk && !row.New() && m.bursts.Run() <= shortRun
 }
 
-// labelPace returns the pace for the label with a number, in a burst. A new label may have no other examples than
-// those of its burst, so it is slowed down only in a long run that no rehearsals can balance.
-func (m *Model) labelPace(label int) float64 {
-	isNew := m.options.Count([]byte(m.labels.names[label])) < newLabelRows
+// labelPace is expertPace for a classifier. During the warm-up, no rehearsals balance a row. A new label may have no other
+// examples than those of its burst, so it is slowed down only then.
+func (m *Model) labelPace(row burst.Row) float64 {
 	switch {
-	case isNew && m.warmUp > 0:
-		return min(2*shortRun/m.bursts.Run(), 1)
-	case isNew:
+	case row.New() && m.warmUp > 0:
+		return min(2/m.bursts.Run(), 1)
+	case row.New():
 		return 1
-	case m.warmUp > 0: // there are no earlier rows to balance this one
-		return m.bursts.Balance(label)
+	case m.warmUp > 0:
+		return m.bursts.Balance(row.Class)
 	}
 	return burstPace
+}
+
+// examplesOf returns the number of learned examples of the label with a number.
+func (m *Model) examplesOf(label int) float64 {
+	return float64(m.options.Count([]byte(m.labels.names[label])))
 }
 
 // inherit prepares for the first row of a model that was loaded or copied, and so has kept none of its rows. It begins the
@@ -155,8 +180,8 @@ func (m *Model) inherit() {
 	m.warmUp = min(m.rows()/2, warmUpRows)
 
 	var counts []float64
-	for _, name := range m.labels.names {
-		counts = append(counts, float64(m.options.Count([]byte(name))))
+	for label := range m.labels.names {
+		counts = append(counts, m.examplesOf(label))
 	}
 	if m.regression {
 		counts = make([]float64, targetClasses)

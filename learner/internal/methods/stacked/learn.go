@@ -27,6 +27,8 @@ type example struct {
 	order burst.Order
 	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
+	// inLesson is set in a burst of new labels. The model is wrong about these, which is no contradiction either.
+	inLesson bool
 	// pace and stackPace are how fast the experts and the stack learn the row; see arrival.go. Both are 1 outside of bursts.
 	pace, stackPace float64
 	// opinions are the experts' answers at the time when a client could have asked.
@@ -84,7 +86,7 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 		s.features.set(m, row, true)
 		m.scoreLinear(s)
 	}
-	m.stepLabel(s, right, x.truth.Weight*x.pace)
+	m.stepLabel(s, right, x.truth.Weight*x.pace, x.inLesson)
 	m.finish(&x, s)
 }
 
@@ -96,15 +98,19 @@ func (m *Model) solveStack(x *example) {
 	}
 }
 
-// stepLabel lets the linear model learn the label at a place for the row that it has answered.
-func (m *Model) stepLabel(s *Scratch, right int, weight float64) {
+// stepLabel lets the linear model learn the label at a place for the row that it has answered. backdated is
+// as in linear.Vector.
+func (m *Model) stepLabel(s *Scratch, right int, weight float64, backdated bool) {
 	labels := m.labels.order
 	s.p = append(s.p[:0], s.answers[0]...)
 	if len(labels) == 1 && len(m.labels.names) == 1 {
 		s.p = append(s.p, -s.p[0]) // the label to come
 	}
 	deep.Softmax(s.p)
-	m.linear.LearnLabel(&s.features.vectors[0], labels, s.p[:len(labels)], right, weight, m.clock())
+
+	v := &s.features.vectors[0]
+	v.Backdated = backdated
+	m.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, m.clock())
 }
 
 // ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered.
@@ -203,7 +209,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 	// The rows of a further pass have been kept, and copies would take the place of other rows. Their losses are too low
 	// to mean anything.
 	if !x.repeated {
-		if x.surprise >= 0 && !x.inRun {
+		if x.surprise >= 0 && !x.inRun && !x.inLesson {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)
@@ -211,11 +217,12 @@ func (m *Model) finish(x *example, s *Scratch) {
 
 	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
 	// may have little else than the burst itself.
-	if m.warmUp > 0 {
-		m.warmUp--
-	} else if x.order == burst.Burst || m.surprise.probation > 0 {
+	if x.inLesson {
+		m.rehearseLesson(x, s)
+	} else if m.warmUp == 0 && (x.order == burst.Burst || m.surprise.probation > 0) {
 		m.rehearse(rehearsals, x.random)
 	}
+	m.warmUp = max(m.warmUp-1, 0)
 	m.refit(x.order, x.random)
 
 	if !m.options.Shared { // the nodes of a cluster evict together, in a MIX

@@ -21,7 +21,7 @@ type local struct {
 	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
 	probed reservoir
 
-	// warmUp is the number of rows until the reservoir of a loaded model can stand for its earlier rows. Nothing is rehearsed
+	// warmUp is the number of rows until the reservoir of a loaded model can stand for its earlier rows. Only lessons are rehearsed
 	// until it is 0.
 	warmUp float64
 

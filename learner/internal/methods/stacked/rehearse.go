@@ -50,8 +50,19 @@ func (m *Model) rehearse(n int, seed uint64) {
 		if m.regression {
 			m.stepValue(s, truth.Target, truth.Weight)
 		} else {
-			m.stepLabel(s, slices.Index(m.labels.order, truth.Label), truth.Weight)
+			m.stepLabel(s, slices.Index(m.labels.order, truth.Label), truth.Weight, false)
 		}
+	}
+}
+
+// rehearseLesson lets both experts learn earlier rows again, after they have learned one of a lesson with a scratch.
+func (m *Model) rehearseLesson(x *example, s *Scratch) {
+	for truth, kept := range m.recall(m.reservoir.sample(lessonRehearsals, x.random), nil) {
+		m.stepLabel(kept, slices.Index(m.labels.order, truth.Label), truth.Weight, true)
+	}
+	if m.handles(s) {
+		s.context = m.context()
+		m.network.Rehearse(&s.pass, &s.context, lessonReplays, x.random)
 	}
 }
 

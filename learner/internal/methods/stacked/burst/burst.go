@@ -18,6 +18,11 @@ const (
 	threshold    = 8
 	mostEvidence = 3 * threshold
 
+	// newRows is the number of rows below which a class is new. The model has yet to learn where it ends, so no run of it
+	// is normal. mostNewEvidence is below the threshold, so that the habit can still learn once the classes are no longer new.
+	newRows         = 100
+	mostNewEvidence = threshold - 1
+
 	// lastingSwitches is how often the class must change within a burst until its shares are taken for a
 	// lasting change. A run of one class never is.
 	lastingSwitches = 512
@@ -51,7 +56,12 @@ type Row struct {
 	Bulk bool
 	// Position is any smooth function of the row's inputs. It matters only for a prompt row.
 	Position float64
+	// Count is the number of the class's rows on all nodes, including this one. It is 0 for a range of targets.
+	Count float64
 }
+
+// New reports whether the row has a label with only few rows.
+func (r Row) New() bool { return 0 < r.Count && r.Count < newRows }
 
 // Order is how a row relates to those before it.
 type Order uint8
@@ -85,20 +95,17 @@ func (d *Detector) Add(r Row) Order {
 	for len(d.classes) <= r.Class {
 		d.classes = append(d.classes, shares{})
 	}
-	c := &d.classes[r.Class]
-	usual := (c.usual*d.rows + 0.5) / (d.rows + 0.5*float64(len(d.classes)))
-	recent := 0.9*c.recent + 0.1*usual
-	order, evidence := Mixed, 0.0
-	if r.Bulk {
-		evidence = math.Log(recent / usual)
-		d.habit.presume(1)
-	} else {
-		evidence = d.habit.weigh(newForecasts(usual, recent, r.Class == d.previous), d.evidence)
-	}
-	if r.Prompt && d.series.add(r.Position) {
+	evidence := d.weigh(r)
+
+	// Labels that are taught one after another look like a series. But in a real one, they return.
+	firstRun := d.run > 0 && r.Class == d.previous && r.Count == d.run+1
+	order := Mixed
+	if r.Prompt && d.series.add(r.Position) && !firstRun {
 		order, evidence = Series, -1
 	}
 	d.evidence = min(max(d.evidence+evidence, 0), mostEvidence)
+
+	taught := r.New() && order != Series && (firstRun || d.favorsNewClasses())
 	if d.evidence > threshold {
 		order = Burst
 		d.extend(r)
@@ -106,7 +113,49 @@ func (d *Detector) Add(r Row) Order {
 		d.length, d.switches = 0, 0
 	}
 	d.count(r.Class)
+
+	if taught {
+		return Burst
+	}
 	return order
+}
+
+// weigh returns what a row adds to the evidence for a burst.
+func (d *Detector) weigh(r Row) float64 {
+	c := &d.classes[r.Class]
+	usual := (c.usual*d.rows + 0.5) / (d.rows + 0.5*float64(len(d.classes)))
+	recent := 0.9*c.recent + 0.1*usual
+	if !r.Bulk && !r.New() {
+		return d.habit.weigh(newForecasts(usual, recent, r.Class == d.previous), d.evidence)
+	}
+
+	d.habit.presume(1)
+	if !r.New() {
+		return math.Log(recent / usual)
+	}
+
+	// No shares can predict the first row of a class. Leaving it out also makes the smoothing of the usual share unnecessary.
+	if c.usual*d.rows < 0.5 {
+		return 0
+	}
+	return min(math.Log(0.9*c.recent/c.usual+0.1), max(mostNewEvidence-d.evidence, 0))
+}
+
+// favorsNewClasses reports whether there is evidence for a burst, and most of its rows have new classes rather than rare ones.
+func (d *Detector) favorsNewClasses() bool {
+	// Few rows give little evidence. Chance exceeds this much in about 4 of d.rows rows, and so in a few dozen altogether.
+	const least, most = 1.5, 5
+	if d.evidence < least || d.evidence < min(math.Log(d.rows/4), most) {
+		return false
+	}
+
+	share := 0.0
+	for _, c := range d.classes {
+		if c.usual*d.rows < newRows {
+			share += c.recent
+		}
+	}
+	return share > 0.5
 }
 
 // Run returns how many of the latest rows have the same class.

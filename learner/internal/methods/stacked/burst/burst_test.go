@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -20,17 +21,17 @@ func class(second bool) int {
 }
 
 func independent(share float64, prompt bool) stream {
-	return func(r *rand.Rand, _ int) Row { return Row{class(r.Float64() < share), prompt, !prompt, r.Float64()} }
+	return func(r *rand.Rand, _ int) Row { return Row{class(r.Float64() < share), prompt, !prompt, r.Float64(), 0} }
 }
 
-func nightly(r *rand.Rand, i int) Row { return Row{class(i%1000 >= 900), true, false, r.Float64()} }
+func nightly(r *rand.Rand, i int) Row { return Row{class(i%1000 >= 900), true, false, r.Float64(), 0} }
 func sensor(_ *rand.Rand, i int) Row {
-	return Row{class(i%1000 >= 900), true, false, math.Sin(float64(i) / 100)}
+	return Row{class(i%1000 >= 900), true, false, math.Sin(float64(i) / 100), 0}
 }
 func sessions(r *rand.Rand, i int) Row {
-	return Row{i / 12 % 5, true, false, r.Float64()}
+	return Row{i / 12 % 5, true, false, r.Float64(), 0}
 }
-func longNights(r *rand.Rand, i int) Row  { return Row{i / 200 % 2, true, false, r.Float64()} }
+func longNights(r *rand.Rand, i int) Row  { return Row{i / 200 % 2, true, false, r.Float64(), 0} }
 func manyClasses(r *rand.Rand, _ int) Row { return Row{Class: r.IntN(300), Bulk: true} }
 
 func TestBursts(t *testing.T) {
@@ -67,6 +68,45 @@ func TestBursts(t *testing.T) {
 		}
 		if read := Read(mpack.Decode(new(mpack.NewReader(d.Append(nil))))); !reflect.DeepEqual(read, d) {
 			t.Errorf("%s: the detector differs after it was read", name)
+		}
+	}
+}
+
+func TestNewClasses(t *testing.T) {
+	// counted returns the number of rows in bursts, among 1,000 with some classes. A series has smooth positions.
+	counted := func(class func(r *rand.Rand, i int) int, series bool) (bursts int) {
+		var d Detector
+		r, counts := rand.New(rand.NewPCG(1, 1)), map[int]float64{}
+		var arrived []int // a model numbers its labels in this order
+		for i := range 1000 {
+			label := class(r, i)
+			if !slices.Contains(arrived, label) {
+				arrived = append(arrived, label)
+			}
+			row := Row{Class: slices.Index(arrived, label), Prompt: series, Position: float64(i)}
+			counts[row.Class]++
+			row.Count = counts[row.Class]
+			if d.Add(row) == Burst {
+				bursts++
+			}
+		}
+		return bursts
+	}
+
+	for name, c := range map[string]struct {
+		class       func(r *rand.Rand, i int) int
+		series      bool
+		least, most int
+	}{
+		"shuffled":            {func(r *rand.Rand, _ int) int { return r.IntN(50) }, false, 0, 20},
+		"rare ones":           {func(r *rand.Rand, _ int) int { return max(r.IntN(100)-90, 0) }, false, 0, 10},
+		"one after another":   {func(_ *rand.Rand, i int) int { return i / 4 }, false, 740, 1000},
+		"in smooth steps":     {func(_ *rand.Rand, i int) int { return i / 4 }, true, 740, 760},
+		"five at a time":      {func(r *rand.Rand, i int) int { return i/25*5 + r.IntN(5) }, false, 900, 1000},
+		"a series that turns": {func(_ *rand.Rand, i int) int { return i / 10 % 20 }, true, 170, 190},
+	} {
+		if bursts := counted(c.class, c.series); bursts < c.least || bursts > c.most {
+			t.Errorf("%s: %d rows are in bursts, want %d to %d", name, bursts, c.least, c.most)
 		}
 	}
 }

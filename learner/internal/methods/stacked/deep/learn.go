@@ -30,6 +30,29 @@ func (n *Network) Learn(p *Pass, c *Context, in *Inputs, t Truth) {
 	}
 }
 
+// Remember adds a row that the weights already know, for replays.
+func (n *Network) Remember(in *Inputs, t Truth) {
+	n.ring.add(in, t)
+	n.trained++
+}
+
+// Rehearse makes some steps with random rows of the ring. The averaged weights of a young network follow soon, because
+// they would otherwise hardly know the latest labels.
+func (n *Network) Rehearse(p *Pass, c *Context, steps int, seed uint64) {
+	if len(n.ring.examples) == 0 {
+		return
+	}
+	for i := range uint64(steps) {
+		n.step(p, c, &n.ring, n.ring.draw(len(n.ring.examples), layers.Scramble(seed+i)))
+	}
+
+	const parts = 50 // the average covers about one of this many parts of all rows
+	if n.rows < longest {
+		n.decay(0, parts/max(n.rows, 1))
+	}
+	n.own.trained++ // so that the next diff has the weights
+}
+
 // Forget drops all rows but some latest ones, which contradict them.
 func (n *Network) Forget(latest int) { n.ring.keep(latest) }
 

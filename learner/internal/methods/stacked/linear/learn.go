@@ -68,6 +68,10 @@ func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
 // which that at the index right is the right one. A single label competes with the next one to come.
 func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, weight, clock float64) {
 	m.begin(0, v, clock)
+	if v.Backdated {
+		clock = 0
+	}
+
 	t, missed := &m.tables[0], 1-p[right]
 	if missed < 1e-5 {
 		return

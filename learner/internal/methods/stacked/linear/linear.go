@@ -128,6 +128,9 @@ type Vector struct {
 	Counted, Words int
 	Rehearsed      bool // whether the row was learned before, so that its features are not counted again
 
+	// Backdated makes a classifier's step count as if it had preceded all others, so that the averaged weights get all of it.
+	Backdated bool
+
 	gains, rates, sums []float32
 	runs               []run
 	likely             []int

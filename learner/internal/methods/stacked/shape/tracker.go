@@ -239,6 +239,15 @@ func (t *Tracker) Sample(yield func(float64) bool) {
 	}
 }
 
+// Entries yields the numbers of the sample, each after its priority. The numbers of one row have the same priority in all columns.
+func (t *Tracker) Entries(yield func(priority float32, x float64) bool) {
+	for _, e := range t.sample {
+		if !yield(e.priority, e.value) {
+			return
+		}
+	}
+}
+
 // Median returns the middle number of the sample, or false if that is empty.
 func (t *Tracker) Median() (float64, bool) {
 	if len(t.sample) == 0 {
