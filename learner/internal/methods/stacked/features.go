@@ -110,6 +110,27 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	}
 }
 
+// damping returns the linear.Vector.Damping of a classifier. Beside a text, the many large features of a time or an amount, and the
+// constant that numbers enlarge, would otherwise fit each row before its words could.
+func (f *features) damping() float32 {
+	m := f.model
+	if m.totals.all[numbersAt] == 0 {
+		return 0
+	}
+
+	var damping float32
+	for i := range f.row.Cells {
+		x := &f.row.Cells[i]
+		if x.Kind == cell.Vector { // an embedding is worth as much as the words
+			return 0
+		}
+		if c := m.catalog.find(x.Key); c != nil && c.kind() == cell.Text {
+			damping = 0.75
+		}
+	}
+	return damping
+}
+
 // addCategories adds the categories of the row.
 func (f *features) addCategories() {
 	m, list := f.model, f.row.Categories

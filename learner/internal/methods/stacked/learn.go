@@ -109,6 +109,7 @@ func (m *Model) stepLabel(s *Scratch, right int, weight float64, backdated bool)
 	deep.Softmax(s.p)
 
 	v := &s.features.vectors[0]
+	v.Damping = s.features.damping()
 	v.Backdated = backdated
 	m.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, m.clock())
 }

@@ -47,6 +47,12 @@ func (v *Vector) pace(t *table, square float64, prior float32) float64 {
 	n, w := len(v.IDs), v.Words
 	v.gains, v.rates = slices.Grow(v.gains[:0], n)[:n], slices.Grow(v.rates[:0], n)[:n]
 	total := fastest.rates(t.rows, v.IDs[:w], v.Values, v.gains, v.rates, pace{float32(square), prior, 0})
+	if v.Damping > 0 {
+		total *= 1 - v.Damping
+		for i := range v.rates[:w] {
+			v.rates[i] *= 1 - v.Damping
+		}
+	}
 	if w < n {
 		total += fastest.rates(t.rows, v.IDs[w:], v.Values[w:], v.gains[w:], v.rates[w:], pace{float32(square), 1e-20, prior})
 	}

@@ -128,6 +128,8 @@ type Vector struct {
 	Counted, Words int
 	Rehearsed      bool // whether the row was learned before, so that its features are not counted again
 
+	// Damping is the share by which the features that are no words learn more slowly.
+	Damping float32
 	// Backdated makes a classifier's step count as if it had preceded all others, so that the averaged weights get all of it.
 	Backdated bool
 
