@@ -1,8 +1,10 @@
 package arrival
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -34,4 +36,26 @@ func TestTimeDoesNotDrownWords(t *testing.T) {
 	alone.train(callRows, tickets(150, 1, nothing))
 	beside.train(callRows, tickets(150, 1, noise))
 	beside.expect("with a time and an amount", tickets(500, 2, noise), alone.measure(tickets(500, 2, nothing))+0.05)
+}
+
+// The text "true" is a number, and models with numbers have a larger constant.
+func TestStrayNumberChangesNoOtherAnswers(t *testing.T) {
+	begin(t)
+	var word datum.Datum
+	word.AddString("text", "true")
+	stray := []row{example(0, &word)}
+	rows, test := tickets(300, 1, nothing), tickets(100, 2, nothing)
+
+	plain := start(t, classifier, recommended, 1)
+	plain.train(1, rows)
+	for _, at := range []int{0, 150, 300} {
+		s := start(t, classifier, recommended, 1)
+		s.train(1, slices.Concat(rows[:at], stray, rows[at:]))
+
+		difference := 0.0
+		for _, x := range test {
+			difference += math.Abs(s.probability(x)-plain.probability(x)) / float64(len(test))
+		}
+		s.expectError(fmt.Sprint("the probabilities with the stray as row ", at), difference, 0.01)
+	}
 }

@@ -109,7 +109,7 @@ type totals struct{ all, common, sent [totalsSize]float64 }
 // The indexes of the totals.
 const (
 	rowsAt    = iota
-	numbersAt // the numbers in columns with shapes
+	numbersAt // the numbers in columns with shapes, except for the first ones if they are strays
 	weightsAt // the logarithms of the rows' weights
 	clockAt   // the rows again, but a MIX adds only those of the busiest node
 	strayAt   // the values for whose columns there was no room

@@ -8,6 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
 )
 
+// strayShare is the share of the rows below which the first numbers of a model are strays, such as the text "true".
+const strayShare = 1.0 / 16
+
 // observe adds a row to the totals and the columns, and reports whether its features have changed.
 func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &m.catalog, &m.totals.all
@@ -23,6 +26,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	// placed has those of the row's numbers whose bins are known from its features, in the same order.
 	placed := s.features.numbers
 	change := shape.Unchanged
+	numbers, seen := 0.0, 0.0 // in this row, and in its columns so far
 	for i := range x.Numbers {
 		n, kind := &x.Numbers[i], cell.Number
 		if n.Time {
@@ -32,7 +36,8 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		if c == nil {
 			continue
 		}
-		all[numbersAt]++
+		numbers++
+		seen += c.numbers()
 		c.addNumber(n)
 		if n.Coded {
 			t.addFrequent(c, n.Key, x.Digits(n), x.sampled)
@@ -52,6 +57,11 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		} else {
 			change = max(change, m.effect(c, tracker.Add(n.X, x.priority)))
 		}
+	}
+
+	// The first number that counts enlarges the constant of all rows, so a stray one must not.
+	if all[numbersAt] > 0 || seen >= strayShare*m.rows() {
+		all[numbersAt] += numbers
 	}
 
 	for i := range x.Cells {
