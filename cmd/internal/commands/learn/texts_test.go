@@ -135,9 +135,8 @@ func TestMalformedTablesAreNoTexts(t *testing.T) {
 func TestPipeOfTextsIsAnsweredAtOnce(t *testing.T) {
 	learnIntents(t)
 	for _, test := range []struct{ options, lines []string }{
-		{nil, []string{"what is the weather", "please, set an alarm"}},
-		{nil, []string{"please, set an alarm", "", "play music"}},
-		{[]string{"--input-format", "lines"}, []string{"hi", "text,alarm"}},
+		{nil, []string{"what is the weather\nplay music", "please, set an alarm"}}, // a single first line could be a title
+		{[]string{"--input-format", "lines"}, []string{"please, set an alarm", "", "hi", "text,alarm"}},
 	} {
 		stdin, questions, err := os.Pipe()
 		if err != nil {
@@ -158,11 +157,12 @@ func TestPipeOfTextsIsAnsweredAtOnce(t *testing.T) {
 		}()
 
 		replies := bufio.NewReader(answers)
-		for _, line := range test.lines {
-			fmt.Fprintln(questions, line)
-			if reply, err := replies.ReadString('\n'); err != nil || !strings.Contains(reply, line) {
-				t.Errorf("%q: got %q, %v", line, reply, err)
-				break
+		for _, lines := range test.lines {
+			fmt.Fprintln(questions, lines)
+			for line := range strings.SplitSeq(lines, "\n") {
+				if reply, err := replies.ReadString('\n'); err != nil || !strings.Contains(reply, line) {
+					t.Errorf("%q: got %q, %v", line, reply, err)
+				}
 			}
 		}
 		if err := errors.Join(questions.Close(), <-done, stdin.Close(), stdout.Close(), answers.Close()); err != nil {

@@ -201,11 +201,7 @@ func (d *Reader) openText(o Options) error {
 		return err
 	}
 
-	mayBeTexts := o.Fallback.applies(o)
 	d.lines.eager = d.format.hasTexts()
-	if mayBeTexts && o.Skip == 0 {
-		d.lines.standsAlone = func(line string) bool { return o.Fallback.isWholeText(line, o) }
-	}
 
 	start, err := d.lines.sample(o.Skip)
 	switch {
@@ -222,14 +218,8 @@ func (d *Reader) openText(o Options) error {
 		return errNoEnvelope
 	}
 
-	if mayBeTexts {
+	if o.Fallback.applies(o) {
 		o.Fallback.examine(d, start, o)
-	}
-	if d.lines.alone && o.Fallback.Format() == Lines && d.format == CSV {
-		if bytes.ContainsAny(start, `,;|"`) {
-			return errWholeText
-		}
-		o.Header, o.Separator = "no", ',' // as further lines would show
 	}
 
 	switch d.format {

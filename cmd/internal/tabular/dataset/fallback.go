@@ -1,10 +1,8 @@
 package dataset
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
 )
@@ -145,15 +143,6 @@ func (f *Fallback) examineListing(l *Listing) {
 	// Only a single pipe is recorded.
 	f.doubtful = len(l.Parts) > 1 && slices.ContainsFunc(l.Parts, func(p Part) bool { return p.pipe })
 }
-
-// isWholeText reports whether the first line of a pipe needs no further one, for which its writer may first await an answer.
-func (f *Fallback) isWholeText(line string, o Options) bool {
-	line = strings.TrimSpace(line)
-	return f.Lines && line != "" && !isComment(line) && !f.known(o).MayBeginTable(line)
-}
-
-// errWholeText refuses a table whose only line so far would be cut.
-var errWholeText = errors.New("the first line is a text, not a row")
 
 // takesWhole reports whether a line in a table with one column is a text, even if it is malformed as a row. Those before
 // Accept are not, so that the input is then read again as Lines. Nor is a header, which shows that a title was misread.

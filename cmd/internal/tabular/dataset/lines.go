@@ -31,10 +31,9 @@ type lines struct {
 
 	decoder decoder
 
-	// A program may await the answer to a text before it writes another one to the pipe.
-	eager       bool                   // whether the sample needs only one line, and no pause
-	standsAlone func(line string) bool // whether a first line suffices after a pause; may be nil
-	alone       bool                   // whether the sample is such a line
+	// eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
+	// another one to the pipe.
+	eager bool
 }
 
 func openLines(in *input) (*lines, error) {
@@ -86,10 +85,6 @@ func (l *lines) peek(some int) ([]byte, error) {
 		if l.eager && l.input.pipe != nil && hasFilledLine(start) {
 			return start, nil
 		}
-		if breaks == 1 && l.input.pipe != nil && l.pausesAfterText(start) {
-			l.alone = true
-			return start, nil
-		}
 
 		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
 			end = time.Now().Add(samplePause)
@@ -109,12 +104,6 @@ func (l *lines) peek(some int) ([]byte, error) {
 func hasFilledLine(text []byte) bool {
 	complete := text[:bytes.LastIndexAny(text, "\r\n")+1]
 	return len(bytes.TrimSpace(complete)) > 0
-}
-
-// pausesAfterText reports whether the only line so far stands alone, and nothing follows it for a while.
-func (l *lines) pausesAfterText(line []byte) bool {
-	isText := l.standsAlone != nil && bytes.HasSuffix(line, []byte("\n")) && l.standsAlone(string(line))
-	return isText && !l.arrives(time.Now().Add(samplePause))
 }
 
 // binary reports whether the bytes that have arrived are no text.

@@ -55,11 +55,6 @@ func (k Known) AreTable(lines []string) bool {
 // maxTitles is how many lines can be above a header.
 const maxTitles = 3
 
-// MayBeginTable reports whether a first line needs further ones to show that it is a text.
-func (k Known) MayBeginTable(line string) bool {
-	return k.AreTable([]string{line}) || k.hasFields(line) || tightSeparator.MatchString(line)
-}
-
 // IsHeader reports whether a line has a known name as a field, or no other words than such names.
 func (k Known) IsHeader(line string) bool {
 	isName := func(field string) bool {

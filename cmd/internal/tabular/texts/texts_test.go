@@ -61,17 +61,6 @@ func TestAreTable(t *testing.T) {
 	}
 }
 
-func TestMayBeginTable(t *testing.T) {
-	for line, want := range map[string]bool{
-		"what is the weather": false, "weather": false, "please, wake me": false,
-		"text": true, "id,body": true, "wake me, alarm": true,
-	} {
-		if got := intents.MayBeginTable(line); got != want {
-			t.Errorf("%q: got %v", line, got)
-		}
-	}
-}
-
 func FuzzLines(f *testing.F) {
 	f.Add("__label__a one\x00__label__ two,\"three\";4")
 	f.Fuzz(func(t *testing.T, line string) {
@@ -80,8 +69,8 @@ func FuzzLines(f *testing.F) {
 		if slices.Contains(labels, "") || len(more) > 0 || again != text {
 			t.Errorf("the labels are %q, and the text is %q", labels, text)
 		}
-		if intents.AreTable([]string{line}) && !intents.MayBeginTable(line) {
-			t.Error("a table has not begun")
+		if intents.IsHeader(line) && !intents.AreTable([]string{line}) {
+			t.Error("a header begins no table")
 		}
 	})
 }
