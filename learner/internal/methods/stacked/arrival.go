@@ -115,7 +115,7 @@ func (m *Model) burstRow(x *example, s *Scratch, class int, delay float64) burst
 		Prompt: max(delay, float64(x.Batch)) < promptDelay,
 		Bulk:   x.Batch >= bulkRows,
 	}
-	if !m.regression {
+	if !m.regression && m.bursts.MayBeNew(class) { // the lookup would take a fiftieth of a row's time
 		row.Count = m.examplesOf(class)
 	}
 	if !row.Prompt {

@@ -56,7 +56,8 @@ type Row struct {
 	Bulk bool
 	// Position is any smooth function of the row's inputs. It matters only for a prompt row.
 	Position float64
-	// Count is the number of the class's rows on all nodes, including this one. It is 0 for a range of targets.
+	// Count is the number of the class's rows on all nodes, including this one. It is 0 for a range of targets, and
+	// may be 0 unless MayBeNew.
 	Count float64
 }
 
@@ -150,12 +151,17 @@ func (d *Detector) favorsNewClasses() bool {
 	}
 
 	share := 0.0
-	for _, c := range d.classes {
-		if c.usual*d.rows < newRows {
+	for class, c := range d.classes {
+		if d.MayBeNew(class) {
 			share += c.recent
 		}
 	}
 	return share > 0.5
+}
+
+// MayBeNew reports whether the usual shares have too few rows of a class to rule out that it is new.
+func (d *Detector) MayBeNew(class int) bool {
+	return class >= len(d.classes) || d.classes[class].usual*d.rows < newRows
 }
 
 // Run returns how many of the latest rows have the same class.
