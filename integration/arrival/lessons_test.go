@@ -198,6 +198,12 @@ func TestLabelByLabelWithoutEarlierRows(t *testing.T) {
 	}
 }
 
+func TestEachServerGetsOneLabel(t *testing.T) {
+	const labels, examples = 3, 35
+	compareWithShuffled(t, 5, 4, func(r *rand.Rand) (taught, test []row) { return course(r, requests, labels, examples) },
+		teaching{"one call for each server", labels, inCallsOf(examples).send})
+}
+
 func TestAddedLabelDoesNotTakeOver(t *testing.T) {
 	r := begin(t)
 	for _, c := range []struct {

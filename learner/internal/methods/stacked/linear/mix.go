@@ -151,7 +151,18 @@ func (m *Models) revert(included bool) (rest *Diff) {
 type Fold struct {
 	sum    weights
 	totals [][2]float32 // of the nodes' shares, by feature and table
-	labels int
+	labels int          // of the sum
+
+	// The diffs with a single label are added last. A narrow sum keeps only the difference of two labels, so a third
+	// one would be alone in having weights for what all rows have in common.
+	singles   []single
+	allLabels int
+}
+
+// single is a diff with one label, and the fold's number for that.
+type single struct {
+	diff  Diff
+	label int
 }
 
 // NewFold returns an empty fold for n models.
@@ -159,6 +170,17 @@ func NewFold(n int) *Fold { return &Fold{sum: newWeights(n, false)} }
 
 // Add adds a diff. numbers has the fold's label for each of the diff, as for Put, and labels is how many the fold has.
 func (f *Fold) Add(d *Diff, numbers []int, labels int) {
+	f.allLabels = labels
+	if len(numbers) != 1 || d.wide {
+		f.add(d, numbers, labels)
+		return
+	}
+
+	kept := Diff{tables: d.tables, hashes: slices.Clone(d.hashes), records: slices.Clone(d.records), space: d.space}
+	f.singles = append(f.singles, single{kept, numbers[0]})
+}
+
+func (f *Fold) add(d *Diff, numbers []int, labels int) {
 	if !f.sum.wide() && (d.wide || labels > 2) {
 		f.sum.tables[0].widen(f.labels)
 	}
@@ -179,6 +201,11 @@ func (f *Fold) Add(d *Diff, numbers []int, labels int) {
 
 // Result returns the average.
 func (f *Fold) Result() *Diff {
+	for _, s := range f.singles {
+		f.add(&s.diff, []int{s.label}, f.allLabels)
+	}
+	f.singles = nil
+
 	var x change
 	d := f.sum.newDiff(len(f.totals))
 	for i, totals := range f.totals {
