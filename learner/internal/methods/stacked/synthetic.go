@@ -12,10 +12,12 @@ import (
 
 // This file makes data that resemble those which a classifier has learned, from what the model knows about its columns.
 
+// mostSyntheticValues limits the values in all data of one call together.
+const mostSyntheticValues = 1 << 18
+
 // synthesize returns up to n different encoded data. They have no vectors, of which a model knows too little.
 func (m *Model) synthesize(n int, seed uint64) (encoded [][]byte) {
-	const mostValues = 1 << 18 // in all data together
-	data := make([]datum.Datum, min(n, mostValues/m.valuesPerRow()))
+	data := make([]datum.Datum, min(n, mostSyntheticValues/m.valuesPerRow()))
 	if len(data) == 0 {
 		return nil
 	}
