@@ -143,6 +143,19 @@ func TestLabelByLabel(t *testing.T) {
 	}
 }
 
+// Averaged weights would hardly know the last labels.
+func TestLastLabelsAreLearned(t *testing.T) {
+	need.CI(t)
+	begin(t)
+	const labels, examples = 40, 25
+	for config, limit := range map[string]float64{recommended: 0.2, linear: 0.4} {
+		taught, _ := course(rand.New(rand.NewPCG(1, 2)), subjects["numbers"], labels, examples)
+		s := start(t, classifier, config, 1)
+		s.train(examples, taught)
+		s.expect(config, taught[len(taught)-3*examples:], limit)
+	}
+}
+
 func TestIrisSpeciesBySpecies(t *testing.T) {
 	text, err := os.ReadFile("../../docs/iris.csv")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // tickets returns shuffled requests with ten labels. more adds other values to each.
@@ -36,6 +37,36 @@ func TestTimeDoesNotDrownWords(t *testing.T) {
 	alone.train(callRows, tickets(150, 1, nothing))
 	beside.train(callRows, tickets(150, 1, noise))
 	beside.expect("with a time and an amount", tickets(500, 2, noise), alone.measure(tickets(500, 2, nothing))+0.05)
+}
+
+func TestVectorBesideTextKeepsItsPace(t *testing.T) {
+	begin(t)
+	errorWith := func(amounts bool) float64 {
+		r := rand.New(rand.NewPCG(1, 2))
+		taught, test := course(r, clouds("v[%d]", 256, 4), 10, 20)
+		for _, rows := range [][]row{taught, test} {
+			for i := range rows {
+				var d datum.Datum
+				if err := d.Decode(new(mpack.NewReader(rows[i].encoded))); err != nil {
+					t.Fatal(err)
+				}
+				d.Strings = request(r, 0).Strings // the same for all labels
+				if amount := r.Float64(); amounts {
+					d.AddNum("amount", amount)
+				}
+				rows[i].encoded = d.Append(nil)
+			}
+		}
+
+		s := start(t, classifier, linear, 1)
+		s.train(callRows, shuffled(rand.New(rand.NewPCG(3, 4)), taught))
+		return s.measure(test)
+	}
+
+	plain, beside := errorWith(false), errorWith(true)
+	if beside > plain+0.05 {
+		t.Errorf("the error is %.3g with an amount, and %.3g without", beside, plain)
+	}
 }
 
 // The text "true" is a number, and models with numbers have a larger constant.

@@ -98,12 +98,11 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		x.stackPace = burstStackPace
 	}
 
+	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
 	if x.inLesson {
 		x.stackPace = 0
 		return
 	}
-
-	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
 	x.pace = m.expertPace(row)
 }
 

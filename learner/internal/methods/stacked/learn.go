@@ -27,7 +27,7 @@ type example struct {
 	order burst.Order
 	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
-	// inLesson is set in a burst of new labels. The model is wrong about these, which is no contradiction either.
+	// inLesson is set in a burst of new labels; see arrival.go.
 	inLesson bool
 	// pace and stackPace are how fast the experts and the stack learn the row; see arrival.go. Both are 1 outside of bursts.
 	pace, stackPace float64
@@ -210,7 +210,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 	// The rows of a further pass have been kept, and copies would take the place of other rows. Their losses are too low
 	// to mean anything.
 	if !x.repeated {
-		if x.surprise >= 0 && !x.inRun && !x.inLesson {
+		if x.surprise >= 0 && !x.inRun {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)

@@ -111,6 +111,18 @@ func TestNewClasses(t *testing.T) {
 	}
 }
 
+// A few rows of a rare class are strong evidence, but the rows around them balance them.
+func TestRareClassNeedsALongerRun(t *testing.T) {
+	var d Detector
+	d.Start([]float64{5000, 5000, 20})
+	for i := range 20 {
+		inBurst := d.Add(Row{Class: 2, Count: float64(21 + i)}) == Burst
+		if i < 8 && inBurst || i > 12 && !inBurst {
+			t.Errorf("row %d: in a burst: %v", i, inBurst)
+		}
+	}
+}
+
 func TestDeletedClassCausesNoBurst(t *testing.T) {
 	var d Detector
 	d.Start([]float64{500, 500, 9000})
