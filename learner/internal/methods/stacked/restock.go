@@ -74,7 +74,7 @@ func (m *Model) labelSynthetic(data [][]byte) []keptRow {
 		}
 		m.consult(s, false)
 		p := s.Probabilities()
-		best := slices.Index(p, slices.Max(p))
+		best := max(slices.Index(p, slices.Max(p)), 0) // extreme weights in a file could yield NaN
 		truth := deep.Truth{Label: m.labels.order[best], Weight: 1}
 		all = append(all, answered{keptRow{datum, truth}, math.Abs(p[best] - ideal)})
 	}

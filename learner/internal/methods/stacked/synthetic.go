@@ -17,7 +17,7 @@ const mostSyntheticValues = 1 << 18
 
 // synthesize returns up to n different encoded data. They have no vectors, of which a model knows too little.
 func (m *Model) synthesize(n int, seed uint64) (encoded [][]byte) {
-	data := make([]datum.Datum, min(n, mostSyntheticValues/m.valuesPerRow()))
+	data := make([]datum.Datum, min(n, int(mostSyntheticValues/m.valuesPerRow())))
 	if len(data) == 0 {
 		return nil
 	}
@@ -37,12 +37,12 @@ func (m *Model) synthesize(n int, seed uint64) (encoded [][]byte) {
 }
 
 // valuesPerRow returns about how many values a synthetic datum has, and at least 1.
-func (m *Model) valuesPerRow() int {
+func (m *Model) valuesPerRow() float64 {
 	values := m.totals.all[numbersAt]
 	for id := range m.settled {
-		values += float64(m.linear.Count(id + 1))
+		values += float64(max(m.linear.Count(id+1), 0))
 	}
-	return int(values/m.rows()) + 1
+	return values/m.rows() + 1
 }
 
 // drawNumbers gives each datum the numbers of one row in the columns' samples. With fewer rows than data, they repeat.
