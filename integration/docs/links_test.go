@@ -63,7 +63,7 @@ func TestReadmeIsShort(t *testing.T) {
 // allPages returns the paths of all pages.
 func allPages(t *testing.T) []string {
 	t.Helper()
-	pages := []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "integration/compat/testdata/README.md"}
+	pages := []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", ".github/SECURITY.md", "integration/compat/testdata/README.md"}
 	err := fs.WalkDir(os.DirFS(harness.Path(".")), "docs", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".md" {
 			pages = append(pages, name)
