@@ -6,9 +6,12 @@
 // names: the less loaded of two random ones. A broadcast method is forwarded to
 // all of them, and a hashed method to those that the hash ring assigns to the
 // call's key. Params are forwarded as the bytes received, and so are results that
-// do not have to be combined. The package handles all methods alike, except the
-// proxy's own get_proxy_status. A gateway is a proxy for all types: it finds the type of
+// do not have to be combined. A gateway is a proxy for all types: it finds the type of
 // a call by the cluster's name, or by a name of the form TYPE/NAME.
+//
+// A few methods have special cases. The proxy answers get_proxy_status itself, and asks
+// all healthy servers for the skew in get_columns (skew.go). With a challenger, train,
+// predict, label and clear have rules of their own (challenger.go).
 //
 // A model of "jubatus up" can have a challenger, which gets a copy of each update
 // after the client has its answer. Calls wait while a rollback or a load replaces
