@@ -7,6 +7,9 @@
 // Packages coord/etcd and coord/zookeeper implement it; everything else here
 // works with any implementation. Running an ensemble of etcd members is left to
 // package coord/member.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package coord
 
 import (

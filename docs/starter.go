@@ -1,5 +1,7 @@
 // Package docs is the documentation. It contains the example configurations, of
 // which "jubatus config" prints some, and a small table to try things with.
+//
+// The documents are meant for users. The Go package is an implementation detail of Jubatus.
 package docs
 
 import (

@@ -1,6 +1,9 @@
 // Package learner implements a learner node: it runs one engine with a network
 // port, a configuration, model files and, optionally, a cluster.
 //
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
+//
 // # Running a node
 //
 //	n, err := learner.New(opts, classifier.New)

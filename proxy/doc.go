@@ -17,6 +17,9 @@
 // after the client has its answer. Calls wait while a rollback or a load replaces
 // their model.
 //
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
+//
 // # Servers that fail
 //
 // A proxy notices that a server has failed some seconds before the

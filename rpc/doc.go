@@ -3,6 +3,9 @@
 // does not decode params and results: both are MessagePack bytes, which package
 // mpack reads and writes.
 //
+// Other programs need only this package's errors, which rpc/client returns. The rest is an
+// implementation detail of Jubatus.
+//
 // # Server
 //
 //	srv := rpc.NewServer(rpc.Options{Threads: 2, IdleTimeout: 10 * time.Second})

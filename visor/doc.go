@@ -6,4 +6,7 @@
 // files run processes, store their output, answer calls, and record the
 // processes in a file, so that the next agent can take them over if this one
 // is killed. The format of the calls is in wire.go.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package visor

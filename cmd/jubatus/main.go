@@ -2,6 +2,8 @@
 // tools. The name by which it is called selects the program, so symbolic links
 // to it can replace the original's executables. If it is called as jubatus,
 // the first argument selects the program.
+//
+// This command is meant for users. docs/README.md lists its manual and reference.
 package main
 
 //go:generate go test -run TestReferenceIsCurrent -update

@@ -2,6 +2,9 @@
 // hosted by the cluster's own processes. Clients of the ensemble are in package
 // coord/etcd.
 //
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
+//
 // # Slots
 //
 // A list names slots, each with one etcd member. All processes on a machine

@@ -2,6 +2,9 @@
 // arms, learns from their rewards, and balances using the best arm against
 // trying the others. Many players share the arms, but each has its own
 // statistics. The method adaptive also chooses by a context.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package bandit
 
 import (

@@ -1,6 +1,9 @@
 // Package classifier learns online to assign labels to data, with linear
 // methods from the perceptron to confidence-weighted learning, or by votes of
 // the nearest neighbors.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package classifier
 
 import (

@@ -10,6 +10,8 @@
 // Saved models have the same format as those of servers. A server can start
 // with such a file (--model_file), and Config.Model may be a file saved by a
 // server.
+//
+// This package is meant for users. See docs/go.md.
 package embedded
 
 import (

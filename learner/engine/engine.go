@@ -2,6 +2,9 @@
 // how calls reach the engine, and how its model is saved, loaded and mixed. An
 // engine has no access to the network, the coordination service or the clock
 // except through its Env.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package engine
 
 import (

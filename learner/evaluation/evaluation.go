@@ -6,6 +6,9 @@
 //
 // Their methods need the model's lock: exclusive to record something, shared to
 // read. A nil pointer is an evaluation that is off.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package evaluation
 
 import (

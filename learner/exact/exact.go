@@ -1,6 +1,9 @@
 // Package exact finds the rows nearest to a vector by their exact distances or cosines,
 // without comparing it with all of them. It needs no parameters. Package neighbors stores
 // the vectors in edition 1, and package points in edition 2. Package rowtable shares them.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package exact
 
 import (

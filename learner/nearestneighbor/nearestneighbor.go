@@ -1,4 +1,7 @@
 // Package nearestneighbor finds the rows nearest to a datum or to another row.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package nearestneighbor
 
 import (

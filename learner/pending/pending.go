@@ -1,5 +1,8 @@
 // Package pending keeps data that have been answered until their right answers
 // arrive, so that the model can learn from them then.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package pending
 
 import (

@@ -1,6 +1,9 @@
 // Package regression learns online to predict a number from data, with linear
 // methods from the perceptron to confidence-weighted learning, or as the
 // average of the nearest neighbors.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package regression
 
 import (

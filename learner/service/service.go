@@ -17,6 +17,9 @@
 //			fmt.Printf("  returns %s %s: %s\n", m.Result.Name, m.Result.Type, m.Result.Doc)
 //		}
 //	}
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package service
 
 import (

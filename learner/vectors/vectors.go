@@ -2,6 +2,9 @@
 // have in common: the converter in front of the model, the handlers that decode
 // and convert data without the model's lock, and model files and MIX, which
 // cover both the model and the converter's weights.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package vectors
 
 import (

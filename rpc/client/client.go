@@ -12,6 +12,8 @@
 //
 // The same types work without a server: see package embedded.
 //
+// This package is meant for users. See docs/go.md.
+//
 // # Errors
 //
 // Errors begin with the service and the method. What a server answered is an

@@ -9,6 +9,9 @@
 // The machines that host a member of the cluster's ensemble have the key of the
 // authority, with which certificates are issued. They get it from each other, and
 // delete it when they do not host a member any more.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
 package enroll
 
 import (
