@@ -49,6 +49,28 @@ func TestColumnOfFullWidthDigitsStaysText(t *testing.T) {
 	}
 }
 
+// A server of edition 2 would refuse to load a model whose column had changed its kind.
+func TestFullWidthDigitsChangeNoKindInEdition2(t *testing.T) {
+	for every, want := range map[int]string{3: `"x": "text"`, 40: `"x": "number"`} {
+		table := repeat("x,y", 200, func(i int) string {
+			x := fmt.Sprint(i * 7 % 90)
+			if i%every == 0 {
+				x = widen(x)
+			}
+			return x + []string{",a", ",b"}[i%2]
+		})
+		folder(t, map[string]string{"t.csv": table, "second.json": `{"edition": 2, "method": "adaptive"}`})
+
+		result := resultOf(t, "", "t.csv", "--label", "y", "--config", "second.json")
+		if config, err := os.ReadFile("t.json"); err != nil || !strings.Contains(string(config), want) {
+			t.Errorf("one in %d: the configuration is %s, %v", every, config, err)
+		}
+		if every == 40 && len(result.Warnings) > 0 {
+			t.Errorf("one in %d: %v", every, result.Warnings)
+		}
+	}
+}
+
 func TestFullWidthDigitsInCalls(t *testing.T) {
 	for _, edition := range []string{"2", "3"} {
 		for _, columns := range []string{"", `, "columns": {"x": "number"}`} {

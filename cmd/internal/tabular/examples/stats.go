@@ -100,7 +100,7 @@ func gather(t *table.Table, label int, want Choices) []stats {
 	}
 	for i := range all {
 		needsNumbers := i == label && cmp.Or(want.Type, want.Server) == "regression" || slices.Contains(want.Numbers, t.Names()[i])
-		all[i].narrows = all[i].wide && (needsNumbers || all[i].hasNarrowNumber())
+		all[i].narrows = all[i].wide && (needsNumbers || all[i].hasNarrowNumbers())
 	}
 	spell(all, t.Separator(), want.Decimal)
 	for _, n := range slices.Compact([]int{rows, len(t.First)}) {
@@ -250,18 +250,26 @@ func (s *stats) mayHaveNumbers() bool {
 	return s.typed || len(s.seen) == maxSeen
 }
 
-// hasNarrowNumber reports whether a value is a number in the digits of ASCII. A column with only full-width ones
-// has texts, as in earlier releases.
-func (s *stats) hasNarrowNumber() bool {
-	for value := range s.seen {
-		if _, plain := cell.Point.Parse(value); plain {
-			return true
+// hasNarrowNumbers reports whether enough values are numbers in the digits of ASCII to read the full-width ones, too.
+// A column with only full-width ones has texts, as in earlier releases.
+func (s *stats) hasNarrowNumbers() bool {
+	narrow, all := 0, 0
+	for value, t := range s.seen {
+		_, plain := cell.Point.Parse(value)
+		_, _, amount := cell.Amount(value)
+		if plain || amount {
+			narrow += t.n
 		}
-		if _, _, amount := cell.Amount(value); amount {
-			return true
+		if !t.placeholder {
+			all += t.n
 		}
 	}
-	return s.typed
+	if s.guessing {
+		return narrow > 0 || s.typed
+	}
+
+	// Without guesses, a server refuses a new model in which a column has another kind than an earlier release has chosen.
+	return narrow > 0 && float64(narrow) >= usual*float64(all)
 }
 
 // number returns the number that a text is in the column's spelling. Codes and booleans are none.
