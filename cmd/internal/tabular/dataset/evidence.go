@@ -149,8 +149,10 @@ func (p profile) isFarFrom(field string) bool {
 	}
 
 	x, ok := plainNumber(field)
+	columnHasNumbers := low <= high
 	margin := 2 * (high - low)
-	return ok && low <= high && (x < low-margin || x > high+margin)
+	far := x < low-margin || x > high+margin
+	return ok && columnHasNumbers && far
 }
 
 // plainNumber parses a number with either decimal mark.

@@ -27,8 +27,10 @@ func (c calendar) haveUsualYears() bool {
 	usual := 0
 	for _, day := range c {
 		year := day.Year()
+		gregorian := 1500 <= year && year <= 2100
+		buddhist := 2450 <= year && year <= 2650 // 543 years ahead
 		meansNever := year == 1 || year == 9999
-		if 1500 <= year && year <= 2100 || 2450 <= year && year <= 2650 || meansNever {
+		if gregorian || buddhist || meansNever {
 			usual++
 		}
 	}
@@ -124,8 +126,12 @@ func (c calendar) followCalendar() bool {
 	const mostDays, endOfMonth, longSeries = 20, 28, 13
 	days := c.values(time.Time.Day)
 	fillMonths := len(days) >= mostDays && days[len(days)-1] >= endOfMonth
+	if fillMonths {
+		return true
+	}
 
 	// The first days of a few months are also the first patches of a few versions.
 	unlikePatches := len(c) >= longSeries || days[len(days)-1] > 12
-	return fillMonths || c.areRegular() && len(c.values(monthOfEra)) > 1 && unlikePatches
+	crossesMonths := len(c.values(monthOfEra)) > 1
+	return c.areRegular() && crossesMonths && unlikePatches
 }

@@ -88,7 +88,8 @@ func (e *Evidence) likeCodesIn(order cell.DateNotation, namedAsCodes bool) bool 
 
 	padded := e.codes.zeros && !e.codes.unpadded
 	longYears := !e.ShortYears()
-	usualNotation := e.codes.slashes || e.longYears || longYears && padded
+	paddedInFull := longYears && padded // as in 2024.01.04, whereas versions have no leading zeros
+	usualNotation := e.codes.slashes || e.longYears || paddedInFull
 	counting := days.countUp(longYears, e.codes.unpadded && !e.codes.zeros)
 	suspectName := namedAsCodes && (counting || !days.followCalendar())
 

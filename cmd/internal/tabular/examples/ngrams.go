@@ -59,7 +59,9 @@ func (s *schema) canHaveNGrams(i int) bool {
 	_, hasElements := s.byName[c.Name+"[0]"]
 	inArray := cell.Base(c.Name) < len(c.Name) || hasElements && !c.forced
 	codes := stats.isNumber() || stats.mostly(stats.times+stats.otherDates)
-	return c.Use == asText && i != s.Label && !inArray && (c.forced || !codes)
+	textInput := c.Use == asText && i != s.Label
+	meantAsWords := c.forced || !codes
+	return textInput && meantAsWords && !inArray
 }
 
 // isFreeText reports whether a column has values of several words, which are too varied for categories.

@@ -162,7 +162,9 @@ func (r *Reader) number(v *dataset.Value) (float64, bool) {
 	}
 
 	text := cell.Narrow(v.Text)
-	if r.decimal == "comma" || r.decimal == "" && strings.Contains(text, ",") && !strings.Contains(text, ".") {
+	onlyComma := strings.Contains(text, ",") && !strings.Contains(text, ".")
+	guessesComma := r.decimal == "" && onlyComma // ratings rarely reach the thousands
+	if r.decimal == "comma" || guessesComma {
 		return cell.Comma.Parse(text)
 	}
 	if x, ok := cell.Point.Parse(text); ok {

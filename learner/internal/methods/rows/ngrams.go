@@ -120,7 +120,11 @@ func (s *splitter) addWindows(text []byte, n int) {
 }
 
 // isHangul reports whether a character in Unicode's form NFKC is a Korean syllable or letter.
-func isHangul(r rune) bool { return 0xac00 <= r && r <= 0xd7a3 || 0x1100 <= r && r <= 0x11ff }
+func isHangul(r rune) bool {
+	syllable := 0xac00 <= r && r <= 0xd7a3
+	letter := 0x1100 <= r && r <= 0x11ff
+	return syllable || letter
+}
 
 // isUnspaced reports whether a word begins in a script without spaces.
 func isUnspaced(word []byte) bool {

@@ -106,7 +106,9 @@ func (d *Detector) Add(r Row) Order {
 	}
 	d.evidence = min(max(d.evidence+evidence, 0), mostEvidence)
 
-	taught := r.New() && order != Series && (firstRun || d.favorsNewClasses())
+	// A first run needs no evidence, because chance rarely puts a label's only rows side by side.
+	mayBeTaught := r.New() && order != Series
+	taught := mayBeTaught && (firstRun || d.favorsNewClasses())
 	if d.evidence > threshold {
 		order = Burst
 		d.extend(r)
