@@ -49,7 +49,7 @@ type description struct {
 	Machines map[string]string `json:"machines,omitempty"`
 	// LastID is at least the last number that the cluster's id generator had issued.
 	LastID int64 `json:"last_id,omitempty"`
-	// Away has the last addresses of the members whose unshared updates are missing, by their ids.
+	// Away has the last addresses of the members that were away, by their ids.
 	Away map[string]string `json:"away,omitempty"`
 }
 

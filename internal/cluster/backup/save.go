@@ -153,9 +153,12 @@ func (s state) report() string {
 		return s.String() + ": configuration only, because it has never had a server\n"
 	}
 	text := fmt.Sprintf("%s: configuration and model of %s\n", s.Cluster, Count(len(s.registered)))
-	away := s.describe().Away
+	away, consequence := s.describe().Away, "the backup lacks updates that it has not shared"
+	if s.keyed() {
+		consequence = "the backup has the other servers' copies of its data"
+	}
 	for _, id := range slices.Sorted(maps.Keys(away)) {
-		text += fmt.Sprintf("%s: the server %s, last at %s, is away; the backup lacks updates that it has not shared\n", s.Cluster, id, away[id])
+		text += fmt.Sprintf("%s: the server %s, last at %s, is away; %s\n", s.Cluster, id, away[id], consequence)
 	}
 	for _, p := range s.absent {
 		text += fmt.Sprintf("%s: the backup lacks the data of %s, which are in %s\n", s.Cluster, p.Server.Addr(), p.Path)

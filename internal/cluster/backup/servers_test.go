@@ -39,6 +39,8 @@ func founded(copies int, members ...manifest.Server) (m manifest.Manifest) {
 func TestSources(t *testing.T) {
 	type servers = manifest.Servers
 	legacy := manifest.Manifest{Legacy: true}
+	three := founded(2, srvA, srvB, srvC)
+	bypassed := three.Bypass("B", three.Placement().Stamp)
 	for _, test := range []struct {
 		typ             string
 		manifest        manifest.Manifest
@@ -52,6 +54,12 @@ func TestSources(t *testing.T) {
 		{"stat", founded(1, srvA, srvB), servers{srvB}, servers{srvB}, "jubatus cluster forget stat/x A", true},
 		{"graph", founded(0, srvA, srvB), servers{srvB}, servers{srvB}, "A, last at 10.0.0.1:1, is away", true},
 		{"graph", founded(2, srvA, srvB).Renew(), servers{srvA, srvB}, servers{srvA, srvB}, "moving", false},
+		{"graph", three, servers{srvB, srvC}, servers{srvB, srvC}, "[B C]", false},
+		{"graph", three.Renew(), servers{srvB, srvC}, servers{srvB, srvC}, "[B C]", false},
+		{"graph", three.Resign("A"), servers{srvB, srvC}, servers{srvB, srvC}, "[B C]", false},
+		{"graph", three, servers{srvB, srvC}, servers{srvC}, "not active", false},
+		{"graph", bypassed, servers{srvB, srvC}, servers{srvB, srvC}, "moving", false},
+		{"graph", three, servers{srvC}, servers{srvC}, "A, last at 10.0.0.1:1, is away", true},
 		{"graph", legacy, servers{srvB}, servers{srvB}, "10.0.0.1:1 has stopped", true},
 		{"classifier", legacy, servers{srvB}, servers{srvB}, "[B]", false},
 		{"classifier", legacy, nil, nil, "Start the cluster's servers", true},
@@ -201,7 +209,11 @@ func TestBackupHasOneRing(t *testing.T) {
 func TestFailedBackupKeepsFile(t *testing.T) {
 	onSite(t, func(x *site) {
 		x.must(os.WriteFile(x.file, []byte("good"), 0o600))
-		x.during = func() { x.must(x.coordinator.Delete(x.Context(), coord.NodePath("graph", "x", srvB.Identity))) }
+		x.during = func() {
+			for _, s := range []manifest.Server{srvA, srvB} {
+				x.must(x.coordinator.Delete(x.Context(), coord.NodePath("graph", "x", s.Identity)))
+			}
+		}
 		_, err := x.backUp()
 		if text, _ := os.ReadFile(x.file); string(text) != "good" || !strings.Contains(fmt.Sprint(err), "jubatus cluster backup FILE graph/unused") {
 			t.Errorf("the file has %.20q, error %v", text, err)

@@ -74,7 +74,7 @@ func (s state) sources(seen manifest.Servers) (manifest.Servers, error) {
 	case len(s.registered) == 0, m.Dormant(s.registered):
 		return nil, finalf("no server that has it is running. Start the cluster's servers")
 	}
-	if s.keyed() {
+	if s.keyed() && !s.hasCopies() {
 		if err := s.complete(seen); err != nil {
 			return nil, err
 		}
@@ -83,12 +83,30 @@ func (s state) sources(seen manifest.Servers) (manifest.Servers, error) {
 		return nil, err
 	}
 	switch {
-	case m.Ring.Copies > 1 && !m.Collected(m.Ring.Version):
+	case m.Ring.Copies > 1 && s.moving():
 		return nil, errors.New("data are moving between its servers. Try again when their logs say that this is complete")
 	case s.combined():
 		return s.registered, nil
 	}
 	return s.registered[:1], nil
+}
+
+// hasCopies reports whether members are away, and the registered servers have a copy of all their rows.
+func (s state) hasCopies() bool {
+	m := s.manifest
+	return len(m.Away(s.registered)) > 0 && m.Covered(s.registered.Has)
+}
+
+// moving reports whether a registered owner may still lack data that other registered servers have.
+func (s state) moving() bool {
+	m := s.manifest
+	if !s.hasCopies() {
+		return !m.Collected(m.Ring.Version)
+	}
+
+	// Owners record no comparison that lacks a member. They send no model before they have made it, except
+	// for one that does not know yet that it was bypassed.
+	return slices.ContainsFunc(s.registered, func(x manifest.Server) bool { return m.Ring.Progress[x.ID].Bypassed != 0 })
 }
 
 // complete returns an error if a server that may have data is not registered.

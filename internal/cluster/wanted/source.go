@@ -176,7 +176,7 @@ func (k *Keeper) begin(ctx context.Context, s manifest.Store, m Model, hold stri
 	var begun Model
 	err = changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
-		if table, ok := service.Lookup(m.Type); ok && table.Divided && len(now.Away(registered)) > 0 {
+		if table, ok := service.Lookup(m.Type); ok && table.Divided && !now.Dispensable(now.Away(registered)) {
 			m.Source.NoUndo = "a server with a part of it is away. " + setAside
 		}
 		begun = *m
