@@ -59,6 +59,11 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 		}
+		if holdable && kind != lifecycle.Control {
+			if err := n.cluster.fenced(ctx, req, kind); err != nil {
+				return nil, err
+			}
+		}
 		if holdable && kind != lifecycle.Query { // first, as below
 			n.drain.changes.Add(1)
 			defer n.drain.changes.Add(-1)

@@ -37,6 +37,8 @@ type cluster struct {
 	handover    *handover.Handover // nil unless a manifest can assign keys to the node
 	watchdog    *watchdog.Watchdog // nil unless the node supports manifests
 
+	returning atomic.Bool // it has ended a withdrawal, and may not have checked the manifest since
+
 	// Set by open.
 	presence *coord.Presence
 	view     *coord.View

@@ -1,6 +1,10 @@
 package learner
 
 import (
+	"context"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/watchdog"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -15,9 +19,11 @@ func (n *Node) addWatchdog() {
 		return
 	}
 
-	returning := func() {}
-	if c.handover != nil {
-		returning = c.handover.Missed
+	returning := func() {
+		c.returning.Store(true)
+		if c.handover != nil {
+			c.handover.Missed()
+		}
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
 		Member: c.member, Coordinator: c.coordinator, Returning: returning, Log: n.log,
@@ -33,6 +39,29 @@ func (n *Node) withdrawn() error {
 	}
 	if cause := n.cluster.watchdog.Withdrawn(); cause != "" {
 		return refusedError(service.NotReady + ": it has withdrawn, because " + cause)
+	}
+	return nil
+}
+
+// fenced returns an error if the node has withdrawn, and its cluster has continued with another model or without it.
+func (c *cluster) fenced(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
+	withdrawn := c.watchdog.Withdrawn() != ""
+	if !withdrawn && !c.returning.Load() {
+		return nil
+	}
+	fence := c.membership.Fence
+	if !withdrawn && fence.Needless() {
+		c.returning.Store(false)
+		return nil
+	}
+
+	var refusal error
+	check := func() { refusal = fence.Check(ctx, c.coordinator.Client().Session(), kind >= lifecycle.Update) }
+	if err := req.Pause(check); err != nil {
+		return err
+	}
+	if refusal != nil {
+		return refusedError(fmt.Sprintf("%s: it has withdrawn, and %v; use the gateway of another machine", service.NotReady, refusal))
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // oracle is the list of all calls. It knows nothing of the protocol, except for its documented
-// limits: a server without a session does not notice a new epoch, unshared updates are lost with
+// limits: a server that is cut off does not notice a new epoch, unshared updates are lost with
 // their disk, and shared ones of that disk can end in a model that is set aside.
 type oracle struct {
 	mu      sync.Mutex
@@ -110,7 +110,7 @@ func (o *oracle) end(u *update, err error) {
 // visible reports whether every answer must reflect an acknowledged call, even before the cluster has settled.
 func (o *oracle) visible(u *update, at *interval) bool {
 	switch {
-	case !u.before(at):
+	case !u.before(at), o.withdrawn(at):
 		return false
 	case u.reach == committed: // but a server notices only after a moment that it has been cut off
 		return true
@@ -215,10 +215,14 @@ func (o *oracle) setAside() {
 	})
 }
 
-// cutOff reports whether a call may have reached a server without a session. Proxies must avoid one that has withdrawn.
+// withdrawn reports whether a call may have reached a server that has withdrawn. Proxies must avoid those.
+func (o *oracle) withdrawn(call *interval) bool {
+	return slices.ContainsFunc(o.withdrawals, func(w *interval) bool { return call.addr == w.addr && !w.before(call) && !call.before(w) })
+}
+
+// cutOff reports whether a call may have reached a server that cannot read the manifest.
 func (o *oracle) cutOff(call *interval) bool {
-	direct := func(w *interval) bool { return call.addr == w.addr && !w.before(call) && !call.before(w) }
-	return slices.ContainsFunc(o.withdrawals, direct) || slices.ContainsFunc(o.cuts, func(c *interval) bool {
+	return slices.ContainsFunc(o.cuts, func(c *interval) bool {
 		return (call.addr == c.addr || call.addr == proxyAddr) && !c.before(call) && !call.before(c)
 	})
 }
@@ -263,7 +267,7 @@ func (o *oracle) inEffect(load *reset, at *interval) (must, may bool) {
 func (o *oracle) deleted(u *update, at *interval, settled bool) bool {
 	d := u.deletion
 	return d != nil && d.acked && !d.mayBeOff && (settled && d.before(at) || o.visible(d, at)) && !o.cutOff(&d.interval) &&
-		(u.reach != mixed || d.shared || !d.faulty)
+		!o.withdrawn(&d.interval) && (u.reach != mixed || d.shared || !d.faulty)
 }
 
 // expected returns what a call or a backup may find. Unless the cluster has settled, a model may

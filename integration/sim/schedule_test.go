@@ -294,6 +294,11 @@ func (s *schedule) stopService() {
 	s.note("stop the coordination service")
 	s.outage = true
 	s.oracle.fault(2)
+	for _, m := range s.machines {
+		if slices.Contains(s.withdrawn(), m.addr()) { // it may have missed an epoch, and can no longer find out
+			s.oracle.beginCut(m.server, m.addr())
+		}
+	}
 	s.service.Stop()
 }
 

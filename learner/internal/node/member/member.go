@@ -129,10 +129,7 @@ func (m *Member) read(ctx context.Context) (manifest.Record, error) {
 		if err != nil {
 			return r, err
 		}
-		m.mu.Lock()
-		own := m.card
-		m.mu.Unlock()
-		next, behind, err := membership.Reconcile(r.Manifest, own.cached, own.Service)
+		next, behind, err := m.reconcile(r.Manifest)
 		if err != nil {
 			return r, err
 		}
@@ -147,6 +144,14 @@ func (m *Member) read(ctx context.Context) (manifest.Record, error) {
 		m.remember(r.Manifest)
 		return r, nil
 	}
+}
+
+// reconcile is membership.Reconcile with the cached manifest.
+func (m *Member) reconcile(now manifest.Manifest) (next manifest.Manifest, behind bool, err error) {
+	m.mu.Lock()
+	own := m.card
+	m.mu.Unlock()
+	return membership.Reconcile(now, own.cached, own.Service)
 }
 
 // Replace is like manifest.Store.Replace.

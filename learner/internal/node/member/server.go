@@ -55,6 +55,7 @@ type Server struct {
 	Protocol Protocol
 	Status   *Status
 	Floor    *Floor
+	Fence    *Fence
 
 	Staging atomic.Bool // whether a second model may be in memory
 
@@ -152,6 +153,7 @@ type node struct {
 func (s *Server) Attach(m Mixer, floor FloorOptions) {
 	n := &node{s, m, s.Member.Log, s.Member.Store.Coordinator}
 	s.Protocol, s.Status, s.Floor = Unmanaged{}, newStatus(n), &Floor{n: n, options: floor}
+	s.Fence = &Fence{n: n}
 	if s.Member.Epochs {
 		f, c := &follower{node: n}, &committer{node: n, run: NewName()}
 		s.Protocol = managed{f, replacer{n, f, c, new(atomic.Uint64)}, c}

@@ -121,6 +121,17 @@ func IsLateLoad(present manifest.Epoch, cause string, handled uint64, now time.T
 	return recent && present.Cause == cause && present.Number != handled
 }
 
+// Fenced returns why a server that has withdrawn must refuse a query or an update under a manifest, or nil.
+func Fenced(now manifest.Manifest, self manifest.Server, own changes.Model, update bool) error {
+	switch {
+	case now.Epoch.Number > own.Clears:
+		return ErrReplaced
+	case update && self.Disk && !now.Has(self.ID): // the cluster no longer waits for what its disk has
+		return ErrForgotten
+	}
+	return nil
+}
+
 // Awaited returns the servers for which a replacement still waits before it answers: those of the
 // waiting ones that have neither entered the epoch nor lost their sessions.
 func Awaited(waiting, entered, registered manifest.Servers) manifest.Servers {

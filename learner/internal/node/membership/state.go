@@ -39,6 +39,8 @@ var (
 	ErrOnlyDisk     = errors.New("no other server with a state directory is running")
 	ErrOwner        = errors.New("it has been given keys again")
 	ErrRemoved      = errors.New("it was removed before it could share everything")
+	ErrReplaced     = errors.New("its model was cleared or replaced meanwhile")
+	ErrForgotten    = errors.New("the cluster has removed it meanwhile, so it accepts no updates")
 
 	errNotAdmitted = errors.New("it is being added to the cluster's roster")
 	errUnconfirmed = errors.New("it has lost its session, and is checking whether its model is still the cluster's")
