@@ -34,6 +34,7 @@ type participant struct {
 	// What was sent since the last result; guarded by exchange.
 	sent    []uint64    // the ids of the diffs
 	sentOwn changes.Set // this node's changes that the model has together with the last one
+	sentIn  string      // the session in which the last one was read
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -95,6 +96,7 @@ func (p *participant) serve() {
 		services["get_previous"].long.Store(true)
 		services["stage_backup"].long.Store(true)
 		services["stage_model"].long.Store(true)
+		services["stage_saved"].long.Store(true)
 		services["sync_model"].long.Store(true)
 	}
 	services["get_model"].long.Store(true)
@@ -147,6 +149,7 @@ func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
 		p.journal.Sent()
 		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
 		p.sent, p.sentOwn = append(p.sent[max(0, len(p.sent)-maxSent):], d.ID), d.Own
+		p.sentIn = p.Coordinator.Session().ID
 		if compact {
 			b = d.Append(mpack.AppendNil(nil))
 		}
@@ -253,11 +256,14 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 		ID: crc32.Checksum(diff, castagnoli), At: time.Now(), Took: took,
 		Bytes: len(message), Version: slices.Max(vs), Examples: examples,
 	})
-	event := membership.Rejected
+
+	event := membership.Event{Kind: membership.Rejected}
 	if accepted && err == nil {
-		event = membership.Accepted
+		event.Kind = membership.Accepted
+		event.Delayed = verdict != changes.AddOwn || p.sentIn != p.Coordinator.Session().ID
 	}
-	if t = p.server.Status.Report(event); err != nil || touched && !accepted { // a part is missing
+	t = p.server.Status.Step(event)
+	if err != nil || touched && !accepted { // a part is missing
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
 	if again && !t.After.Draining {

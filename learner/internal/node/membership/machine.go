@@ -62,6 +62,8 @@ type Event struct {
 	Trusted    bool // a later epoch than the manifest's is from before there was a manifest
 	Staged     bool // the epoch's first model was found, or loaded
 	Resumed    bool // an earlier process has staged it
+	// Delayed is set with Accepted if the round may be from before the present session. Others may then have followed it.
+	Delayed bool
 }
 
 // Action is the next step of a pass.
@@ -137,7 +139,8 @@ func (m *Machine) Step(e Event) Ready {
 	case SessionChanged:
 		r.Publish, r.Follow = m.options.Epochs, true
 	case Accepted, Rejected:
-		s.Current, s.Missed = e.Kind == Accepted && s.Joined, false
+		s.Current = e.Kind == Accepted && s.Joined
+		s.Missed = s.Missed && e.Delayed
 	case Damaged, Copying:
 		s.Joined, s.Current, s.Inherited = false, false, s.Inherited || e.Kind == Copying
 	case Copied: // only the next MIX shows whether the other server's model was current
