@@ -57,6 +57,7 @@ type backend struct {
 	resumed atomic.Int64 // when it last became healthy, by the proxy's clock
 
 	readOnlyUntil atomic.Int64 // see readOnly; Unix time in ns, or 0
+	vouchedUntil  atomic.Int64 // see probeInactive; Unix time in ns, or 0
 
 	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them

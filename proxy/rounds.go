@@ -40,6 +40,9 @@ func (c *call) begin(ctx context.Context, b *rpc.Batch) {
 		servers = servers[:min(len(servers), 1)] // the same one, so that calls share a commit
 	} else {
 		servers = c.p.owners(memory[:0], c.placement, c.key, c.m.Copies)
+		if !c.reads() && c.placement.Ring.Copies > 1 {
+			c.cluster.probeInactive(ctx, b, servers)
+		}
 	}
 	if len(servers) == 0 || slices.ContainsFunc(servers, func(b *backend) bool { return b.state() != healthy || b.behind() }) {
 		if c.rounds = new(rounds); !c.p.spawn(c.next) {
@@ -51,6 +54,36 @@ func (c *call) begin(ctx context.Context, b *rpc.Batch) {
 		c.add(server)
 	}
 	c.sendAll(b)
+}
+
+// inactiveLimit is how long an owner that is not active may take to answer a probe, and how long its answer counts.
+const inactiveLimit = 500 * time.Millisecond
+
+// probeInactive finds out whether those owners answer that are not active, and that count as healthy only because the proxy
+// has not called them lately. An update would wait for a frozen one until its timeout, because it cannot be hedged.
+func (c *cluster) probeInactive(ctx context.Context, b *rpc.Batch, owners []*backend) {
+	actives := c.actives(ctx, b)
+	for _, owner := range owners {
+		if len(actives) == 0 || slices.Contains(actives, owner) || owner.state() != healthy {
+			continue
+		}
+		if time.Now().UnixNano() < owner.vouchedUntil.Load() {
+			continue
+		}
+
+		// Waiting here keeps the order of the connection's calls.
+		if b != nil {
+			b.Flush()
+		}
+		limited, cancel := context.WithTimeout(c.p.ctx, inactiveLimit)
+		err := ping(c.p.probes)(limited, owner.addr)
+		cancel()
+		if err != nil {
+			c.p.backends.failed(owner, rpc.ErrConnect)
+			continue
+		}
+		owner.vouchedUntil.Store(time.Now().Add(inactiveLimit).UnixNano())
+	}
 }
 
 // carryOn is called with the lock when a round has ended. Unless that decides the call, it starts
@@ -169,6 +202,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 		all = c.p.owners(nil, c.placement, c.key, n)
 	default:
 		all = c.p.owners(nil, c.placement, c.key, c.placement.Len())
+		c.cluster.probeInactive(ctx, nil, all)
 	}
 	if n == 1 && len(r.executed) > 0 { // that server has called the other owners, if there are any
 		return nil, nil
