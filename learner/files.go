@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/export"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -22,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -95,12 +97,29 @@ func (n *Node) save(c *engine.Call) error {
 		return n.exportTo(c.Context, id, receive)
 	}
 
-	path, err := n.saveAs(c.Context, id)
+	write := func() (string, error) { return n.saveAs(c.Context, id) }
+	path, err := n.protocol().Save(c.Context, id, optional.SaveNumber(c.Args), write)
 	if err != nil {
 		return err
 	}
 	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.id()), path)
 	return nil
+}
+
+// mixBeforeSave handles optional.MethodShare.
+func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	if err := n.ready(); err != nil {
+		return nil, err
+	}
+
+	s := n.opts.Settings
+	neverMixes := !s.Prompt && s.IntervalSec == 0 && s.IntervalCount == 0
+	keepsRows := n.service.Divided && n.service.Ring // which MIX does not carry
+	if neverMixes || keepsRows {
+		return mpack.AppendBool(out, false), nil
+	}
+	result, err := n.server.Call(ctx, "do_mix", req.Params)
+	return append(out, result...), err
 }
 
 // saveAs writes the model to the file with an id, and returns its path.

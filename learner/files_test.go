@@ -231,10 +231,10 @@ func TestRestartWithOtherZone(t *testing.T) {
 	}
 }
 
-// If servers have different data, a load without a member's file would lose some.
-func TestLoadNeedsEveryMember(t *testing.T) {
+// If servers have different data, a load without the files of two members would lose some.
+func TestLoadNeedsACopyOfEveryRow(t *testing.T) {
 	member := durableCluster(t, "recommender", rowsConfig("inverted_index"))
-	a, b := member(""), member("")
+	a, b, c := member(""), member(""), member("")
 	refused := func(why string) {
 		t.Helper()
 		if _, failure := a.call(t, "load", "", "m"); !strings.Contains(failure, why) || !strings.Contains(failure, "jubatus cluster load") {
@@ -244,8 +244,10 @@ func TestLoadNeedsEveryMember(t *testing.T) {
 	a.must(t, "save", "", "m")
 	refused("cannot open")
 	b.must(t, "save", "", "m")
+	c.must(t, "save", "", "m")
 	a.must(t, "load", "", "m")
 	b.kill(t)
+	c.kill(t)
 	refused("it is away")
 }
 

@@ -58,6 +58,7 @@ func (n *Node) registerMethods() {
 		n.addWatchdog()
 		n.registerRouting()
 		n.handlePredictions()
+		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
 	}
 }
 

@@ -103,6 +103,9 @@ func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster
 	if p.gatherSkew(ctx, b, r, to, reply) {
 		return
 	}
+	if r.m.Name == "save" {
+		r = p.beginSave(ctx, b, r, to)
+	}
 
 	c := p.calls.Get().(*call)
 	c.m, c.method, c.reply, c.conn = r.m.Method, r.m.number, reply, r.conn

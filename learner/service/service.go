@@ -152,6 +152,8 @@ func (s *Service) RoleOf(method string) Role {
 		return Write
 	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model": // from "jubatus model"
 		return Admin
+	case "mix_before_save": // from proxies and jubactl
+		return Admin
 	}
 	return Node
 }

@@ -17,7 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/visor"
@@ -143,10 +145,18 @@ func (c *Control) eachServer(ctx context.Context, method, id string) error {
 		c.Log.Info("no server to " + method + " " + c.Name)
 		return ErrNoServer
 	}
+
+	params := mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), cluster.Name), id)
+	if method == "save" {
+		if number := cluster.beginSave(ctx, servers, id); number != 0 {
+			params = optional.SaveParams(cluster.Name, id, number)
+		}
+	}
+
 	var failed error
 	for _, server := range servers {
 		c.printf("sending %s / %s to %s...", method, c.Name, server)
-		err := cluster.file(ctx, server, method, id)
+		err := cluster.file(ctx, server, method, params)
 		if !c.outcome(err, fmt.Sprintf("can't do '%s %s' in %s %d: ", method, c.Name, server.Host, server.Port)) {
 			failed = ErrFailed
 		}
@@ -159,11 +169,26 @@ func (c *Control) connection() rpc.ClientOptions {
 	return rpc.ClientOptions{Timeout: c.WaitTimeout, ConnectTimeout: c.Timeout, TLS: c.Certs.Client}
 }
 
+// beginSave makes the servers share their updates, and returns the number of their next save with an id, or 0.
+func (c *Control) beginSave(ctx context.Context, servers []coord.Identity, id string) uint64 {
+	number := saverecord.Store{Coordinator: c.Coordinator, Type: c.Type, Name: c.Name}.Next(ctx, id)
+	if number == 0 || len(servers) == 1 {
+		return number
+	}
+
+	client := rpc.NewClient(servers[0].Addr(), c.connection())
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, optional.ShareLimit)
+	defer cancel()
+	_, _ = client.CallArgs(ctx, optional.MethodShare)
+	return number
+}
+
 // file calls save or load of one server.
-func (c *Control) file(ctx context.Context, server coord.Identity, method, id string) error {
+func (c *Control) file(ctx context.Context, server coord.Identity, method string, params []byte) error {
 	client := rpc.NewClient(server.Addr(), c.connection())
 	defer client.Close()
-	result, err := client.CallArgs(ctx, method, c.Name, id)
+	result, err := client.Call(ctx, method, params)
 	if err != nil {
 		return err
 	}

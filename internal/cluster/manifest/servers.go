@@ -19,6 +19,8 @@ type Server struct {
 	Disk     bool           `json:"disk"`
 	// Machine is equal for servers that fail together. It is empty for releases before 1.6.0.
 	Machine string `json:"machine,omitempty"`
+	// RecordsSaves is set if the server takes part in the protocol of package saverecord, as releases after 1.7.0 do.
+	RecordsSaves bool `json:"saves,omitempty"`
 }
 
 // Member returns the server's entry in the roster.
@@ -41,7 +43,7 @@ func (s Server) Entry() []byte {
 	}
 	text, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // there are only strings and a flag
+		panic(err) // there are only strings and flags
 	}
 	return text
 }

@@ -4,11 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -16,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
@@ -31,13 +28,17 @@ type replacer struct {
 	*node
 	follower  *follower
 	committer *committer
+	saved     savedFiles
 
 	loaded *atomic.Uint64 // the epoch in which this server has last handled a call of load
 }
 
 // Methods implements Protocol.
 func (r replacer) Methods() map[string]Handler {
-	return map[string]Handler{"follow_manifest": r.followManifest, "stage_model": r.stageModel, "stage_backup": r.stageBackup}
+	return map[string]Handler{
+		"follow_manifest": r.followManifest, "stage_backup": r.stageBackup,
+		"find_saved": r.saved.findSaved, "stage_saved": r.saved.stageSaved, "stage_model": r.saved.stageModel,
+	}
 }
 
 // presentEpoch returns the number of the epoch in the coordination service.
@@ -55,14 +56,15 @@ func (r replacer) presentEpoch(ctx context.Context) (uint64, error) {
 }
 
 // begin begins an epoch, unless the present one has begun after that with the number before and
-// is as good.
-func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch) error {
+// is as good. staged is as in membership.Replacement.
+func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch, staged func(manifest.Servers) error) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	e.Config = r.Config
-	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, At: time.Now()}
+	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, Staged: staged, At: time.Now()}
 	_, err := r.Member.Update(ctx, change.Begin)
-	if err != nil && !errors.Is(err, membership.ErrOtherConfig) { // only the answer may be lost
+	refused := errors.Is(err, membership.ErrOtherConfig) || errors.As(err, new(*saverecord.MissingError))
+	if err != nil && !refused { // only the answer may be lost
 		return fmt.Errorf("%w%s", err, outcome.Partial)
 	}
 	return err
@@ -85,7 +87,7 @@ func (r replacer) Clear(ctx context.Context, alone func() error) error {
 	before, err := r.presentEpoch(ctx)
 	if err == nil {
 		r.keep(ctx, "clear", before)
-		err = r.begin(ctx, before, manifest.Epoch{Cause: manifest.Clear})
+		err = r.begin(ctx, before, manifest.Epoch{Cause: manifest.Clear}, nil)
 	}
 	if err != nil {
 		return err
@@ -123,15 +125,16 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 		}
 
 		marker := NewName()
-		files, err := r.stageAll(ctx, marker, id)
+		staged, err := r.saved.stageLatest(ctx, marker, id, relayed)
+		parts := staged.files() > 1
 		if err == nil {
 			_, _ = r.Mix(ctx, nil) // so that any server sets the whole model aside; each keeps its own updates anyway
-			err = r.begin(ctx, before, manifest.Epoch{Cause: cause, Marker: marker, Parts: files > 1})
+			err = r.begin(ctx, before, manifest.Epoch{Cause: cause, Marker: marker, Parts: parts}, staged.check)
 		}
 		if err == nil {
 			err = r.announce(ctx, false)
 		}
-		if err == nil && files > 1 {
+		if err == nil && parts {
 			r.committer.Commit(ctx)
 		}
 		return err
@@ -146,93 +149,6 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 		r.keep(ctx, "load", before)
 	}
 	return nil
-}
-
-// sameSave is the time within which servers write the files of one save.
-const sameSave = 10 // seconds
-
-// stageAll makes all servers stage their files of a save, and returns how many have one. The
-// others will adopt a model. If the servers have different data, every member needs a file.
-func (r replacer) stageAll(ctx context.Context, marker uint64, id string) (files int, err error) {
-	path, err := r.Find(id)
-	if err != nil {
-		return 0, err
-	}
-	others, err := r.others(ctx)
-	if err != nil {
-		return 0, err
-	}
-	refuse := func(addr string, cause error) error {
-		return fmt.Errorf("nothing was loaded, because the data of the server %s would be missing: %w. "+
-			"To divide a backup or the files of all servers among the running ones, use jubatus cluster load", addr, cause)
-	}
-	now := r.Member.Cached() // which the caller has just read
-	for _, key := range slices.Sorted(maps.Keys(now.Roster)) {
-		switch addr := now.Roster[key].Address; {
-		case r.Divided && key != r.Member.Server().ID && !others.Has(key):
-			return 0, refuse(addr, errors.New("it is away"))
-		case now.Ring.Copies == 1 && !now.Owner(key):
-			return 0, refuse(addr, errors.New("it would own keys that are in the files of others"))
-		}
-	}
-	r.log.Info("starting load from " + path)
-	file, err := modelfile.Read(path)
-	if err == nil {
-		err = r.follower.stage(ctx, marker, file, path, len(others) == 0)
-	}
-	if err != nil {
-		return 0, err
-	}
-	call, hangUp := r.Dial()
-	defer hangUp()
-	names := []string{filepath.Base(path)}
-	for _, s := range others {
-		argument := mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), marker)
-		argument = mpack.AppendInt(mpack.AppendRaw(argument, id), file.System.Time)
-		argument = mpack.AppendRaw(argument, strings.Join(names, "/"))
-		name, err := call(ctx, s.Identity.Addr(), "stage_model", argument)
-		switch {
-		case err == nil:
-			names = append(names, string(name))
-		case r.Divided:
-			return 0, refuse(s.Identity.Addr(), err)
-		default:
-			r.log.Info(fmt.Sprintf("the server %s will copy the loaded model: %v", s.Identity.Addr(), err))
-		}
-	}
-	return len(names), nil
-}
-
-// stageModel handles the method stage_model. It returns the name of the staged file.
-func (r replacer) stageModel(argument []byte, working func()) ([]byte, error) {
-	var marker uint64
-	var savedAt int64
-	var id, taken string
-	args := mpack.NewReader(argument)
-	d := mpack.Decode(&args)
-	if d.Tuple(&marker, &id, &savedAt, &taken); d.Err() != nil {
-		return nil, d.Err()
-	}
-	if !r.Life.State().Admits(lifecycle.Control) {
-		return nil, errors.New("it is starting")
-	}
-	working()
-	path, err := r.Find(id)
-	if err != nil {
-		return nil, err
-	}
-	name := filepath.Base(path)
-	if slices.Contains(strings.Split(taken, "/"), name) {
-		return nil, errors.New("it has no file of its own")
-	}
-	file, err := modelfile.Read(path)
-	if err != nil {
-		return nil, err
-	}
-	if apart := file.System.Time - savedAt; !r.Divided && max(apart, -apart) > sameSave {
-		return nil, errors.New("its file is from another save")
-	}
-	return []byte(name), r.follower.stage(r.Context, marker, file, path, false)
 }
 
 // stageBackup handles the method stage_backup, whose argument is a marker that a model file follows.
@@ -270,7 +186,7 @@ func (r replacer) LoadBackup(marker uint64, content []byte, alone func() error) 
 	}
 	err := r.stageContent(marker, content)
 	if err == nil {
-		err = r.begin(r.Context, 0, manifest.Epoch{Cause: manifest.Backup, Marker: marker})
+		err = r.begin(r.Context, 0, manifest.Epoch{Cause: manifest.Backup, Marker: marker}, nil)
 	}
 	if err == nil {
 		err = r.follower.pass(r.Context, membership.Follow)

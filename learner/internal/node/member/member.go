@@ -83,7 +83,7 @@ func (m *Member) newCard(service string) card {
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine}
+	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine, RecordsSaves: m.Epochs}
 }
 
 // Cached returns the manifest that was read last. It does not wait.

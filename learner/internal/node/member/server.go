@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
@@ -156,7 +157,8 @@ func (s *Server) Attach(m Mixer, floor FloorOptions) {
 	s.Fence = &Fence{n: n}
 	if s.Member.Epochs {
 		f, c := &follower{node: n}, &committer{node: n, run: NewName()}
-		s.Protocol = managed{f, replacer{n, f, c, new(atomic.Uint64)}, c}
+		saved := savedFiles{n, f, new(waitlock.Mutex)}
+		s.Protocol = managed{f, replacer{n, f, c, saved, new(atomic.Uint64)}, c, saved}
 	}
 }
 

@@ -95,6 +95,9 @@ type Replacement struct {
 	Before uint64 // the epoch in which the call arrived
 	Disk   bool   // whether the calling server has staged the model on a disk
 	Fits   func(config string) bool
+	// Staged returns an error unless the registered servers have staged the whole model. The epoch drops the others from
+	// the roster, so nothing would wait for their parts. It may be nil.
+	Staged func(registered manifest.Servers) error
 	At     time.Time
 }
 
@@ -106,6 +109,12 @@ func (r Replacement) Begin(now manifest.Manifest, registered manifest.Servers) (
 		return now, nil
 	case !r.Fits(now.Epoch.Config):
 		return now, ErrOtherConfig
+	}
+
+	if r.Staged != nil {
+		if err := r.Staged(registered); err != nil {
+			return now, err
+		}
 	}
 	return now.Begin(r.Epoch, r.Disk, registered, r.At), nil
 }

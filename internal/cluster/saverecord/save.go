@@ -1,0 +1,163 @@
+// Package saverecord records which model files belong to the latest save with an id, so that the method load restores that
+// save and no other. A server that was away during a save still has its file of an earlier one.
+//
+// The record is in the coordination service, because model files keep the original's format, and because only the servers
+// that are away may have a later file. Except for Store and Identify, the package consists of pure functions.
+package saverecord
+
+import (
+	"encoding/binary"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// File identifies a model file. The zero value is no file.
+type File struct {
+	Name string `json:"name"`
+	Time int64  `json:"time"` // as in modelfile.System
+	Sum  uint32 `json:"sum"`  // the checksum in its header
+}
+
+// checksumOffset is the position of the checksum in a model file.
+const checksumOffset = 28
+
+// Identify reads the head of the model file at a path. The error is a *modelfile.Error.
+func Identify(path string) (File, error) {
+	system, err := modelfile.Describe(path)
+	if err != nil {
+		return File{}, err
+	}
+
+	var sum [4]byte
+	f, err := os.Open(path)
+	if err == nil {
+		defer f.Close()
+		_, err = f.ReadAt(sum[:], checksumOffset)
+	}
+	if err != nil {
+		return File{}, &modelfile.Error{Text: "cannot read input file", Cause: err}
+	}
+	return File{Name: filepath.Base(path), Time: system.Time, Sum: binary.BigEndian.Uint32(sum[:])}, nil
+}
+
+// sameContent reports whether two files are copies of each other.
+func (f File) sameContent(other File) bool { return f.Time == other.Time && f.Sum == other.Sum }
+
+// Part is the file of one server in a save.
+type Part struct {
+	Server string `json:"server"` // its id in the roster
+	// File is zero if the server runs a release that records no saves. Any file of that server then counts.
+	File   File   `json:"file,omitzero"`
+	Mixes  uint64 `json:"mixes,omitempty"`  // of the server's model in its epoch
+	Layout uint64 `json:"layout,omitempty"` // the ring's version at which the server's layout began
+	// Numbered is set if the server was called as part of a save of all servers.
+	Numbered bool `json:"numbered,omitempty"`
+	// Missed is set if the server was away when another one added a later part.
+	Missed bool `json:"missed,omitempty"`
+}
+
+// Save is the latest save with an id. Its methods do not change their receiver.
+type Save struct {
+	ID     string `json:"id"`
+	Number uint64 `json:"number,omitempty"` // the highest of any Call
+	Epoch  uint64 `json:"epoch,omitempty"`
+	Parts  []Part `json:"parts"`
+
+	// Roster and Ring are those of the manifest when the last part was written.
+	Roster map[string]manifest.Member `json:"roster"`
+	Ring   manifest.Ring              `json:"ring,omitzero"`
+}
+
+// Call is a call of the method save that one server has executed.
+type Call struct {
+	Server string
+	File   File
+	// Number is equal for the calls by which a proxy or jubactl saves all servers, and grows from one such save to
+	// the next. It is 0 if a client has called this server directly.
+	Number       uint64
+	Epoch, Mixes uint64 // of the model
+
+	Manifest manifest.Manifest
+	Running  manifest.Servers // the registered members
+	Divided  bool             // as in service.Service
+}
+
+// Add returns the save after a call.
+func (s Save) Add(c Call) Save {
+	own := func(p Part) bool { return p.Server == c.Server || p.File.Name == c.File.Name }
+	hasPart := slices.ContainsFunc(s.Parts, own)
+	if c.Number != 0 && c.Number < s.Number && !hasPart {
+		return s // a delayed call, whose server has missed the later save
+	}
+
+	s.Parts = slices.DeleteFunc(s.remaining(c, hasPart), own)
+	s.Parts = append(s.Parts, Part{
+		Server: c.Server, File: c.File, Mixes: c.Mixes, Layout: c.Manifest.Ring.Layout().Since, Numbered: c.Number != 0,
+	})
+	for _, other := range c.Running {
+		listed := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Server == other.ID })
+		if !other.RecordsSaves && !listed {
+			s.Parts = append(s.Parts, Part{Server: other.ID, Layout: c.Manifest.Ring.Layout().Since})
+		}
+	}
+
+	s.Number = max(s.Number, c.Number)
+	s.Epoch = c.Epoch
+	s.Roster, s.Ring = c.Manifest.Roster, c.Manifest.Ring
+	return s
+}
+
+// remaining returns a copy of the parts that belong to the same save as a call. hasPart is set if the call's server has one.
+func (s Save) remaining(c Call, hasPart bool) []Part {
+	if c.Number > s.Number || c.Epoch != s.Epoch {
+		return nil
+	}
+	parts := slices.Clone(s.Parts)
+	if c.Number != 0 {
+		return parts
+	}
+
+	// A script may be saving one server after the other. Nothing says where it has begun, or whether it will continue.
+	for i, p := range parts {
+		parts[i].Missed = p.Missed || !c.Running.Has(p.Server)
+	}
+	if c.Divided {
+		return parts
+	}
+
+	// Each file has the whole model. So an older one is only kept in case it is from the same run of the script.
+	return slices.DeleteFunc(parts, func(p Part) bool { return p.Mixes < c.Mixes && (hasPart || p.Numbered || p.Missed) })
+}
+
+// loadable returns the parts that a load may use.
+//
+// The part of a server that was away is probably from an earlier run of a script. But a script may also stop each server
+// after saving it, and then the others lack its data.
+func (s Save) loadable(divided bool) []Part {
+	present := slices.DeleteFunc(slices.Clone(s.Parts), func(p Part) bool { return p.Missed })
+	if divided && len(s.lacking(present)) == 0 {
+		return present
+	}
+	return s.Parts
+}
+
+// lacking returns the sorted ids of the servers without a part among some, unless those parts have all data of a model
+// that is divided.
+func (s Save) lacking(parts []Part) []string {
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(s.Roster)), func(id string) bool {
+		return slices.ContainsFunc(parts, func(p Part) bool { return p.Server == id })
+	})
+
+	// The ring only says where the copies are in the files that were written under its layout.
+	keysMoved := slices.ContainsFunc(parts, func(p Part) bool { return p.Layout != s.Ring.Layout().Since })
+	saved := manifest.Manifest{Roster: s.Roster, Ring: s.Ring}
+	if len(parts) > 0 && !keysMoved && saved.Dispensable(missing) {
+		return nil
+	}
+	return missing
+}

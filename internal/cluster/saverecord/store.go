@@ -1,0 +1,123 @@
+package saverecord
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+)
+
+// record has the latest save with each id, the oldest first.
+type record struct {
+	Saves []Save `json:"saves"`
+}
+
+// Limits of a record. The files of a forgotten save load like those of a release that has recorded none.
+const (
+	maxSaves = 200
+	maxBytes = 256 << 10
+)
+
+// find returns the save with an id, which has no parts if there is none.
+func (r record) find(id string) Save {
+	if i := slices.IndexFunc(r.Saves, func(s Save) bool { return s.ID == id }); i >= 0 {
+		return r.Saves[i]
+	}
+	return Save{ID: id}
+}
+
+// with returns the text of the record with another save, and without those that no longer fit. It first forgets the
+// saves in which all servers have taken part, because they leave no outdated files.
+func (r record) with(latest Save) []byte {
+	earlier := slices.DeleteFunc(slices.Clone(r.Saves), func(s Save) bool { return s.ID == latest.ID })
+	for {
+		text, _ := json.Marshal(record{append(slices.Clip(earlier), latest)}) // it has only plain values
+		if len(earlier) == 0 || len(earlier) < maxSaves && len(text) <= maxBytes {
+			return text
+		}
+		oldest := max(slices.IndexFunc(earlier, Save.hasAllServers), 0)
+		earlier = slices.Delete(earlier, oldest, oldest+1)
+	}
+}
+
+func (s Save) hasAllServers() bool {
+	return len(s.Parts) >= len(s.Roster) && !slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Missed })
+}
+
+// Store reads and changes the record of the cluster that has a manifest.
+type Store manifest.Store
+
+func (s Store) path() string { return coord.ClusterPath(s.Type, s.Name) + "/saves" }
+
+// absent is the version of a record without a node.
+const absent = -1
+
+// read returns the record, and the version of its node. A damaged one is empty, so that the next save replaces it.
+func (s Store) read(ctx context.Context) (r record, version int64, err error) {
+	node, err := s.Coordinator.Get(ctx, s.path())
+	if errors.Is(err, coord.ErrNoNode) {
+		return record{}, absent, nil
+	}
+	if err != nil {
+		return record{}, 0, fmt.Errorf("read the record of saves: %w", err)
+	}
+	if json.Unmarshal(node.Data, &r) != nil {
+		r = record{}
+	}
+	return r, node.Version, nil
+}
+
+// Latest returns the latest save with an id. It has no parts if none is recorded.
+func (s Store) Latest(ctx context.Context, id string) (Save, error) {
+	r, _, err := s.read(ctx)
+	return r.find(id), err
+}
+
+// Add records a call of save.
+func (s Store) Add(ctx context.Context, id string, c Call) error {
+	for {
+		r, version, err := s.read(ctx)
+		if err != nil {
+			return err
+		}
+
+		text := r.with(r.find(id).Add(c))
+		if version == absent {
+			_, err = s.Coordinator.Create(ctx, s.path(), text, coord.Persistent)
+		} else {
+			_, err = s.Coordinator.Replace(ctx, s.path(), text, version)
+		}
+		if !manifest.Conflict(err) {
+			return err
+		}
+	}
+}
+
+// nextLimit is how long a save waits for its number.
+const nextLimit = time.Second
+
+// Next returns the Call.Number for a new save of all servers. It is 0 if the cluster has no manifest, so that its
+// servers may be the original's, or if the coordination service does not answer.
+func (s Store) Next(ctx context.Context, id string) uint64 {
+	if !s.Coordinator.Session().Valid {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, nextLimit)
+	defer cancel()
+
+	if m, err := manifest.Store(s).Read(ctx); err != nil || m.Legacy {
+		return 0
+	}
+	latest, err := s.Latest(ctx, id)
+	if err != nil {
+		return 0
+	}
+
+	// The time only separates saves that begin before either is recorded. Their order does not depend on it.
+	return max(latest.Number+1, uint64(max(time.Now().UnixMicro(), 0)))
+}

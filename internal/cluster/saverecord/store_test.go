@@ -1,0 +1,98 @@
+package saverecord
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+)
+
+func newStore(t *testing.T) Store {
+	client := coordtest.NewFake().Open()
+	t.Cleanup(func() { client.Close() })
+	if err := coord.Prepare(t.Context(), client, "stat", "x"); err != nil {
+		t.Fatal(err)
+	}
+	return Store{Coordinator: client, Type: "stat", Name: "x"}
+}
+
+func add(t *testing.T, s Store, id, server string, number uint64) {
+	call := Call{Server: server, File: File{Name: server, Time: 1}, Number: number, Manifest: newCluster(2, true).manifest}
+	if err := s.Add(t.Context(), id, call); err != nil {
+		t.Error(err)
+	}
+}
+
+func parts(t *testing.T, s Store, id string) int {
+	latest, err := s.Latest(t.Context(), id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return len(latest.Parts)
+}
+
+func TestServersRecordConcurrently(t *testing.T) {
+	s := newStore(t)
+	var servers sync.WaitGroup
+	for i := range 12 {
+		servers.Go(func() { add(t, s, "m", fmt.Sprint(i), 1) })
+	}
+	servers.Wait()
+
+	if n := parts(t, s, "m"); n != 12 {
+		t.Errorf("the save has %d parts", n)
+	}
+}
+
+// Saves under ever new ids must neither fill the coordination service, nor displace one that a server has missed.
+func TestRecordIsBounded(t *testing.T) {
+	for _, padding := range []int{0, 20_000} {
+		complete := newCluster(2, true)
+		complete.run("all abc")
+		r := record{Saves: []Save{{ID: "weekly", Parts: complete.save.Parts[:2], Roster: complete.save.Roster}}}
+		for i := range maxSaves {
+			complete.save.ID = fmt.Sprint(i, strings.Repeat("x", padding*min(i/(maxSaves-20), 1)))
+			r.Saves = append(r.Saves, complete.save)
+		}
+
+		text := string(r.with(Save{ID: "new"}))
+		kept := strings.Contains(text, `"id":"weekly"`) && strings.Contains(text, `"id":"new"`)
+		if n := strings.Count(text, `"id":`); !kept || n > maxSaves || len(text) > maxBytes {
+			t.Errorf("the record has %d saves in %d bytes; the important ones: %t", n, len(text), kept)
+		}
+	}
+}
+
+func TestADamagedRecordIsReplaced(t *testing.T) {
+	s := newStore(t)
+	if _, err := s.Coordinator.Create(t.Context(), s.path(), []byte(`{"saves":[{"id":"m","parts":[{}]},1]}`), coord.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	add(t, s, "m", "a", 0)
+	if n := parts(t, s, "m"); n != 1 {
+		t.Errorf("the save has %d parts", n)
+	}
+}
+
+func TestNumbersGrow(t *testing.T) {
+	s := newStore(t)
+	if n := s.Next(t.Context(), "m"); n != 0 {
+		t.Errorf("a cluster without a manifest gets the number %d", n)
+	}
+
+	found := func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) {
+		return manifest.Manifest{Cluster: "c"}, nil
+	}
+	if _, err := manifest.Store(s).Update(t.Context(), found); err != nil {
+		t.Fatal(err)
+	}
+	const future = 1 << 60 // from a proxy whose clock is ahead
+	add(t, s, "m", "a", future)
+	if n := s.Next(t.Context(), "m"); n <= future {
+		t.Errorf("the next number is %d", n)
+	}
+}

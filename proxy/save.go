@@ -1,0 +1,46 @@
+package proxy
+
+import (
+	"context"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// beginSave returns a call of save with the number by which the servers record that their files belong together.
+// It blocks the client's connection, so that no later call overtakes the save.
+func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster) outgoing {
+	params := mpack.NewReader(r.params)
+	d := mpack.Decode(&params)
+	d.Array()
+	name, id := d.String(), d.String()
+	actives := to.actives(ctx, b)
+	if d.Err() != nil || len(actives) == 0 || p.opt.Coordinator == nil {
+		return r
+	}
+
+	if b != nil {
+		b.Flush()
+	}
+	number := saverecord.Store{Coordinator: p.opt.Coordinator, Type: to.typ, Name: to.name}.Next(ctx, id)
+	if number == 0 {
+		return r
+	}
+	if len(actives) > 1 {
+		p.share(ctx, chooseRandom(actives, nil))
+	}
+
+	r.params = optional.SaveParams(name, id, number)
+	r.deadline = time.Now().Add(p.opt.InterconnectTimeout)
+	return r
+}
+
+// share asks a server for a MIX, and waits a moment for it.
+func (p *Proxy) share(ctx context.Context, server *backend) {
+	ctx, cancel := context.WithTimeout(ctx, optional.ShareLimit)
+	defer cancel()
+	_, _ = p.commits.Call(ctx, server.addr, p.committed.Add(1), optional.MethodShare, mpack.AppendArrayHeader(nil, 0))
+}
