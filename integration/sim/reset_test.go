@@ -92,28 +92,68 @@ func (s *schedule) tool(f func(context.Context, *backup.Servers) error) error {
 	return f(ctx, servers)
 }
 
-// backUp begins a backup. It must have all that was acknowledged before, unless it reports that it
-// lacks what a server that is away has not shared.
+// backUp begins a backup.
 func (s *schedule) backUp() {
-	file := filepath.Join(s.newFolder(), "backup.tar")
-	s.note("back up")
+	folder := s.newFolder()
 	s.calls.Go(func() {
-		at := &interval{begin: time.Now(), addr: proxyAddr}
-		var report strings.Builder
-		err := s.tool(func(ctx context.Context, servers *backup.Servers) error {
-			return backup.Save(file, func(database string) error { return os.WriteFile(database, nil, 0o600) },
-				func(to *backup.Writer) error { return servers.Save(ctx, to, nil, &report) })
-		})
-		at.end = time.Now()
-		s.note("backup: %s: %q", outcome(err), &report)
-		if _, missing := os.Stat(file); (err == nil) != (missing == nil) {
-			s.t.Errorf("the backup has returned %v, and its file %v", err, missing)
-		}
-		if err == nil {
-			made := &saved{file, s.oracle.expected(at, !strings.Contains(report.String(), "is away"))}
+		if made, _, err := s.backUpTo(folder); err == nil {
 			s.oracle.locked(func() { s.backup = made })
 		}
 	})
+}
+
+// backUpTo makes a backup in a folder. It must have all that was acknowledged before, unless it reports that a server is away.
+func (s *schedule) backUpTo(folder string) (made *saved, report string, err error) {
+	file := filepath.Join(folder, "backup.tar")
+	s.note("back up")
+	at := &interval{begin: time.Now(), addr: proxyAddr}
+	var printed strings.Builder
+	err = s.tool(func(ctx context.Context, servers *backup.Servers) error {
+		return backup.Save(file, func(database string) error { return os.WriteFile(database, nil, 0o600) },
+			func(to *backup.Writer) error { return servers.Save(ctx, to, nil, &printed) })
+	})
+	at.end = time.Now()
+
+	report = printed.String()
+	s.note("backup: %s: %q", outcome(err), report)
+	if _, missing := os.Stat(file); (err == nil) != (missing == nil) {
+		s.t.Errorf("the backup has returned %v, and its file %v", err, missing)
+	}
+	return &saved{file, s.oracle.expected(at, !strings.Contains(report, "is away"))}, report, err
+}
+
+// nightly is the id under which schedules save again and again.
+const nightly = "nightly"
+
+// save saves all servers through the proxy. It waits for the result, so that the oracle knows the order of saves and loads.
+func (s *schedule) save() {
+	if s.loading { // a load that has failed may still read the files
+		return
+	}
+
+	at := &interval{begin: time.Now(), addr: proxyAddr}
+	_, err := s.call(proxyAddr, "save", nightly)
+	at.end = time.Now()
+	s.note("save: %s", outcome(err))
+
+	s.nightly = nil
+	var cutOff bool
+	s.oracle.locked(func() { cutOff = s.oracle.cutOff(at) })
+	if err == nil && !cutOff && !s.outage { // without the coordination service, no record has the files
+		s.nightly = s.oracle.expected(at, false)
+	}
+}
+
+// loadSaved loads the last save. If that has failed, it saves again, and changes the cluster meanwhile.
+func (s *schedule) loadSaved() {
+	if s.nightly == nil {
+		s.save()
+		s.advance()
+	}
+	if s.nightly != nil {
+		s.loading = true
+		s.resetByCall(s.nightly, "load", nightly)
+	}
 }
 
 // loadBackup loads the last backup. If there is none, it makes one, and changes the cluster meanwhile.
@@ -190,6 +230,7 @@ func (s *schedule) restoreService() {
 		}
 	}
 	s.restore()
+	s.nightly = nil // whose record is lost
 	time.Sleep(noticing)
 }
 
@@ -213,6 +254,7 @@ func (s *schedule) restoreStoppedCluster() {
 	s.stopCluster()
 	s.note("restore the coordination service")
 	s.restore()
+	s.nightly = nil // whose record is lost
 	for _, i := range s.random.Perm(machines) {
 		if m := s.machines[i]; hasState(m) {
 			s.note("start %d", m.port)
@@ -237,6 +279,7 @@ func (s *schedule) reconfigure() {
 	s.config = (before + 1 + s.random.IntN(2)) % 3
 	s.note("configuration %d", s.config)
 	s.configure(s.admin)
+	s.nightly = nil
 	s.restore = nil // which would bring back the earlier configuration
 	if before == 2 || s.config == 2 {
 		r := s.oracle.beginReset(nil)

@@ -30,6 +30,9 @@ type schedule struct {
 	filled bool // whether one was full or hung since then, so that servers may agree only in memory
 	loads  int
 
+	nightly contents // of the last save; nil if that has failed, or its files or their record may be gone
+	loading bool     // whether it was loaded since the last comparison
+
 	backup  *saved // the last complete one, or nil; guarded by the oracle's mutex
 	restore func() // puts the coordination service back to an earlier time; nil before the first snapshot
 }
@@ -47,7 +50,7 @@ func steps() []step {
 		{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
 		{1, (*schedule).stopService}, {2, (*schedule).fillDisk}, {2, (*schedule).degrade}, {3, (*schedule).degradeAmongAll},
 		{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
-		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure},
+		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure}, {3, (*schedule).save}, {5, (*schedule).loadSaved},
 		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
 	}
 }
@@ -348,6 +351,7 @@ func (s *schedule) loseDisk() {
 		m.folder = s.newFolder()
 	}
 	s.spare, s.lost = false, true
+	s.nightly = nil
 	s.oracle.loseDisk(m.addr())
 }
 

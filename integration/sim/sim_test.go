@@ -136,6 +136,7 @@ func (s *schedule) compare() {
 	}
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
 	s.spare, s.lost, s.filled = servers > 1 && !s.filled, false, false
+	s.loading = false
 	s.oracle.settle(s.spare)
 }
 
