@@ -96,3 +96,15 @@ func TestNumbersGrow(t *testing.T) {
 		t.Errorf("the next number is %d", n)
 	}
 }
+
+// Later releases must read this text.
+func TestStoredForm(t *testing.T) {
+	const text = `{"saves":[{"id":"m","number":7,"epoch":5,"parts":[{"server":"a","file":{"name":"a.jubatus","time":9,"sum":8},` +
+		`"mixes":3,"layout":2,"numbered":true,"missed":true},{"server":"b"}],"roster":{"a":{"address":"a:1","disk":true}}}]}`
+	save := Save{ID: "m", Number: 7, Epoch: 5, Roster: map[string]manifest.Member{"a": {Address: "a:1", Disk: true}}, Parts: []Part{
+		{Server: "a", File: File{Name: "a.jubatus", Time: 9, Sum: 8}, Mixes: 3, Layout: 2, Numbered: true, Missed: true}, {Server: "b"},
+	}}
+	if got := string(record{}.with(save)); got != text {
+		t.Errorf("got %s", got)
+	}
+}
