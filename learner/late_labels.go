@@ -8,6 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
@@ -34,12 +35,27 @@ type lateLabels struct {
 	refusals rate.Sometimes
 }
 
-// registerLateLabels registers methodLearnExpired if the service has the method label.
+// registerLateLabels registers methodLearnExpired and attemptid.Discard if the service has the method label.
 func (n *Node) registerLateLabels() {
 	if m, ok := n.service.Method("label"); ok {
 		n.late.refusals.Interval = time.Minute
 		n.server.HandleUnbounded(methodLearnExpired, n.admitting(m, &n.late.learn))
+
+		discard := rpc.Handler(n.discardPredictions)
+		n.server.HandleUnbounded(attemptid.Discard.Name, n.admitting(&attemptid.Discard, &discard))
 	}
+}
+
+// discardPredictions handles attemptid.Discard.
+func (n *Node) discardPredictions(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	attempts, err := attemptid.ReadParams(req.Params)
+	if err != nil {
+		return nil, err
+	}
+	if store := n.waiting(); store != nil {
+		store.Discard(attempts)
+	}
+	return mpack.AppendNil(out), nil
 }
 
 // bindLateLabels replaces the handler of the method label.
@@ -120,6 +136,10 @@ func (n *Node) learnExpired(ctx context.Context) {
 	unsaved := false
 	for ctx.Err() == nil && n.life.State().Phase == lifecycle.Serving {
 		lesson, due := store.Due()
+		if due && lesson.Discarded() {
+			store.Finish(lesson)
+			continue
+		}
 		if !due || !n.learnLesson(ctx, lesson) {
 			break
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/redact"
@@ -115,14 +116,14 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
-		if _, ok := n.service.Method(method); ok || positions.Named(method) {
+		if _, ok := n.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
 			own = activity.Cluster{Type: n.service.Type, Name: n.modelName()}
 		}
 		return own
 	}
 	policy.Query = func(method string) bool {
 		m, ok := n.service.Method(method)
-		return ok && m.Query
+		return ok && m.Query || method == attemptid.Discard.Name
 	}
 	policy.Redactor = func(method string, _ []byte) access.Redactor {
 		if !redact.Needed(method) {

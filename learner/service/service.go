@@ -148,6 +148,8 @@ func (s *Service) RoleOf(method string) Role {
 		return Read
 	case "check_health", "probe_link": // from "jubatus cluster check", and from servers that may have withdrawn
 		return Read
+	case "discard_predictions": // from callers of predict
+		return Read
 	case "missed_updates", "set_positions": // from proxies and consumers
 		return Write
 	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model": // from "jubatus model"

@@ -1,6 +1,7 @@
 package vectors
 
 import (
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -21,17 +22,21 @@ func Predict[S any](
 	type memory struct {
 		engine.Current
 		encoded, answer []byte
+		attempt         attemptid.ID
 		datum           datum.Datum
 		vector          fv.Vector
 		scratch         S
 	}
 	return engine.Handle(func(out []byte, m *memory) ([]byte, error) {
 		m.answer = answer(m.answer[:0], &m.vector, &m.scratch)
-		return result(out, store.Add(m.encoded, m.answer), m.answer), nil
+		id := (*waiting.Store)(store).AddAttempt(m.attempt, m.encoded, m.answer)
+		return result(out, id, m.answer), nil
 	}, func(r *mpack.Reader, m *memory) (err error) {
 		if m.encoded, err = r.Object(); err != nil {
 			return err
 		}
+		m.attempt = attemptid.In(r.Rest())
+
 		encoded := mpack.NewReader(m.encoded)
 		if err := m.datum.Decode(&encoded); err != nil {
 			return err

@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 )
 
 // With a default label, a label only marks its prediction, and the model learns each prediction when it expires. If it
@@ -78,12 +80,52 @@ func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	return out, err
 }
 
+// noLabel is the label of a prediction that was discarded. Earlier releases do not learn it either, because it is invalid.
+const noLabel = "\xc0"
+
+// discardGrace is how much longer than other labels those of Discard are kept. Their attempt may still be on its way.
+const discardGrace = 10 * time.Minute
+
+// Discard keeps the model from learning the predictions of some attempts, even if it has not made them yet.
+func (s *Store) Discard(attempts []attemptid.ID) {
+	if !s.HasDefault() {
+		return
+	}
+	defer wait.Wake(s.added)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	now := s.now()
+	for _, attempt := range attempts {
+		key := recordKey(0, uint64(attempt))
+		mark := labelEntry(key, Entry{At: now.Add(discardGrace).UnixNano()}, []byte(noLabel))
+		s.late.labels.adopt(key, mark, now.UnixNano(), s.timeout)
+	}
+}
+
+// labelOf returns the label that a client has sent for a prediction, or noLabel if it was discarded, or else nil.
+func (s *Store) labelOf(key Key) []byte {
+	if e, marked := s.late.labels.advance(key, never, fresh); marked {
+		return e.Answer[len(key):]
+	}
+
+	// A client discards all attempts that a proxy has made for one of its own.
+	ofClient := recordKey(0, uint64(attemptid.ID(key.secret()).Numbered(0)))
+	if e, marked := s.late.labels.advance(ofClient, never, fresh); marked && string(e.Answer[len(key):]) == noLabel {
+		return []byte(noLabel)
+	}
+	return nil
+}
+
 // Lesson is a prediction that the model must learn now, with the arguments for the method label.
 type Lesson struct {
 	ID     string
 	Label  []byte
 	Marked bool // whether a client has sent the label
 }
+
+// Discarded reports whether the model must not learn the prediction, because no client has received it.
+func (l Lesson) Discarded() bool { return string(l.Label) == noLabel }
 
 // Due returns the oldest prediction if it has expired or the store is nearly full. It returns the same one until Finish is
 // called. Only one goroutine may use these two methods.
@@ -98,8 +140,8 @@ func (s *Store) Due() (l Lesson, found bool) {
 		return l, false
 	}
 	l = Lesson{ID: s.server.ID(hex.EncodeToString(key[:])), Label: s.late.Label}
-	if e, marked := s.late.labels.advance(key, never, fresh); marked {
-		l.Label, l.Marked = e.Answer[len(key):], true
+	if label := s.labelOf(key); label != nil {
+		l.Label, l.Marked = label, true
 	}
 	s.late.learning = l.ID
 	return l, true

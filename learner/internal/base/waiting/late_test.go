@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 )
 
 func withDefault(t *testing.T, dir string, now *time.Time, replayed string) *Store {
@@ -29,7 +31,9 @@ func lessons(t *testing.T, s *Store) (all []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, string(e.Data)+"="+string(l.Label))
+		if !l.Discarded() {
+			all = append(all, string(e.Data)+"="+string(l.Label))
+		}
 		s.Finish(l)
 	}
 	return all
@@ -74,5 +78,30 @@ func TestCrowdedPredictionsAreLearnedEarly(t *testing.T) {
 	}
 	if got := lessons(t, s); len(got) != 3 || s.lost != (losses{displaced: 3}) {
 		t.Errorf("got %d lessons, and %+v", len(got), s.lost)
+	}
+}
+
+// A mark may arrive before or after its prediction, and lasts through a restart.
+func TestDiscardedPredictionsAreNotLearned(t *testing.T) {
+	now, dir := time.Now(), t.TempDir()
+	s := withDefault(t, dir, &now, "")
+	hedged, abandoned := attemptid.New(), attemptid.New()
+	s.Discard([]attemptid.ID{abandoned})
+	now = now.Add(time.Hour)
+	lessons(t, s) // which drops old labels
+
+	s.AddAttempt(hedged.Numbered(1), []byte("unused"), nil)
+	used := s.AddAttempt(hedged.Numbered(2), []byte("used"), nil)
+	s.AddAttempt(abandoned.Numbered(3), []byte("late"), nil)
+	s.Add([]byte("other"), nil)
+	s.Discard([]attemptid.ID{hedged.Numbered(1)})
+	_, err := s.Mark(nil, used, []byte("yes"))
+	if err := errors.Join(err, s.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	now = now.Add(time.Hour)
+	if got := lessons(t, withDefault(t, dir, &now, "")); !slices.Equal(got, []string{"used=yes", "other=no"}) {
+		t.Errorf("got %q", got)
 	}
 }

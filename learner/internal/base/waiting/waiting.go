@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -173,11 +174,18 @@ func (s *Store) close() error {
 func (s *Store) oldest() int64 { return s.now().UnixNano() - int64(s.timeout) }
 
 // Add keeps copies of a datum and its answer, and returns their id, which cannot be guessed.
-func (s *Store) Add(data, answer []byte) (id string) {
+func (s *Store) Add(data, answer []byte) (id string) { return s.AddAttempt(0, data, answer) }
+
+// AddAttempt is like Add for an entry that Discard can find by the id of its attempt, unless that is 0.
+func (s *Store) AddAttempt(attempt attemptid.ID, data, answer []byte) (id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var random Key
 	rand.Read(random[:]) //nolint:errcheck // it never fails
+	if attempt != 0 && s.HasDefault() {
+		random = recordKey(random.position(), uint64(attempt))
+	}
+
 	now := s.now().UnixNano()
 	key := s.add(random, Entry{Data: data, Answer: answer, At: now}, now, s.timeout)
 	s.drop(now - int64(s.timeout))

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
@@ -159,15 +160,23 @@ func (h *Handlers[H, S]) AskOne(answer Answer[S]) engine.Handler {
 
 // Predict is like AskOne, and keeps the datum and its answer for Label. result appends the result of the call.
 func (h *Handlers[H, S]) Predict(answer Answer[S], result func(out []byte, id string, answer []byte) []byte) engine.Handler {
-	return h.AskOne(func(out []byte, row *Row, s *S) ([]byte, error) {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		row := &b.rows[0]
+		if err := b.read(call, &call.Args, row); err != nil {
+			return err
+		}
 		if row.badWeight != nil {
-			return nil, row.badWeight
+			return row.badWeight
 		}
-		given, err := answer(nil, row, s)
+
+		call.Acquire()
+		given, err := answer(nil, row, &b.scratch)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		return result(out, h.Pending.Add(row.Encoded, given), given), nil
+		id := h.Pending.AddAttempt(attemptid.In(call.Args.Rest()), row.Encoded, given)
+		call.Out = result(call.Out, id, given)
+		return nil
 	})
 }
 
