@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -31,6 +32,8 @@ type call struct {
 	key      []byte // part of params
 	conn     uint64 // the client's connection, which determines those to the servers
 	deadline time.Time
+
+	prediction prediction
 
 	// placement is set if the call is routed by the manifest. It may then take several rounds.
 	placement *manifest.Placement
@@ -62,6 +65,7 @@ type attempt struct {
 	began    time.Duration // by the proxy's clock
 	late     bool          // another attempt has been made because of it
 	unwanted bool          // its server is asked to drop it
+	id       attemptid.ID  // of a prediction
 }
 
 // replier receives the outcome of a call. *rpc.Reply implements it.
@@ -103,8 +107,12 @@ func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster
 	if p.gatherSkew(ctx, b, r, to, reply) {
 		return
 	}
-	if r.m.Name == "save" {
+	switch r.m.Name {
+	case "save":
 		r = p.beginSave(ctx, b, r, to)
+	case attemptid.Discard.Name:
+		p.discardEverywhere(ctx, b, r.params, to, reply)
+		return
 	}
 
 	c := p.calls.Get().(*call)
@@ -117,6 +125,7 @@ func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster
 		return
 	}
 	c.params = append(c.params[:0], r.params...)
+	c.identifyPrediction()
 	if r.server != nil {
 		c.add(r.server)
 	} else if err := c.route(ctx, b, r.key); err != nil {
@@ -243,7 +252,7 @@ func (c *call) send(i int, b *rpc.Batch) {
 		servers.clock.use()
 		client, err := c.connection(a.server)
 		if err == nil {
-			err = client.Start(&a.sent, c, i, c.m.Name, c.params, c.deadline, b)
+			err = client.Start(&a.sent, c, i, c.m.Name, c.paramsOf(a), c.deadline, b)
 		}
 		if err == nil {
 			return // HandleResponse continues, perhaps already
@@ -270,6 +279,9 @@ func (c *call) HandleResponse(b *rpc.Batch, i int, result []byte, err error) {
 	c.p.backends.ended(c, &c.attempts[i], err)
 	if err == nil {
 		if !c.fanOut && c.m.Aggregation == service.Pass && c.rounds == nil {
+			if c.prediction.id != 0 && c.isAbandoned() {
+				c.discard(&c.attempts[i])
+			}
 			c.reply.Send(b, result)
 			c.release()
 			return
@@ -277,6 +289,10 @@ func (c *call) HandleResponse(b *rpc.Batch, i int, result []byte, err error) {
 		c.finish(i, b, result, nil)
 		return
 	}
+	if mayHaveExecuted(err) {
+		c.discard(&c.attempts[i])
+	}
+
 	// Another server may answer a query, but an update must not go past the owner of its key.
 	if waits := replacing(err); (!waits || c.reads()) && c.retry(i, err) {
 		c.send(i, b)
@@ -389,6 +405,9 @@ func (c *call) successor() *backend {
 // are not needed, it replies.
 func (c *call) finish(i int, b *rpc.Batch, result []byte, err error) {
 	c.mu.Lock()
+	if err == nil && c.prediction.id != 0 && (c.answered || c.isAbandoned()) {
+		c.discard(&c.attempts[i])
+	}
 	if !c.answered {
 		enough := c.firstWins && answered(err)
 		if enough { // whatever happened to the others
@@ -525,6 +544,7 @@ func (c *call) release() {
 	}
 	c.reply, c.cluster, c.ring, c.placement, c.rounds = nil, nil, nil, nil, nil
 	c.primary = nil
+	c.prediction.id = 0
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)

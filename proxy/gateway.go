@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/redact"
@@ -32,7 +33,7 @@ func methodsOf(only *service.Service) (all []served) {
 		services = []*service.Service{only}
 	}
 	for _, s := range services {
-		for _, m := range slices.Concat(service.Common(), s.Methods, positions.Methods(s)) {
+		for _, m := range slices.Concat(service.Common(), s.Methods, positions.Methods(s), attemptid.Methods(s)) {
 			if m.Routing != service.Internal {
 				all = append(all, served{&m, s, len(all)})
 			}

@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/web"
@@ -86,6 +87,7 @@ type Proxy struct {
 	pool     *rpc.Pool
 	probes   *rpc.Pool // a separate connection to each server that is probed
 	commits  *rpc.Pool // for calls that are commits
+	discards *attemptid.Outbox
 	backends *backends
 	started  atomic.Int64 // Unix seconds
 	id       atomic.Pointer[coord.Identity]
@@ -149,6 +151,7 @@ func New(opt Options) *Proxy {
 		Conns:  p.connsPerServer(),
 	})
 	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: expire, Conns: sharedCommits})
+	p.discards = attemptid.NewOutbox(p.sendDiscard)
 	p.server = rpc.NewServer(rpc.Options{
 		RawSyscalls: true,
 		Access:      &access.Policy{Settings: opt.Access, Role: p.roleOf, Query: p.openToQuery, Redactor: p.redactor, Model: p.modelOf, Log: p.log},
@@ -215,6 +218,7 @@ func (p *Proxy) Serve(l net.Listener) error {
 func (p *Proxy) Shutdown(ctx context.Context) {
 	p.server.Shutdown(ctx) //nolint:errcheck // it has ended, one way or the other
 	p.contests.flush(ctx)
+	p.discards.Flush()
 }
 
 // Close stops the proxy at once.
@@ -225,6 +229,7 @@ func (p *Proxy) Close() {
 	p.server.Close()
 	p.overview.Close()
 	p.watching.Wait()
+	p.discards.Close()
 	p.backends.close()
 	p.probes.Close()
 	p.pool.Close()

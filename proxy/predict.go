@@ -1,0 +1,99 @@
+package proxy
+
+import (
+	"bytes"
+	"context"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file discards the predictions that hedges and retries leave on servers; see package attemptid.
+
+// prediction is the state of a call of predict. It is zero for other calls.
+type prediction struct {
+	id       attemptid.ID // in the call's params
+	attempts atomic.Uint32
+}
+
+// identifyPrediction gives a call of predict an id, unless its client has done that.
+func (c *call) identifyPrediction() {
+	_, isCopy := c.reply.(*duplicate) // a challenger keeps it once, and learns no default label from it
+	if c.m.Name != attemptid.Predict || isCopy {
+		return
+	}
+
+	// Only the arguments that follow the name and the datum can have an id.
+	const shortHeaderOfThree = 0x93
+	var id attemptid.ID
+	if c.params[0] >= shortHeaderOfThree {
+		id = attemptid.In(c.params)
+	}
+	if id == 0 {
+		var added bool
+		id = attemptid.New()
+		if c.params, added = id.AddTo(c.params); !added {
+			return
+		}
+	}
+
+	c.prediction.id = id.Numbered(1)
+	c.prediction.id.Replace(c.params)
+	c.prediction.attempts.Store(0)
+}
+
+// paramsOf returns the params for an attempt. Those of predict get an id that no attempt has which may have been executed.
+func (c *call) paramsOf(a *attempt) []byte {
+	if c.prediction.id == 0 {
+		return c.params
+	}
+
+	if a.id == 0 {
+		number := min(c.prediction.attempts.Add(1), attemptid.MaxNumber)
+		a.id = c.prediction.id.Numbered(uint8(number))
+	}
+	if a.id == c.prediction.id {
+		return c.params
+	}
+	params := bytes.Clone(c.params) // other attempts may be reading them
+	a.id.Replace(params)
+	return params
+}
+
+// discard tells the server of an attempt that no client has its answer. It does nothing for other methods than predict.
+func (c *call) discard(a *attempt) {
+	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber) // which further attempts share
+	if a.id != 0 && !lastNumber {
+		c.p.discards.Add(attemptid.Destination{Addr: a.server.addr, Model: c.cluster.name}, a.id)
+	}
+	a.id = 0
+}
+
+// discardEverywhere handles a client's call of attemptid.Discard. The client does not know which server has the prediction.
+func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []byte, to *cluster, reply replier) {
+	ids, err := attemptid.ReadParams(params)
+	if err != nil {
+		reply.Fail(b, rpc.ErrArgument)
+		return
+	}
+	actives := to.actives(ctx, b)
+	if len(actives) == 0 {
+		reply.Fail(b, errNoServer([]byte(to.name)))
+		return
+	}
+
+	for _, server := range actives {
+		p.discards.Add(attemptid.Destination{Addr: server.addr, Model: to.name}, ids...)
+	}
+	reply.Send(b, mpack.AppendNil(nil))
+}
+
+// sendDiscard makes a call for Proxy.discards. The server may hold it for a while, so it avoids the connections of queries.
+func (p *Proxy) sendDiscard(ctx context.Context, addr string, params []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
+	defer cancel()
+	_, err := p.commits.Call(ctx, addr, 0, attemptid.Discard.Name, params)
+	return err
+}
