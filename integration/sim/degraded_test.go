@@ -26,20 +26,32 @@ type site struct {
 func withGateways(t *testing.T, seed uint64, typ, hosts string, f func(s site)) {
 	t.Parallel()
 	nettest.Simulate(t, func(t *testing.T) {
-		s := site{&schedule{world: newWorld(t, seed, engineOf(typ))}, map[string]string{}}
-		defer s.close()
-		defer s.calls.Wait()
-		s.machines = nil
-		s.addServers(hosts)
-
-		for i, host := range s.otherHosts("") {
-			port := proxyPort - 1 - i
-			s.gateways[host] = fmt.Sprint("127.0.0.1:", port)
-			defer s.proxyOn(host, port)()
-		}
+		s, end := newSite(t, seed, engineOf(typ), hosts)
+		defer end()
 		s.write(6)
 		f(s)
 	})
+}
+
+// newSite starts a server on the host of each letter, and a gateway on each host.
+func newSite(t *testing.T, seed uint64, e engine, hosts string) (s site, end func()) {
+	s = site{&schedule{world: newWorld(t, seed, e)}, map[string]string{}}
+	s.machines = nil
+	s.addServers(hosts)
+
+	var kills []func()
+	for i, host := range s.otherHosts("") {
+		port := proxyPort - 1 - i
+		s.gateways[host] = fmt.Sprint("127.0.0.1:", port)
+		kills = append(kills, s.proxyOn(host, port))
+	}
+	return s, func() {
+		for _, kill := range kills {
+			kill()
+		}
+		s.calls.Wait()
+		s.close()
+	}
 }
 
 // traffic makes updates through all gateways. As soon as one has ended, it is read through another gateway.

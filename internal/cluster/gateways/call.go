@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/overload"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -52,6 +53,8 @@ type request struct {
 
 	tried []*gateway
 	hedge bool // it runs beside a slow attempt, and gets no hedge of its own
+	// answered receives the id of the attempt whose prediction is the result. It is only set for a hedge.
+	answered *attemptid.ID
 }
 
 func (c *Client) call(ctx context.Context, r request) ([]byte, error) {
@@ -67,6 +70,7 @@ type attempt struct {
 	request
 	client  *Client
 	gateway *gateway
+	id      attemptid.ID // 0 unless it is a prediction that may have to be discarded
 
 	lease   *Lease
 	pending *rpc.Pending
@@ -85,7 +89,7 @@ func (c *Client) send(r request, g *gateway, index int) *attempt {
 	}
 
 	var err error
-	if a.pending, err = a.lease.Conn.Send(r.method, r.params); err != nil {
+	if a.pending, err = a.lease.Conn.Send(r.method, a.identified()); err != nil {
 		a.unsent = a.lease.finish(err, time.Now())
 	}
 	return a
@@ -111,6 +115,13 @@ func (a *attempt) wait(ctx context.Context) (result []byte, err error) {
 		err = a.lease.finish(err, began)
 	}
 	a.failed = mayDifferElsewhere(err)
+
+	switch {
+	case err == nil && a.answered != nil:
+		*a.answered = a.id
+	case a.unsent == nil && (a.failed || !isAnswer(err)):
+		a.client.discard(a.request, a.id)
+	}
 	return result, err
 }
 
@@ -139,6 +150,7 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 
 	var hedgeResult []byte
 	var hedgeErr error
+	var hedgeID attemptid.ID
 	hedged := make(chan struct{})
 	delay := within(ctx, hedgeAfter)
 	if a.overdue {
@@ -152,7 +164,7 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 		}
 
 		r := a.request
-		r.hedge = true
+		r.hedge, r.answered = true, &hedgeID
 		hedgeResult, hedgeErr = a.client.call(race, r)
 		if !mayDifferElsewhere(hedgeErr) {
 			endRace()
@@ -168,6 +180,7 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 	}
 	<-hedged
 	if !a.failed || ctx.Err() != nil {
+		a.client.discard(a.request, hedgeID)
 		return result, err
 	}
 

@@ -27,6 +27,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/internal/overload"
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -51,8 +52,9 @@ func Split(list string) []string {
 
 // Client calls the gateways of one cluster. It is safe for concurrent use.
 type Client struct {
-	all  []*gateway
-	gate overload.Gate
+	all      []*gateway
+	gate     overload.Gate
+	discards *attemptid.Outbox
 
 	ctx      context.Context // ends with Close
 	stop     context.CancelFunc
@@ -84,6 +86,7 @@ func New(addrs []string, options rpc.ClientOptions, expire time.Duration) *Clien
 	// The random start spreads programs that make only one call.
 	c := &Client{next: rand.IntN(len(addrs)), pinged: make(chan struct{})}
 	c.ctx, c.stop = context.WithCancel(context.Background())
+	c.discards = attemptid.NewOutbox(c.sendDiscard)
 	if len(addrs) > 1 && options.Dial == nil {
 		options.Dial = dialWithoutLinger
 	}
@@ -126,6 +129,8 @@ func (c *Client) Connect(ctx context.Context) error {
 
 // Close ends all calls.
 func (c *Client) Close() {
+	c.discards.Flush()
+	c.discards.Close()
 	c.stop()
 	for _, g := range c.all {
 		g.pool.Close()
