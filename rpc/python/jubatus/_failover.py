@@ -5,9 +5,11 @@ import time
 from typing import Any, List, Optional
 
 from . import errors
+from ._attempts import Attempts
 from ._gateways import FRESH, PING_INTERVAL, Channel, Gateway, Gateways, start_thread
 from .common.client import _kind
 from .common.methods import _IDEMPOTENT
+from .msgpack import _Packed
 from .rpc import Future
 
 PATIENCE = 0.75  # seconds for which a query or a new socket waits before another gateway is tried
@@ -29,6 +31,9 @@ class Request:
         self.error: Any = None
         self.result: Any = None
         self.retryable = False  # whether another attempt may help and can do no harm
+        self.attempts: Optional[Attempts] = None  # only of a prediction that may reach several gateways
+        self.answered: Optional[int] = None  # the id of the attempt that has the result
+        self._attempt: Optional[int] = None  # the id of the latest one
         self._tried: List[Gateway] = []  # in this round
         self._round = 0
         self._hedge: Optional[Hedge] = None
@@ -116,8 +121,13 @@ class Request:
         if not self._tried:
             self._tried.append(channel.gateway)
         self.watch(channel, may_hedge)
+
+        args = self.args
+        if self.attempts is not None:
+            self._attempt = self.attempts.begin()
+            args = _Packed([self.attempts.packed_args(self._attempt)])
         try:
-            return channel.send_request(self.method, self.args)
+            return channel.send_request(self.method, args)
         except errors.RPCError as error:
             if not self.gateways.several:
                 raise
@@ -168,7 +178,9 @@ class Request:
 
         self.left -= time.monotonic() - began
         failed = self._judge(channel, began)
+        self.answered = None if failed else self._attempt
         if failed and hedge is not None and hedge.won.is_set():
+            self.answered = hedge.answered
             self.error = hedge.error
             self.result = hedge.result
             self.retryable = False
@@ -207,6 +219,7 @@ class Hedge(Request):
 
     def __init__(self, query: Request, slow: Gateway, left: float) -> None:
         super().__init__(query.gateways, query.method, query.args, query.timeout)
+        self.attempts = query.attempts
         self.left = left
         self.retryable = True
         self.won = threading.Event()

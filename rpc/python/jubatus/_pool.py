@@ -1,14 +1,16 @@
 """A client that gives each thread a socket of its own, to one of several gateways."""
 
+import atexit
 import collections
+import functools
 import math
 import os
 import threading
 import time
 import weakref
-from typing import Any, Callable, Deque, Dict, Optional, Sequence, Tuple
+from typing import Any, Callable, Deque, Dict, List, Optional, Sequence, Tuple
 
-from . import errors
+from . import _attempts, errors
 from ._failover import Request
 from ._gateways import Channel, Gateways
 from .msgpack import _Packed, packb
@@ -29,6 +31,7 @@ class Pool(Client):
 
     def _reset(self) -> None:
         self._gateways = Gateways(self.addresses, self._timeout, self._tls, self._token)
+        self._discards = _attempts.Outbox(functools.partial(_discard, self._gateways))
         self._slots = Slots(SIZE)
         self._pipelines: Dict[threading.Thread, Pipeline] = {}  # those with unfinished calls
 
@@ -62,6 +65,7 @@ class Pool(Client):
 
     def close(self) -> None:
         """Closes the sockets. Calls without an answer fail, and the next one connects again."""
+        self._discards.flush()
         with self._lock:
             gateways = self._gateways
             self._reset()
@@ -69,7 +73,11 @@ class Pool(Client):
 
     def _request(self, method: str, args: Any) -> Request:
         # The arguments are packed once, because the caller may change them before a retry.
-        return Request(self._gateways, method, _Packed([packb(args)]), self._timeout or math.inf)
+        packed = packb(args)
+        request = Request(self._gateways, method, _Packed([packed]), self._timeout or math.inf)
+        if method == "predict" and self._gateways.several and 2 <= len(args) < 15:
+            request.attempts = _attempts.Attempts(self._discards, args[0], packed)
+        return request
 
     def _new_pipeline(self, request: Request, nested: bool = False) -> "Pipeline":
         """Returns the thread's next pipeline. A nested one is for a single call, and does not replace the thread's."""
@@ -100,6 +108,17 @@ class Pool(Client):
         pipeline = Pipeline(request.gateways, channel, release)
         pipelines[thread] = pipeline
         return pipeline
+
+
+_DISCARD_TIMEOUT = 10.0  # seconds
+
+
+def _discard(gateways: Gateways, model: str, attempts: List[int]) -> None:
+    """Takes ids to any gateway. They are lost if none answers in time."""
+    request = Request(gateways, _attempts.METHOD, [model, attempts], _DISCARD_TIMEOUT)
+    request.idempotent = True
+    request.retryable = True
+    request.retry()
 
 
 class Slots:
@@ -231,6 +250,8 @@ class Pipeline:
             # If no gateway could help this call, the later ones must neither overtake it nor add their timeouts.
             if request.retryable:
                 self._retries = False
+            if request.attempts is not None:
+                request.attempts.end(request.answered)
             self._calls.popleft()
             self._end_if_empty()
             self._reader = None
@@ -270,6 +291,12 @@ def _forked() -> None:
     """Frees the pools of a new process from its parent's threads. The module rpc has closed their sockets."""
     for pool in list(_pools):
         pool._reset()
+
+
+@atexit.register
+def _flush() -> None:
+    for pool in list(_pools):
+        pool._discards.flush()
 
 
 if hasattr(os, "register_at_fork"):

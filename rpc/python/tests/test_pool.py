@@ -1,6 +1,7 @@
 import contextlib
 import itertools
 import pickle
+import queue
 import socket
 import threading
 import time
@@ -26,6 +27,9 @@ class Gateway(Server):
         self.fault = None
         self.standing = 0  # None for a gateway that lacks the method
         self.received = 0
+        self.predictions = []  # the ids of the attempts that it has received
+        self.predicted = threading.Event()
+        self.discarded = queue.Queue()
         self.executed = executed
         self.before_answer = lambda: None
         self.forgotten = 0  # the first connections, on which nothing arrives any more
@@ -44,6 +48,14 @@ class Gateway(Server):
             if request[2] in ("__standing__", "authenticate"):
                 peer.answer(request, error=1)
                 continue
+
+            if request[2] == "discard_predictions":
+                self.discarded.put(request[3])
+                peer.answer(request, None)
+                continue
+            if request[2] == "predict":
+                self.predictions.append(int(request[3][-1][len("attempt:"):], 16))
+                self.predicted.set()
 
             self.received += 1
             if self.fault == "closing":
@@ -199,6 +211,30 @@ class PoolTest(unittest.TestCase):
         self.gateways[0].before_answer = lambda: time.sleep(0.15)
         self.gateways[1].fault = "hanging"
         self.assertEqual(stat.sum("key"), 1)
+
+    def test_unused_predictions_are_discarded(self):
+        for faults, loser in (("hanging", None), 0), (("closing", None), 0), ((None, "hanging"), 1):
+            with self.subTest(faults):
+                self.hurry()
+                self.start()
+                discarded = queue.Queue()
+                for gateway, fault in zip(self.gateways, faults):
+                    gateway.fault, gateway.discarded = fault, discarded
+                first, second = self.gateways
+                if loser == 1:
+                    first.before_answer = lambda: second.predicted.wait(LIMIT)
+
+                self.assertEqual(self.pool.call("predict", "model", "datum"), 1)
+                model, unused = discarded.get(timeout=LIMIT)
+                self.assertEqual(model, "model")
+                self.assertIn(self.gateways[loser].predictions[0], unused)
+                self.assertNotIn(self.gateways[1 - loser].predictions[-1], unused)
+
+    def test_a_used_prediction_is_not_discarded(self):
+        self.start()
+        self.pool.call("predict", "model", "datum")
+        self.pool.close()
+        self.assertEqual([(len(g.predictions), g.discarded.qsize()) for g in self.gateways], [(1, 0), (0, 0)])
 
     def announced_query(self, after_announcement):
         """Returns the result of a query that loses its patience once the first gateway has announced the reply."""
