@@ -168,7 +168,7 @@ var common = []Method{
 		args{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		result{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
-	admin(unlocked(everywhere("load", "Replaces the model by one that was saved on the same server.",
+	admin(unlocked(everywhere("load", "Replaces the model by the one that was last saved with an id.",
 		args{{"id", "string", "The name given to save."}}, done, AllAnd))),
 	open(collected("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
 		result{"status", "{string: {string: string}}", "For each server, its values by name."})),

@@ -28,7 +28,7 @@ func (s Common) Save(ctx context.Context, id string) (paths map[string]string, e
 	return call(ctx, s, "save", ifNotSent, e, func(d *decoder) map[string]string { return decodeMap(d, (*decoder).String) })
 }
 
-// Load replaces the model by one that was saved on the same server.
+// Load replaces the model by the one that was last saved with an id.
 //
 //   - id: the name given to save
 func (s Common) Load(ctx context.Context, id string) error {

@@ -102,7 +102,7 @@ class Methods:
             "save", [id], TMap(TString(), TString()), [TString()])
 
     def load(self, id: _hints.Name) -> bool:
-        """Replaces the model by one that was saved on the same server.
+        """Replaces the model by the one that was last saved with an id.
 
         Args:
             id: The name given to save.
