@@ -112,10 +112,9 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 		return nil, err
 	}
 
-	s := n.opts.Settings
-	neverMixes := !s.Prompt && s.IntervalSec == 0 && s.IntervalCount == 0
+	scheduled := !n.opts.Prompt                      // a user has chosen when the servers mix
 	keepsRows := n.service.Divided && n.service.Ring // which MIX does not carry
-	if neverMixes || keepsRows {
+	if scheduled || keepsRows {
 		return mpack.AppendBool(out, false), nil
 	}
 	result, err := n.server.Call(ctx, "do_mix", req.Params)

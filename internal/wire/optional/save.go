@@ -12,7 +12,7 @@ import (
 const saveMarker = "jubatus:save"
 
 // MethodShare is called on one server before such a save, without arguments. It returns after a MIX, so that each file has
-// the whole model. It does nothing if the servers never mix by themselves, or if MIX does not carry their data.
+// the whole model. It does nothing if options set the intervals of MIX, or if MIX does not carry their data.
 const MethodShare = "mix_before_save"
 
 // ShareLimit is how long a save waits for MethodShare. The files are valid without a MIX, but each may then have updates
