@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -285,4 +286,40 @@ func TestAScriptSavesEachServer(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A save fails on a server that stays active. The others have replaced their files, so its own no longer fits them.
+func TestASaveFailsOnOneServer(t *testing.T) {
+	withGateways(t, 0, "recommender", "abc", func(s site) {
+		s.saveThrough("a")
+		s.change("b")
+		latest := s.oracle.expected(&interval{begin: time.Now(), addr: proxyAddr}, true)
+
+		free := disktest.Fill(s.machines[2].folder)
+		_, err := s.call(s.gateways["a"], "save", nightly)
+		free()
+		if err == nil {
+			s.t.Fatal("a save to a full disk succeeds")
+		}
+		s.replaceByCall(s.gateways["c"], latest, breakdown{}, "load", nightly)
+	})
+}
+
+// A server ends its withdrawal if the coordination service does not answer. It must not forget what it has read there.
+func TestAReplacedModelStaysRefused(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		c := s.machines[2]
+		s.closePorts("c", rejecting)
+		s.awaitAbsence()
+		s.must(s.gateways["a"], "clear")
+
+		for range 2 {
+			if labels, _, err := s.counts(c.addr()); !refusal(err) {
+				s.t.Errorf("the server answers %v, %v", labels, err)
+			}
+			c.server.session.Cut()
+			time.Sleep(3 * coordtest.FakeTimeout)
+		}
+		s.wantWithdrawn("")
+	})
 }

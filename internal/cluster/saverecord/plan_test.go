@@ -89,6 +89,15 @@ func (c *cluster) step(verb, argument string) {
 	case "leave":
 		c.running = strings.ReplaceAll(c.running, argument, "")
 		c.manifest = c.manifest.Forget(argument)
+	case "join":
+		c.running += argument
+		c.manifest = c.manifest.Admit(c.servers(argument)[0], c.servers(c.running))
+	case "own":
+		if c.manifest.Ring.Copies > 0 {
+			c.manifest = c.manifest.Own(argument)
+		}
+	case "share": // the server finds the file of a in their common folder
+		c.files[argument] = c.files["a"]
 	case "all": // a proxy saves all servers, and these execute the call
 		c.number++
 		c.saveOn(argument, c.number)
@@ -165,6 +174,8 @@ func TestPlan(t *testing.T) {
 		"files have moved":     {"all abc, swap", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"files were deleted":   {"all abc, day Tue, all ab, delete ab", "b:1 no such file", "a:1 no such file", "a:1 no such file"},
 		"servers have left":    {"all abc, leave b, leave c", "aMon", "b" + away, "b" + away},
+		"one has joined":       {"all abc, join d", "aMon bMon cMon", "aMon bMon cMon", "d:1 " + errNoOwner.Error()},
+		"and owns keys":        {"all abc, join d, own d", "aMon bMon cMon", "aMon bMon cMon", "d:1 no such file"},
 
 		"a slow script":            {"direct a, wait 60, direct b, wait 60, direct c", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"a script during updates":  {"direct a, mix, direct b, mix, direct c", "cMon", "aMon bMon cMon", "aMon bMon cMon"},
@@ -174,6 +185,7 @@ func TestPlan(t *testing.T) {
 		"a script stops each":      {"direct a, running bc, direct b, running c, direct c, running abc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"a script completes":       {"all abc, day Tue, all ab, direct c", "aTue bTue cTue", "aTue bTue cTue", "aTue bTue cTue"},
 		"one is saved again":       {"all abc, day Tue, direct c, running ab", "c" + away, "aMon bMon", "c" + away},
+		"after a script":           {"direct abc, day Tue, direct c, running ab", "c" + away, "aMon bMon", "c" + away},
 		"one is saved after clear": {"all abc, clear, soon Tue, direct c", "cTue", "a" + otherSave, "a" + otherSave},
 
 		"an earlier release":        {"unrecorded abc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
@@ -183,6 +195,7 @@ func TestPlan(t *testing.T) {
 		"half upgraded":             {"earlier bc, all abc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"upgraded since":            {"earlier bc, all abc, earlier", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"an earlier one was away":   {"earlier c, all abc, day Tue, running ab, all ab, running abc", "aTue bTue", "aTue bTue", "c" + otherSave},
+		"an earlier one has failed": {"earlier c, unrecorded c, day Tue, all ab, earlier", "aTue bTue", "aTue bTue cMon", "aTue bTue cMon"},
 		"coordination was down":     {"all abc, day Tue, unrecorded abc", "aTue bTue cTue", "aTue bTue cTue", "aTue bTue cTue"},
 		"and a server was, too":     {"all abc, day Tue, unrecorded ab", "aTue bTue", "c" + otherSave, "c" + otherSave},
 		"a user puts files back":    {"all abc, put abc", "aOld bOld cOld", "aOld bOld cOld", "aOld bOld cOld"},
@@ -214,6 +227,7 @@ func TestDirectLoad(t *testing.T) {
 		"all abc, put a":                         "aOld",
 		"unrecorded a, day Tue, unrecorded bc":   "aMon",
 		"all abc, day Tue, all bc":               "bTue cTue",
+		"unrecorded ac, share b":                 "aMon cMon",
 		"unrecorded bc":                          "bMon cMon",
 		"all abc, day Tue, direct b, running ac": "b" + away,
 	} {
