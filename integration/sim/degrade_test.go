@@ -92,6 +92,21 @@ func (s *schedule) inflict(d degradation, host, other string) {
 	d.apply(s, host, other)
 }
 
+// endsStalemate reports whether a server adds a third host while the only two may miss each other. Each of these has
+// acknowledged updates alone, and one can now withdraw. Its updates are then missing until it returns.
+func (s *schedule) endsStalemate(starting *machine) bool {
+	hosts := map[string]bool{}
+	for _, m := range s.machines {
+		if up(m) {
+			hosts[m.host] = true
+		}
+	}
+
+	var filtered bool
+	s.network.change(func() { filtered = len(s.network.filters) > 0 })
+	return filtered && len(hosts) == 2 && !hosts[starting.host]
+}
+
 // The beginnings of the lines that a server logs when it withdraws and returns.
 const (
 	withdraws = "this server withdraws"

@@ -179,6 +179,9 @@ func (s *schedule) startServer() {
 
 func (s *schedule) startOn(m *machine, change ...func(*learner.Options)) {
 	s.note("start %d", m.port)
+	if s.endsStalemate(m) {
+		s.oracle.fault(1)
+	}
 	if m.server != nil {
 		s.oracle.endCut(m.server)
 	}
