@@ -11,23 +11,27 @@ import (
 	"go.uber.org/zap"
 )
 
-// EditKey replaces the value of a key in a database that ExtractDatabase has written. change can read other
-// keys. Values are empty for keys that do not exist, and an empty result changes nothing.
-func EditKey(ctx context.Context, database, key string, change func(get func(key string) []byte) ([]byte, error)) error {
+// EditKeys sets the keys that change returns in a database that ExtractDatabase has written. change can read any
+// key, whose value is empty if it does not exist.
+func EditKeys(ctx context.Context, database string, change func(get func(key string) []byte) (map[string][]byte, error)) error {
 	return withStore(database, func(store mvcc.KV) error {
 		var unreadable error
-		value, err := change(func(key string) []byte {
+		values, err := change(func(key string) []byte {
 			found, err := store.Range(ctx, []byte(key), nil, mvcc.RangeOptions{})
 			if unreadable = errors.Join(unreadable, err); err != nil || len(found.KVs) == 0 {
 				return nil
 			}
 			return found.KVs[0].Value
 		})
-		if err = errors.Join(unreadable, err); err == nil && len(value) > 0 {
-			store.Put([]byte(key), value, lease.NoLease)
-			store.Commit()
+		if err := errors.Join(unreadable, err); err != nil {
+			return err
 		}
-		return err
+
+		for key, value := range values {
+			store.Put([]byte(key), value, lease.NoLease)
+		}
+		store.Commit()
+		return nil
 	})
 }
 

@@ -127,6 +127,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 
 	var loading sync.WaitGroup // beside the rounds, because it can take minutes
 	defer loading.Wait()
+	loading.Go(func() { k.runSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
 	loading.Go(func() { k.runSources(ctx, c, reread) })
 	if k.History != nil {

@@ -3,8 +3,6 @@ package wanted
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -200,9 +198,9 @@ func Resolve(ctx context.Context, c coord.Coordinator, typ, name string) (cluste
 // ReadNames returns those in the coordination service. A record that is damaged or has a later format has none, so
 // that it does not keep tools from repairing the cluster.
 func ReadNames(ctx context.Context, c coord.Coordinator) (Names, error) {
-	node, err := c.Get(ctx, Path)
-	if err != nil && !errors.Is(err, coord.ErrNoNode) {
-		return nil, fmt.Errorf("read the wanted models: %w", err)
+	node, err := readNode(ctx, c)
+	if err != nil {
+		return nil, err
 	}
 	record, _ := Parse(node.Data)
 	return record.Pairs(), nil

@@ -228,7 +228,12 @@ func (p *planner) replace(ctx context.Context, before Record, name string, next 
 // it must not continue one that had its name. Its servers are then on hold until the file is loaded.
 func configure(ctx context.Context, s manifest.Store, m Model) error {
 	c := s.Coordinator
-	_, err := coord.ReadConfig(ctx, c, s.Type, s.Name)
+	config, err := ConfigText(ctx, c, m.NextConfig)
+	if err != nil {
+		return err
+	}
+
+	_, err = coord.ReadConfig(ctx, c, s.Type, s.Name)
 	if errors.Is(err, coord.ErrNoNode) || err == nil && m.Source != nil {
 		err = deleteCluster(ctx, c, s.Type, s.Name)
 	}
@@ -236,11 +241,11 @@ func configure(ctx context.Context, s manifest.Store, m Model) error {
 		err = coord.Prepare(ctx, c, s.Type, s.Name)
 	}
 	if err == nil && m.Source != nil {
-		first := manifest.Manifest{Cluster: rand.Text(), Epoch: manifest.Epoch{Config: m.NextConfig}, Hold: m.Source.File}
+		first := manifest.Manifest{Cluster: rand.Text(), Epoch: manifest.Epoch{Config: config}, Hold: m.Source.File}
 		_, err = s.Update(ctx, func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) { return first, nil })
 	}
 	if err == nil {
-		err = coord.WriteConfig(ctx, c, s.Type, s.Name, []byte(m.NextConfig))
+		err = coord.WriteConfig(ctx, c, s.Type, s.Name, []byte(config))
 	}
 	return err
 }

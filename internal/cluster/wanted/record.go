@@ -32,6 +32,8 @@ const (
 	// version is that of the record's format. Release 1.3.0 would drop sources, departures, versions and
 	// challengers when it changes the record, so only one without them is written in its version, which is 1.
 	version = 2
+	// referencesVersion is that of a record that refers to configurations; see configs.go.
+	referencesVersion = 3
 
 	// DefaultMaxServers is how many servers a machine can run without --max_servers.
 	DefaultMaxServers = 16
@@ -70,7 +72,8 @@ type Model struct {
 	// Machines has the number of servers on each machine, by the name in its certificate.
 	Machines map[string]int `json:"machines,omitempty"`
 
-	// NextConfig is a configuration that is to be stored. No server runs until then.
+	// NextConfig is a configuration that is to be stored. No server runs until then. Like those of Fallback and Source,
+	// it can be a reference: use ConfigText and SameConfig.
 	NextConfig string `json:"next_config,omitempty"`
 	// Fallback is set from a change of the configuration until the servers have started with it.
 	Fallback *Fallback `json:"fallback,omitempty"`
@@ -239,11 +242,20 @@ func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 
 // Read returns the record.
 func Read(ctx context.Context, c coord.Coordinator) (Record, error) {
-	node, err := c.Get(ctx, Path)
-	if err != nil && !errors.Is(err, coord.ErrNoNode) {
-		return Record{}, fmt.Errorf("read the wanted models: %w", err)
+	node, err := readNode(ctx, c)
+	if err != nil {
+		return Record{}, err
 	}
 	return Parse(node.Data)
+}
+
+// readNode returns the record's node, which is empty if it does not exist.
+func readNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
+	node, err := c.Get(ctx, Path)
+	if err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return node, fmt.Errorf("read the wanted models: %w", err)
+	}
+	return node, nil
 }
 
 // Parse reads what Text has written. An empty text has no models.
@@ -253,7 +265,7 @@ func Parse(text []byte) (Record, error) {
 	if len(text) > 0 {
 		err = json.Unmarshal(text, &r)
 	}
-	if later := format.Check(Path, r.Version, version); later != nil {
+	if later := format.Check(Path, r.Version, referencesVersion); later != nil {
 		return Record{}, later
 	}
 	if err != nil {
@@ -269,12 +281,36 @@ func Parse(text []byte) (Record, error) {
 	return r, nil
 }
 
-// Text returns the record as JSON, in the earliest version that can express it.
+// clone returns a record that shares nothing with this one but lineages, which never change.
+func (r Record) clone() Record {
+	r.Models = maps.Clone(r.Models)
+	r.Leaving = maps.Clone(r.Leaving)
+	for name, m := range r.Models {
+		m.Machines = maps.Clone(m.Machines)
+		m.Fallback = copyOf(m.Fallback)
+		m.Source = copyOf(m.Source)
+		m.Loaded = copyOf(m.Loaded)
+		r.Models[name] = m
+	}
+	return r
+}
+
+func copyOf[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	return new(*p)
+}
+
+// Text returns the record as JSON, in the earliest version that can express it. Unlike Encode, it obeys no limit.
 func (r Record) Text() []byte {
 	r.Version = 1
 	later := func(m Model) bool { return m.Source != nil || m.Versions.ID != "" }
 	if len(r.Leaving) > 0 || len(r.Pairs()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), later) {
 		r.Version = version
+	}
+	if len(r.references()) > 0 {
+		r.Version = referencesVersion
 	}
 	text, _ := json.MarshalIndent(r, "", "  ") // it has only strings, integers and flags
 	return text
@@ -294,14 +330,19 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		if err != nil {
 			return err
 		}
-		switch text := r.Text(); {
-		case bytes.Equal(text, node.Data):
-		case missing == nil:
+
+		text, configs, err := r.Encode(node.Version)
+		if err != nil || bytes.Equal(text, node.Data) {
+			return err
+		}
+		if err := createConfigs(ctx, c, configs, node.Data); err != nil {
+			return err
+		}
+
+		if missing == nil {
 			_, err = c.Replace(ctx, Path, text, node.Version)
-		default:
-			if err = coord.CreateDirs(ctx, c, coord.Root); err == nil {
-				_, err = c.Create(ctx, Path, text, coord.Persistent)
-			}
+		} else if err = coord.CreateDirs(ctx, c, coord.Root); err == nil {
+			_, err = c.Create(ctx, Path, text, coord.Persistent)
 		}
 		if !manifest.Conflict(err) {
 			return err
@@ -317,7 +358,7 @@ func Change(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		sent = err == nil
 		return err
 	})
-	if err != nil && sent {
+	if err != nil && sent && !errors.Is(err, errTooLarge) {
 		return fmt.Errorf("the change may have been recorded; see jubatus model list: %w", err)
 	}
 	return err

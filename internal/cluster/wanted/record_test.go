@@ -50,7 +50,7 @@ func TestVersions(t *testing.T) {
 
 // A record that cannot be read must not pass for an empty one, which would stop all servers.
 func TestUnreadableRecords(t *testing.T) {
-	if _, err := Parse([]byte(`{"version": 3, "models": []}`)); !errors.As(err, new(*format.LaterError)) {
+	if _, err := Parse([]byte(`{"version": 4, "models": []}`)); !errors.As(err, new(*format.LaterError)) {
 		t.Errorf("a later version: %v", err)
 	}
 	if _, err := Parse([]byte(`{"version": 1, "mod`)); err == nil {

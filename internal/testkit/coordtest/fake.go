@@ -21,6 +21,14 @@ import (
 // FakeTimeout is the session timeout of a fake's clients.
 const FakeTimeout = 10 * time.Second
 
+// checkSize refuses the data that etcd would.
+func checkSize(path string, data []byte) error {
+	if len(data) > 3<<19 {
+		return fmt.Errorf("%s: request is too large", path)
+	}
+	return nil
+}
+
 // Fake is a coordination service in memory. Sessions only expire on request of
 // the test, which can also disconnect clients and stop the service.
 type Fake struct {
@@ -288,6 +296,9 @@ func (c *FakeClient) set(ctx context.Context, path string, data []byte, allowed 
 		if !ok {
 			return fmt.Errorf("%s: %w", path, coord.ErrNoNode)
 		}
+		if err := checkSize(path, data); err != nil {
+			return err
+		}
 		if !allowed(n.version) {
 			return fmt.Errorf("%s: %w", path, coord.ErrChanged)
 		}
@@ -306,6 +317,9 @@ func (c *FakeClient) Create(ctx context.Context, path string, data []byte, kind 
 		up, ok := c.f.nodes[parent(path)]
 		if !ok {
 			return fmt.Errorf("the parent of %s: %w", path, coord.ErrNoNode)
+		}
+		if err := checkSize(path, data); err != nil {
+			return err
 		}
 		if kind == coord.Sequential {
 			path += fmt.Sprintf("%010d", up.sequence)

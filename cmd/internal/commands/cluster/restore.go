@@ -164,8 +164,8 @@ func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey, present wanted.Record,
 	o *restoreOptions,
 ) (restored map[string]wanted.Model, err error) {
-	foreign := false
-	err = backup.EditKey(r.ctx, database, wanted.Path, func(get func(string) []byte) ([]byte, error) {
+	var foreign, refers bool
+	err = backup.EditKeys(r.ctx, database, func(get func(string) []byte) (map[string][]byte, error) {
 		record, err := wanted.Parse(get(wanted.Path))
 		foreign = record.Authority != "" && record.Authority != r.cluster.TLS.Cluster()
 		if err != nil || len(record.Models) == 0 {
@@ -184,7 +184,12 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		for key, m := range record.Restore(configs, source) {
 			restored[record.Name(m.Type, key)] = m
 		}
-		return record.Text(), nil
+
+		text, referenced, err := record.Encode(0) // no other process writes to this database
+		refers = len(referenced) > 0
+		keys := map[string][]byte{wanted.Path: text}
+		maps.Copy(keys, referenced)
+		return keys, err
 	})
 	if err == nil && foreign {
 		err = backup.DeleteChildren(database, cert.CertificatesPath)
@@ -196,7 +201,11 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
 		machines, _ := wanted.Machines(ctx, c) // a service that does not answer is being replaced
-		if err := wanted.CheckReleases(machines); err != nil {
+		err := wanted.CheckReleases(machines)
+		if err == nil && refers {
+			err = wanted.CheckReferences(machines)
+		}
+		if err != nil {
 			return fmt.Errorf("%w. Or use --no_models, and then jubatus cluster load", err)
 		}
 		return nil

@@ -298,7 +298,7 @@ func (r *run) learnedWith(m recorded, stored string) string {
 func (r *run) replaceConfig(cluster string, m *wanted.Model, before wanted.Fallback, text string) error {
 	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, cluster)
 	switch present := cmp.Or(m.NextConfig, string(stored)); {
-	case err != nil, present == text:
+	case err != nil, wanted.SameConfig(present, text):
 		return err
 	case present != before.Config || m.NextConfig != "" || m.Source != nil:
 		return replace.ErrOvertaken
@@ -314,7 +314,7 @@ func (r *run) awaitConfig(m recorded, text string) error {
 	name, rejected := m.name, ""
 	overtaken := fmt.Errorf("another command has given %s another configuration meanwhile", name)
 	err := r.await(m, func(o diagnosis.Observation) error {
-		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && next != text {
+		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && !wanted.SameConfig(next, text) {
 			return overtaken
 		}
 		rejected = o.Model.Rejected

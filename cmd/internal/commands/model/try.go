@@ -51,8 +51,13 @@ func hasDefaultLabel(v *config.Value) bool {
 
 // cannotBeChallenged returns why a cluster with its stored configuration cannot have a challenger, or nil.
 func (r *run) cannotBeChallenged(m recorded) error {
+	next, err := wanted.ConfigText(r.ctx, r.c, m.NextConfig)
+	if err != nil {
+		return err
+	}
+
 	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
-	if v, _ := config.Parse([]byte(cmp.Or(m.NextConfig, string(stored)))); hasDefaultLabel(v) { // it has been checked
+	if v, _ := config.Parse([]byte(cmp.Or(next, string(stored)))); hasDefaultLabel(v) { // it has been checked
 		return errDefaultLabel
 	}
 	return err

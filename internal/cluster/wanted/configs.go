@@ -1,0 +1,268 @@
+package wanted
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	releases "github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// This file keeps the record within one request of etcd.
+//
+// The record contains the configurations of all changes that are under way. If they do not fit, each moves to a node
+// of its own, and the record has the path of that node instead. Such a reference stays until the change is complete.
+//
+// The name of the node begins with the version of the record's node that its writer is about to replace. Once the
+// record is past that version, no writer can add a reference to the node. If there is none then, it is garbage.
+
+const (
+	// configsPath has the configurations to which the record refers, as VERSION-SHA256.
+	configsPath = coord.Root + "/model_configs"
+
+	// maxText is etcd's limit of 1.5 MiB for a request, less the rest of the transaction that writes the record.
+	maxText = 3<<19 - 256
+)
+
+// errTooLarge is the error for a change that was not sent, because it cannot be stored.
+var errTooLarge = errors.New("too large for the coordination service")
+
+// isReference reports whether a configuration in the record is the path of its text.
+func isReference(config string) bool { return strings.HasPrefix(config, configsPath+"/") }
+
+func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
+
+// SameConfig reports whether a configuration in the record is a text, or refers to it.
+func SameConfig(recorded, text string) bool {
+	if isReference(recorded) {
+		return strings.HasSuffix(recorded, "-"+checksum(text))
+	}
+	return recorded == text
+}
+
+// ConfigText returns the text of a configuration in the record.
+func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (string, error) {
+	if !isReference(recorded) {
+		return recorded, nil
+	}
+	node, err := c.Get(ctx, recorded)
+	if err != nil {
+		return "", fmt.Errorf("read the next configuration: %w", err)
+	}
+	return string(node.Data), nil
+}
+
+// configs returns the fields of a model that have configurations.
+func (m *Model) configs() []*string {
+	fields := []*string{&m.NextConfig}
+	if m.Fallback != nil {
+		fields = append(fields, &m.Fallback.Config)
+	}
+	if m.Source != nil {
+		fields = append(fields, &m.Source.Config)
+	}
+	return fields
+}
+
+// references returns the paths to which the record refers.
+func (r Record) references() map[string]bool {
+	paths := map[string]bool{}
+	for _, m := range r.Models {
+		for _, config := range m.configs() {
+			if isReference(*config) {
+				paths[*config] = true
+			}
+		}
+	}
+	return paths
+}
+
+// Encode returns a text of the record that fits into one request, and the nodes that must be created before it is
+// written, by path. Both are as in release 1.7.0 if that can write the record. replaces is the version of the node
+// that the text is to replace.
+func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, err error) {
+	if text = r.Text(); len(text) <= maxText {
+		return text, nil, nil
+	}
+
+	r = r.clone()
+	if nodes, err = r.moveConfigs(replaces); err != nil {
+		return nil, nil, err
+	}
+	for text = r.Text(); len(text) > maxText; text = r.Text() {
+		if !r.shortenLineages() {
+			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
+		}
+	}
+	return text, nodes, nil
+}
+
+// moveConfigs replaces all configurations by references, and returns their texts by path.
+func (r Record) moveConfigs(replaces int64) (map[string][]byte, error) {
+	nodes := map[string][]byte{}
+	for name, m := range r.Models {
+		for _, config := range m.configs() {
+			if *config == "" || isReference(*config) {
+				continue
+			}
+
+			// The model's manifest will have the configuration as a JSON string, and must fit into a request, too.
+			quoted, _ := json.Marshal(*config) // any string can be encoded
+			if len(quoted) > maxText {
+				return nil, fmt.Errorf("the configuration of %s is %w: as a JSON string, it has %d bytes instead of at most %d",
+					Base(name), errTooLarge, len(quoted), maxText)
+			}
+
+			reference := fmt.Sprintf("%s/%d-%s", configsPath, replaces, checksum(*config))
+			nodes[reference] = []byte(*config)
+			*config = reference
+		}
+		r.Models[name] = m
+	}
+	return nodes, nil
+}
+
+// shortenLineages drops the oldest replacement of the longest lineages. It reports false if each has only its latest.
+func (r Record) shortenLineages() bool {
+	longest := 0
+	for _, m := range r.Models {
+		longest = max(longest, len(m.Lineage))
+	}
+	if longest <= 1 {
+		return false
+	}
+
+	for name, m := range r.Models {
+		if len(m.Lineage) == longest {
+			m.Lineage = m.Lineage[1:]
+			r.Models[name] = m
+		}
+	}
+	return true
+}
+
+// CheckReferences returns an error if a machine would refuse a record that refers to configurations.
+func CheckReferences(machines []Machine) error {
+	for _, m := range machines {
+		if releases.Before(m.Release, "1.8.0") {
+			return fmt.Errorf("the configurations together are %w while the machine %s runs a release before 1.8.0: upgrade all machines first",
+				errTooLarge, m.Name)
+		}
+	}
+	return nil
+}
+
+// createConfigs creates the nodes that Encode has returned. stored is the text of the record that is to be replaced.
+func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	if usableBefore180(stored) {
+		machines, err := Machines(ctx, c)
+		if err != nil {
+			return err
+		}
+		if err := CheckReferences(machines); err != nil {
+			return err
+		}
+	}
+
+	if err := coord.CreateDirs(ctx, c, coord.Root, configsPath); err != nil {
+		return err
+	}
+	// An attempt that has run out of time may have created many. Sending them again could take as long.
+	existing, err := c.Children(ctx, configsPath)
+	if err != nil {
+		return err
+	}
+	for _, reference := range slices.Sorted(maps.Keys(nodes)) {
+		if slices.Contains(existing, path.Base(reference)) {
+			continue
+		}
+		_, err := c.Create(ctx, reference, nodes[reference], coord.Persistent)
+		if err != nil && !errors.Is(err, coord.ErrExists) {
+			return fmt.Errorf("store a configuration: %w", err)
+		}
+	}
+	return nil
+}
+
+// usableBefore180 reports whether earlier releases can read and change a stored record. Their restore can leave one that
+// is too large to be changed, and only references get such a cluster going again.
+func usableBefore180(stored []byte) bool {
+	r, _ := Parse(stored) // the caller has parsed it before
+	return len(stored) <= maxText && r.Version < referencesVersion
+}
+
+// sweepPause is the least time between two sweeps.
+const sweepPause = time.Second
+
+// runSweeps deletes the configurations that complete or failed changes have left, until ctx is done.
+func (k *Keeper) runSweeps(ctx context.Context, c coord.Coordinator) {
+	wait.Each(ctx, c.Watch(ctx, configsPath), func() {
+		watching, cancel := context.WithCancel(ctx)
+		defer cancel()
+		recordChanges := sync.OnceValue(func() <-chan struct{} { return c.Watch(watching, Path) })
+
+		for ctx.Err() == nil {
+			switch remain, err := sweepConfigs(ctx, c); {
+			case err != nil:
+				k.Log.Debug("unused configurations were not deleted yet: " + err.Error())
+			case remain:
+				wait.For(ctx, recordChanges()) // nothing else makes garbage
+			default:
+				return
+			}
+			wait.Sleep(ctx, sweepPause)
+		}
+	})
+}
+
+// sweepConfigs deletes the configurations that the record no longer needs, and reports whether others remain.
+func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err error) {
+	names, err := c.Children(ctx, configsPath)
+	if err != nil || len(names) == 0 {
+		return false, err
+	}
+	node, err := readNode(ctx, c)
+	if err != nil {
+		return false, err
+	}
+	r, err := Parse(node.Data)
+	if err != nil {
+		return false, err
+	}
+
+	garbage := unneeded(names, r, node.Version)
+	for _, name := range garbage {
+		if err := c.Delete(ctx, configsPath+"/"+name); err != nil {
+			return false, err
+		}
+	}
+	return len(garbage) < len(names), nil
+}
+
+// unneeded returns the names of the configurations to which neither a record nor any later one refers. current is the
+// version of the record's node.
+func unneeded(names []string, r Record, current int64) (garbage []string) {
+	referenced := r.references()
+	for _, name := range names {
+		number, _, _ := strings.Cut(name, "-")
+		replaces, err := strconv.ParseInt(number, 10, 64)
+		if err == nil && replaces < current && !referenced[configsPath+"/"+name] {
+			garbage = append(garbage, name)
+		}
+	}
+	return garbage
+}

@@ -1,0 +1,185 @@
+package wanted
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+)
+
+func openFake(t *testing.T) coord.Coordinator {
+	c := coordtest.NewFake().Open()
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func succeed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// sizedConfig returns a text of n bytes that begins with a name.
+func sizedConfig(name string, n int) string { return name + strings.Repeat(" ", n-len(name)) }
+
+// setModel returns a change that records a model.
+func setModel(name string, m Model) func(*Record) error {
+	return func(r *Record) error {
+		r.Models[name] = m
+		return nil
+	}
+}
+
+func storedConfigs(t *testing.T, c coord.Coordinator) []string {
+	names, err := c.Children(t.Context(), configsPath)
+	succeed(t, err)
+	return names
+}
+
+func TestEncodeKeepsTheEarlierFormWhileItFits(t *testing.T) {
+	sized := func(n int) Record {
+		overhead := len(Record{Models: map[string]Model{"m": {NextConfig: "x"}}}.Text()) - 1
+		return Record{Models: map[string]Model{"m": {NextConfig: sizedConfig("m", n-overhead)}}}
+	}
+
+	fits := sized(maxText)
+	if text, nodes, err := fits.Encode(0); err != nil || len(nodes) > 0 || !bytes.Equal(text, fits.Text()) {
+		t.Errorf("a record that fits has %d references, %v", len(nodes), err)
+	}
+
+	large := sized(maxText + 1)
+	text, nodes, err := large.Encode(0)
+	succeed(t, err)
+	if r, _ := Parse(text); len(nodes) != 1 || r.Version != referencesVersion {
+		t.Errorf("a record that is too large has %d references, and version %d", len(nodes), r.Version)
+	}
+	if isReference(large.Models["m"].NextConfig) {
+		t.Error("Encode has changed its record")
+	}
+}
+
+func TestAnyConfigurationsCanBeRecorded(t *testing.T) {
+	for _, test := range []struct{ models, size int }{{1, maxText - 2}, {4, 200_000}, {300, 2000}} {
+		c, ctx := openFake(t), t.Context()
+		config := func(field string, model int) string { return sizedConfig(fmt.Sprint(field, model), test.size) }
+		succeed(t, Update(ctx, c, func(r *Record) error {
+			for i := range test.models {
+				r.Models[fmt.Sprint(i)] = Model{
+					NextConfig: config("next", i), Fallback: &Fallback{Config: config("fallback", i)}, Source: &Source{Config: config("source", i)},
+				}
+			}
+			return nil
+		}))
+
+		r, err := Read(ctx, c)
+		succeed(t, err)
+		for i := range test.models {
+			m := r.Models[fmt.Sprint(i)]
+			for field, recorded := range map[string]string{"next": m.NextConfig, "fallback": m.Fallback.Config, "source": m.Source.Config} {
+				want := config(field, i)
+				text, err := ConfigText(ctx, c, recorded)
+				if err != nil || text != want || !SameConfig(recorded, want) || SameConfig(recorded, want+" ") {
+					t.Fatalf("%+v: the %s configuration of %d is %.20q, %v", test, field, i, text, err)
+				}
+			}
+		}
+	}
+}
+
+func TestRefusedConfigurations(t *testing.T) {
+	half := sizedConfig("{}", maxText/2)
+	for _, test := range []struct {
+		release string
+		model   Model
+		want    string
+	}{
+		{"1.7.0", Model{NextConfig: half, Fallback: &Fallback{Config: half}}, "upgrade all machines"},
+		{"1.8.0", Model{NextConfig: strings.Repeat("\n", maxText/2)}, "as a JSON string"},
+	} {
+		c, ctx := openFake(t), t.Context()
+		succeed(t, coord.CreateDirs(ctx, c, coord.Root, machinesPath))
+		_, err := c.Create(ctx, machinesPath+"/a", fmt.Appendf(nil, `{"release":%q}`, test.release), coord.Ephemeral)
+		succeed(t, err)
+
+		err = Change(ctx, c, setModel("m", test.model))
+		if !errors.Is(err, errTooLarge) || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "may have been recorded") {
+			t.Errorf("with release %s: %v", test.release, err)
+		}
+		if r, _ := Read(ctx, c); len(r.Models) > 0 || len(storedConfigs(t, c)) > 0 {
+			t.Errorf("with release %s, the refused change has left data", test.release)
+		}
+	}
+}
+
+// A record that earlier releases cannot change anyway gets references even beside their machines.
+func TestUsableBefore180(t *testing.T) {
+	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxText), configsPath + "/0-a"}} {
+		for _, config := range configs {
+			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); usableBefore180(r.Text()) != want {
+				t.Errorf("with the configuration %.40q, want %v", config, want)
+			}
+		}
+	}
+}
+
+func TestSweepConfigs(t *testing.T) {
+	c, ctx := openFake(t), t.Context()
+	sweep := func(when string, want int) {
+		t.Helper()
+		remain, err := sweepConfigs(ctx, c)
+		if got := storedConfigs(t, c); err != nil || len(got) != want || remain != (want > 0) {
+			t.Fatalf("%s: %v, %v; want %d configurations", when, got, err, want)
+		}
+	}
+	next, earlier := sizedConfig("next", maxText/2), sizedConfig("earlier", maxText/2)
+	succeed(t, Update(ctx, c, setModel("m", Model{})))
+	succeed(t, Update(ctx, c, setModel("m", Model{NextConfig: next, Fallback: &Fallback{Config: earlier}})))
+	sweep("with two references", 2)
+
+	// This command is slow, or has crashed before it has written the record.
+	node, err := readNode(ctx, c)
+	succeed(t, err)
+	_, nodes, err := Record{Models: map[string]Model{"m": {NextConfig: next}, "other": {NextConfig: next}}}.Encode(node.Version)
+	succeed(t, errors.Join(err, createConfigs(ctx, c, nodes, node.Data)))
+	sweep("while a command can still write the record", 3)
+
+	succeed(t, Update(ctx, c, func(r *Record) error { return setModel("m", Model{Fallback: r.Models["m"].Fallback})(r) }))
+	sweep("with one reference", 1)
+
+	succeed(t, Update(ctx, c, setModel("m", Model{})))
+	sweep("without references", 0)
+	if r, _ := Read(ctx, c); r.Version >= referencesVersion {
+		t.Errorf("a record without references has version %d", r.Version)
+	}
+}
+
+// Nightly loads give each model the longest lineage.
+func TestLineagesGiveWay(t *testing.T) {
+	var lineage versions.Lineage
+	for epoch := range uint64(30) {
+		lineage = lineage.With(versions.Replacement{Cause: versions.Load, Model: strings.Repeat("A", 26), Epoch: 1<<50 + epoch})
+	}
+	r := Record{Models: map[string]Model{"short": {Lineage: lineage[:2]}}}
+	for i := range 330 {
+		r.Models[fmt.Sprint(i)] = Model{Lineage: lineage}
+	}
+
+	text, _, err := r.Encode(0)
+	succeed(t, err)
+	stored, err := Parse(text)
+	succeed(t, err)
+	kept := stored.Models["0"].Lineage
+	if len(text) > maxText || len(kept) < 20 || !slices.Equal(kept, lineage[len(lineage)-len(kept):]) {
+		t.Errorf("the record has %d bytes, and the lineage %v", len(text), kept)
+	}
+	if got := stored.Models["short"].Lineage; len(got) != 2 || stored.Version >= referencesVersion {
+		t.Errorf("the short lineage is %v, and the version %d", got, stored.Version)
+	}
+}
