@@ -22,10 +22,15 @@ import (
 // yet. That is for the time in which the processes of a cluster get their
 // certificates. A member that has supported TLS once must do so from then on.
 func Dialer(certs *cert.Folder, insecure bool, timeout time.Duration) func(ctx context.Context, addr string) (net.Conn, error) {
+	return dialer(certs, insecure, timeout)
+}
+
+// dialer is like Dialer, and offers some protocols in the handshake of TLS.
+func dialer(certs *cert.Folder, insecure bool, timeout time.Duration, protocols ...string) func(context.Context, string) (net.Conn, error) {
 	plain := func(ctx context.Context, addr string) (net.Conn, error) {
 		return (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", addr)
 	}
-	secure := certs.Dialer(plain)
+	secure := certs.DialerOffering(protocols, plain)
 	if certs == nil || !insecure {
 		return secure
 	}
@@ -55,5 +60,7 @@ func DialOptions(certs *cert.Folder, insecure bool) []grpc.DialOption {
 	if certs == nil {
 		return []grpc.DialOption{grpc.WithNoProxy()}
 	}
-	return []grpc.DialOption{grpc.WithNoProxy(), grpc.WithContextDialer(Dialer(certs, insecure, 0))}
+
+	// An etcd that Jubatus does not host takes a connection for HTTP/1.1 unless the handshake has chosen HTTP/2.
+	return []grpc.DialOption{grpc.WithNoProxy(), grpc.WithContextDialer(dialer(certs, insecure, 0, "h2"))}
 }

@@ -165,6 +165,12 @@ func (f *Folder) Client() *tls.Config {
 // Dialer returns a function that connects with dial, and then exchanges
 // certificates. If f is nil, it returns dial.
 func (f *Folder) Dialer(dial func(ctx context.Context, addr string) (net.Conn, error)) func(context.Context, string) (net.Conn, error) {
+	return f.DialerOffering(nil, dial)
+}
+
+// DialerOffering is like Dialer, and offers some protocols in the handshake (ALPN).
+func (f *Folder) DialerOffering(protocols []string, dial func(ctx context.Context, addr string) (net.Conn, error),
+) func(context.Context, string) (net.Conn, error) {
 	if f == nil {
 		return dial
 	}
@@ -173,7 +179,9 @@ func (f *Folder) Dialer(dial func(ctx context.Context, addr string) (net.Conn, e
 		if err != nil {
 			return nil, err
 		}
-		c := tls.Client(nc, f.Client())
+		config := f.Client()
+		config.NextProtos = protocols
+		c := tls.Client(nc, config)
 		if err := c.HandshakeContext(ctx); err != nil {
 			nc.Close()
 			return nil, err
