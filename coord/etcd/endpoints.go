@@ -38,8 +38,9 @@ const (
 
 // endpoint is one member of the ensemble. Its client connects when first used.
 type endpoint struct {
-	addr   string
-	client *clientv3.Client
+	addr      string
+	client    *clientv3.Client
+	lastLogin *loginAttempt // guarded by login.mu; nil before the first one
 }
 
 // endpoints are the members of the ensemble. One endpoint is in use at a time, as
@@ -169,6 +170,7 @@ func (e *endpoints) close() error {
 	if e.leave != nil {
 		e.leave()
 	}
+	e.login.close()
 	return errors.Join(errs...)
 }
 
@@ -236,7 +238,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 			return fmt.Errorf("%w (%v)", err, last)
 		}
 		ep, inUse := e.use()
-		err := e.try(ctx, inUse, limit, ep.client, again, f)
+		err := e.try(ctx, inUse, limit, ep, again, f)
 		if foreign, ok := errors.AsType[*foreignError](err); ok && e.identity.follow(ctx, ep, foreign) {
 			continue
 		}
@@ -258,19 +260,34 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 }
 
 // try makes one attempt, which ends early when its endpoint is not in use any
-// more.
-func (e *endpoints) try(ctx, inUse context.Context, limit time.Duration, c *clientv3.Client, again bool,
+// more. The limit applies to the login and to f separately.
+func (e *endpoints) try(ctx, inUse context.Context, limit time.Duration, ep *endpoint, again bool,
 	f func(context.Context, *clientv3.Client, bool) error) error {
-	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), limit)
+	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	stop := context.AfterFunc(inUse, cancel)
 	defer stop()
-	ctx, err := e.login.authorize(ctx, c)
-	if err == nil {
-		err = f(ctx, c, again)
+
+	loggingIn, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	token, err := e.login.get(loggingIn, ep)
+	if err != nil {
+		return err
 	}
-	if expired(err) {
-		e.login.reject(ctx)
+
+	deadline := time.Now().Add(limit)
+	calling, cancel := context.WithDeadline(token.attach(ctx), deadline)
+	defer cancel()
+	err = f(calling, ep.client, again)
+	if token != anonymous && token.text == "" && errors.Is(err, rpctypes.ErrUserEmpty) {
+		err = errLoginRequired
+	}
+
+	// etcd's default tokens contain an index of its log. After a restore, the log is shorter, and a member
+	// waits for that index instead of refusing the token.
+	unanswered := err != nil && !time.Now().Before(deadline)
+	if expired(err) || unanswered && token.text != "" {
+		e.login.reject(token)
 	}
 	return err
 }

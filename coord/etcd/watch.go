@@ -7,7 +7,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -60,16 +59,27 @@ func (c *Client) watch(ctx context.Context, path string) {
 		case <-ctx.Done():
 		}
 	})
-	authorized, err := c.endpoints.login.authorize(ctx, ep.client)
+	token, err := c.endpoints.login.get(ctx, ep)
 	if err != nil {
-		wait.Sleep(ctx, time.Second) // calls report the error
+		wait.Sleep(ctx, loginPause) // calls report the error
 		return
 	}
-	err = streamChanges(authorized, ep.client, path, func() { c.watches.Notify(path) })
-	if ctx.Err() == nil && !interrupted(err) {
-		c.endpoints.login.reject(authorized) // the error for an expired token depends on etcd's release
-		c.endpoints.failed(ep)
+
+	// After a restore, etcd neither establishes nor refuses a watch with an earlier token. Calls notice that and drop
+	// the token. An established watch no longer depends on it.
+	detach := context.AfterFunc(token.kept, cancel)
+	defer detach()
+	err = streamChanges(token.attach(ctx), ep.client, path, func() {
+		detach()
+		c.watches.Notify(path)
+	})
+	if ctx.Err() != nil || interrupted(err) {
+		return
 	}
+	if !errors.Is(err, rpctypes.ErrNoLeader) {
+		c.endpoints.login.reject(token) // the error for an expired token depends on etcd's release
+	}
+	c.endpoints.failed(ep)
 }
 
 // interrupted reports whether a watch that has ended with err can start again with the same endpoint

@@ -20,8 +20,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// ownEtcd starts an etcd server with authentication, and a user that may only use the keys of Jubatus.
-// The test's processes get its password.
+// loginSetup has the arguments of etcdctl that add a user who may only use the keys of Jubatus, and require a login.
+var loginSetup = [][]string{
+	{"user", "add", "root:admin"}, {"user", "add", "jubatus:secret"}, {"role", "add", "jubatus"}, {"user", "grant-role", "jubatus", "jubatus"},
+	{"role", "grant-permission", "jubatus", "--prefix", "readwrite", "/jubatus"},
+	{"role", "grant-permission", "jubatus", "--prefix", "readwrite", "/.jubatus"},
+	{"auth", "enable"},
+}
+
+// ownEtcd starts an etcd server with the users of loginSetup.
 func ownEtcd(t *testing.T) *harness.Service {
 	need.Tools(t, "etcd", "etcdctl")
 	addr, peer := porttest.Addr(t), "http://"+porttest.Addr(t)
@@ -35,12 +42,7 @@ func ownEtcd(t *testing.T) *harness.Service {
 		return exec.Command("etcdctl", append([]string{"--endpoints", addr}, args...)...)
 	}
 	poll.Until(t, "etcd answers", func() bool { return etcdctl("endpoint", "health").Run() == nil })
-	for _, args := range [][]string{
-		{"user", "add", "root:admin"}, {"user", "add", "jubatus:secret"}, {"role", "add", "jubatus"}, {"user", "grant-role", "jubatus", "jubatus"},
-		{"role", "grant-permission", "jubatus", "--prefix", "readwrite", "/jubatus"},
-		{"role", "grant-permission", "jubatus", "--prefix", "readwrite", "/.jubatus"},
-		{"auth", "enable"},
-	} {
+	for _, args := range loginSetup {
 		if out, err := etcdctl(args...).CombinedOutput(); err != nil {
 			t.Fatalf("etcdctl %v: %v\n%s", args, err, out)
 		}
