@@ -15,29 +15,47 @@ var clientExpiry = metrics.Gauge("jubatus_client_expiry_timestamp_seconds",
 	"credential", "name")
 
 // credentials returns those of the clients of "jubatus up", or none while the coordination service does not answer.
-func (p *process) credentials(ctx context.Context) []diagnosis.Credential {
+func (p *process) credentials(ctx context.Context, limit time.Duration) ([]diagnosis.Credential, error) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {
-		return nil
+		return nil, nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, riskLimit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	all, err := diagnosis.Credentials(ctx, *c)
-	if err != nil {
-		p.logger.Debug("the clients' credentials are not known: " + err.Error())
-	}
-	return all
+	return diagnosis.Credentials(ctx, *c)
 }
 
 // reportCredentials sets the metric for each credential.
 func (p *process) reportCredentials(set metrics.Set) {
-	for _, c := range p.credentials(context.Background()) {
+	all, err := p.credentials(context.Background(), riskLimit)
+	if err != nil {
+		p.logger.Debug("the clients' credentials are not known: " + err.Error())
+	}
+	for _, c := range all {
 		set(clientExpiry, float64(c.Expires.Unix()), c.Kind, strings.ToValidUTF8(c.Name, "?"))
 	}
 }
 
-// checkWarnings returns the warnings of "jubatus cluster check".
+// warningsLimit is the timeout for reading the warnings of a page.
+const warningsLimit = 4 * time.Second
+
+// checkWarnings returns the warnings of "jubatus cluster check", or a fault that says why they are not known.
 func (p *process) checkWarnings(ctx context.Context) []activity.Risk {
-	return append(p.risks(ctx), diagnosis.ExpiryRisks(p.credentials(ctx), time.Now())...)
+	warnings, err := p.up.warnings.Get(ctx, func(ctx context.Context) ([]activity.Risk, error) {
+		risks, err := p.risks(ctx, warningsLimit)
+		if err != nil {
+			return nil, err
+		}
+		credentials, err := p.credentials(ctx, warningsLimit)
+		return append(risks, diagnosis.ExpiryRisks(credentials, time.Now())...), err
+	})
+	if err == nil {
+		return warnings
+	}
+
+	unknown := activity.Risk{
+		Cost: activity.CostFault, What: activity.Visible("the warnings are not known: "+err.Error(), 300), Remedy: diagnosis.RunCheck,
+	}
+	return append([]activity.Risk{unknown}, warnings...)
 }

@@ -323,7 +323,7 @@ func (p *process) overview() overview.Settings {
 	}
 	if p.up != nil {
 		s.Conditions, s.Versions = p.conditions, p.versions
-		s.Risks = p.checkWarnings
+		s.Risks, s.Ensemble = p.checkWarnings, p.ensemble
 	}
 	return s
 }

@@ -19,11 +19,12 @@ var singleFailure = metrics.Gauge("jubatus_single_point_of_failure",
 	"model", "cost")
 
 // risks returns the faults of the cluster of "jubatus up", and what the failure of one machine would cost. It returns none
-// while the coordination service does not answer, which is reported as a problem instead.
-func (p *process) risks(ctx context.Context) []activity.Risk {
+// while the coordination service does not answer, which is reported as a problem instead. limit is the timeout for
+// reading the models.
+func (p *process) risks(ctx context.Context, limit time.Duration) ([]activity.Risk, error) {
 	c := p.up.coordinator.Load()
 	if c == nil || !(*c).Session().Valid {
-		return nil
+		return nil, nil
 	}
 
 	// A frozen member uses up the time of the survey, so the models get their own.
@@ -32,19 +33,25 @@ func (p *process) risks(ctx context.Context) []activity.Risk {
 	slots, _ := member.ParseSlots(p.location.Cluster) // the agent has connected to them
 	survey := member.Look(surveying, p.certs, slots)
 
-	reading, cancel := context.WithTimeout(ctx, riskLimit)
+	reading, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	risks, err := diagnosis.Risks(reading, *c, survey, diagnosis.Probes{})
+	clusters, err := p.up.observer.Observe(reading, *c)
 	if err != nil {
-		p.logger.Debug("the cluster's redundancy is not known: " + err.Error())
+		return nil, err
 	}
-	return risks
+	return diagnosis.Risks(reading, *c, clusters, survey, diagnosis.Probes{})
 }
 
-// reportRisks sets the metric for each risk. That of coordination also exists if it is 0.
+// reportRisks sets the metric for each risk. That of coordination also exists if it is 0, but not if it is unknown.
 func (p *process) reportRisks(set metrics.Set) {
+	risks, err := p.risks(context.Background(), riskLimit)
+	if err != nil {
+		p.logger.Debug("the cluster's redundancy is not known: " + err.Error())
+		return
+	}
+
 	coordination := false
-	for _, risk := range p.risks(context.Background()) {
+	for _, risk := range risks {
 		if risk.Cost == activity.CostFault { // the affected process has a metric for it
 			continue
 		}

@@ -64,6 +64,11 @@ type Up struct {
 	gate        admission.Gate
 	waiting     string                            // the last reason that was printed
 	coordinator atomic.Pointer[coord.Coordinator] // nil until the agent is connected
+
+	// The pages of all models share these.
+	observer diagnosis.Observer
+	warnings diagnosis.Shared[[]activity.Risk]
+	ensemble diagnosis.Shared[*activity.Ensemble]
 }
 
 // AgentSettings returns the default settings of an agent.
@@ -185,9 +190,17 @@ func (r *agent) extend(o *visor.Options) {
 // conditions returns why wanted models are not ready, for the overview.
 func (p *process) conditions(ctx context.Context, of activity.Cluster) []activity.Condition {
 	if c := p.up.coordinator.Load(); c != nil {
-		return diagnosis.Conditions(ctx, *c, fleet.Network{Certs: p.certs}, of)
+		return p.up.observer.Conditions(ctx, *c, fleet.Network{Certs: p.certs}, of)
 	}
 	return nil
+}
+
+// ensemble returns the state of the coordination service, for the overview.
+func (p *process) ensemble(ctx context.Context) *activity.Ensemble {
+	e, _ := p.up.ensemble.Get(ctx, func(ctx context.Context) (*activity.Ensemble, error) { // it fails only if the page is closed
+		return p.location.Ensemble(ctx), nil
+	})
+	return e
 }
 
 // report reports the state of the process to the one that started it as a daemon, or

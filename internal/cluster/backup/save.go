@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -21,7 +20,7 @@ import (
 // Save adds the models of some clusters to a backup, or of all if none are named. It reports on each
 // cluster to w.
 func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Writer) error {
-	configs, err := coord.ListConfigs(ctx, s.coordinator)
+	configs, err := wanted.Configured(ctx, s.coordinator)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -97,6 +98,14 @@ func (c *Coordinator) List(ctx context.Context, path string, known func(string) 
 		return nil, err
 	}
 	return c.client.List(ctx, path, known)
+}
+
+// ReadTrees implements snapshot.Reader.
+func (c *Coordinator) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
+	if err := c.await(ctx); err != nil {
+		return nil, err
+	}
+	return snapshot.ReadTrees(ctx, c.client, withData, namesOnly)
 }
 
 // CheckSession implements coord.Coordinator.

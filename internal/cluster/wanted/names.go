@@ -3,6 +3,7 @@ package wanted
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
@@ -212,9 +214,38 @@ func Processes(ctx context.Context, c coord.Coordinator) ([]activity.Process, er
 	if err != nil {
 		return nil, err
 	}
-	all, err := coord.Processes(ctx, c)
+	tree, err := snapshot.Take(ctx, c, nil, []string{coord.Actors, coord.Proxies, coord.Supervisors})
+	if err != nil {
+		return nil, err
+	}
+
+	all, err := coord.Processes(ctx, tree)
 	for i, p := range all {
 		all[i].Name = names.Model(p.Type, p.Name)
 	}
 	return all, err
+}
+
+// Configured returns the clusters that have a configuration, sorted by type and name. Unlike coord.ListConfigs, it does
+// not transfer the configurations.
+func Configured(ctx context.Context, c coord.Coordinator) (all []activity.Cluster, err error) {
+	tree, err := snapshot.Take(ctx, c, nil, []string{coord.Configs})
+	if err != nil {
+		return nil, fmt.Errorf("listing %s: %w", coord.Configs, err)
+	}
+	types, err := tree.Children(ctx, coord.Configs)
+	if err != nil {
+		return nil, fmt.Errorf("listing %s: %w", coord.Configs, err)
+	}
+
+	for _, typ := range types {
+		names, err := tree.Children(ctx, coord.ConfigTypePath(typ))
+		if err != nil {
+			return nil, fmt.Errorf("listing %s: %w", coord.ConfigTypePath(typ), err)
+		}
+		for _, name := range names {
+			all = append(all, activity.Cluster{Type: typ, Name: name})
+		}
+	}
+	return all, nil
 }

@@ -391,6 +391,23 @@ func (c *FakeClient) List(ctx context.Context, path string, known func(string) b
 	return children, err
 }
 
+// ReadTrees implements snapshot.Reader.
+func (c *FakeClient) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
+	nodes := map[string]coord.Node{}
+	err := c.call(ctx, func() error {
+		for path, n := range c.f.nodes {
+			contains := func(root string) bool { return strings.HasPrefix(path+"/", root+"/") }
+			if slices.ContainsFunc(withData, contains) {
+				nodes[path] = n.copy()
+			} else if slices.ContainsFunc(namesOnly, contains) {
+				nodes[path] = coord.Node{}
+			}
+		}
+		return nil
+	})
+	return nodes, err
+}
+
 // Watch implements coord.Coordinator.
 func (c *FakeClient) Watch(ctx context.Context, path string) <-chan struct{} {
 	return c.subs.Subscribe(ctx, path)

@@ -68,6 +68,7 @@ func Run(t *testing.T, open func(t *testing.T) Backend) {
 		{"Delete", testDelete, lasting},
 		{"Children", testChildren, lasting},
 		{"List", testList, lasting},
+		{"Snapshot", testSnapshot, lasting},
 		{"ThousandChildren", testThousandChildren, lasting},
 		{"LargeValue", testLargeValue, lasting},
 		{"Ephemeral", testEphemeral, lasting},

@@ -120,7 +120,11 @@ func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []acti
 			return err
 		}
 
-		if risks, err = diagnosis.Risks(r.ctx, c, s, probes); err != nil {
+		clusters, err := diagnosis.Observe(r.ctx, c, nil, "")
+		if err != nil {
+			return err
+		}
+		if risks, err = diagnosis.Risks(r.ctx, c, clusters, s, probes); err != nil {
 			return err
 		}
 

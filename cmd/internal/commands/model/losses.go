@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -50,7 +49,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 // checkUnmanaged is like losses for the models that were not created with "jubatus model". No agent moves their
 // data, so any of them is an error unless the machine is gone.
 func (r *run) checkUnmanaged(s site, machine string, d wanted.Departure) (text string, err error) {
-	configs, err := coord.ListConfigs(r.ctx, r.c)
+	configs, err := wanted.Configured(r.ctx, r.c)
 	if err != nil {
 		return "", err
 	}

@@ -122,8 +122,8 @@ func (r *run) findCurrent(name string) (recorded, error) {
 
 // configuredAs returns a type that has a configuration with a name, or "".
 func (r *run) configuredAs(name string) (string, error) {
-	all, err := coord.ListConfigs(r.ctx, r.c)
-	if i := slices.IndexFunc(all, func(c coord.StoredConfig) bool { return c.Name == name }); i >= 0 {
+	all, err := wanted.Configured(r.ctx, r.c)
+	if i := slices.IndexFunc(all, func(c activity.Cluster) bool { return c.Name == name }); i >= 0 {
 		return all[i].Type, nil
 	}
 	return "", err

@@ -2,16 +2,30 @@ package diagnosis
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// Conditions describes the wanted models that are not Ready, or none if that takes too long. It calls only the servers
-// of the selected model, and judges the others by their records.
-func Conditions(ctx context.Context, c coord.Coordinator, network Network, selected activity.Cluster) (conditions []activity.Condition) {
+// viewLimit is the timeout of an observation for viewers.
+const viewLimit = 3 * time.Second
+
+// Observer observes all clusters for the viewers of one process. The zero value is ready to use.
+type Observer struct{ shared Shared[[]Observation] }
+
+// Observe returns a recent result of the function Observe, without answers. The caller must not change it.
+func (v *Observer) Observe(ctx context.Context, c coord.Coordinator) ([]Observation, error) {
+	return v.shared.Get(ctx, func(ctx context.Context) ([]Observation, error) {
+		ctx, cancel := context.WithTimeout(ctx, viewLimit)
+		defer cancel()
+		return Observe(ctx, c, nil, "")
+	})
+}
+
+// Conditions describes the wanted models that are not Ready. It calls only the servers of the selected model, and
+// judges the others by their records. If it cannot read these, the selected model has a condition that says so.
+func (v *Observer) Conditions(ctx context.Context, c coord.Coordinator, network Network, selected activity.Cluster) (conditions []activity.Condition) {
 	if selected.Name == "" {
 		return nil
 	}
@@ -21,25 +35,36 @@ func Conditions(ctx context.Context, c coord.Coordinator, network Network, selec
 		}}
 	}
 
-	reading, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
-	defer cancel()
-	all, err := Observe(reading, c, nil, "")
+	all, err := v.Observe(ctx, c)
 	if err != nil {
-		return nil
+		return []activity.Condition{{
+			Cluster: selected, What: activity.Visible("the state of the models is not known: "+err.Error(), 300), Remedy: RunCheck,
+		}}
 	}
 
-	all = slices.DeleteFunc(all, func(o Observation) bool { return o.Model.ID == "" })
-	for i, o := range all {
-		if o.Name == selected.Name {
-			ask(ctx, network, all[i:i+1], o.machines)
-		}
-	}
 	for _, o := range all {
+		if o.Model.ID == "" {
+			continue
+		}
+		if o.Name == selected.Name {
+			o = o.withAnswers(ctx, network)
+		}
 		if o.State() != Ready {
 			conditions = append(conditions, o.condition())
 		}
 	}
 	return conditions
+}
+
+// RunCheck is the remedy for an observation that has failed.
+const RunCheck = "run jubatus cluster check, which waits longer"
+
+// withAnswers returns a copy of an observation that has the answers of its servers and agents.
+func (o Observation) withAnswers(ctx context.Context, network Network) Observation {
+	o.answers = map[string]answer{}
+	one := []Observation{o}
+	ask(ctx, network, one, o.machines)
+	return one[0]
 }
 
 // condition describes a model that is not Ready.

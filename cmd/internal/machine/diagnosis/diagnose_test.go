@@ -229,7 +229,7 @@ type sessionless struct{ coord.Coordinator }
 func (sessionless) Session() (s coord.Session) { return s }
 
 func TestConditionsWithoutASession(t *testing.T) {
-	if got := Conditions(t.Context(), sessionless{}, hanging{}, activity.Cluster{Type: "stat", Name: "x"})[0].What; !strings.Contains(got, "does not answer") {
+	if got := new(Observer).Conditions(t.Context(), sessionless{}, hanging{}, activity.Cluster{Type: "stat", Name: "x"})[0].What; !strings.Contains(got, "does not answer") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
@@ -16,10 +18,18 @@ const sequenceKeys = "/.jubatus/sequence"
 
 // lockProblems returns the problems of locks whose keys were edited, which an external etcd permits.
 func lockProblems(ctx context.Context, c coord.Coordinator) (problems []member.Problem, err error) {
-	clusters, err := coord.ListConfigs(ctx, c)
+	clusters, err := wanted.Configured(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	tree, err := snapshot.Take(ctx, c, []string{coord.Actors, sequenceKeys}, nil)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, cluster := range clusters {
 		for _, lock := range []string{coord.ConfigLockPath(cluster.Type, cluster.Name), coord.MasterLockPath(cluster.Type, cluster.Name)} {
-			keys, err := blockingKeys(ctx, c, lock)
+			keys, err := blockingKeys(ctx, tree, lock)
 			if err != nil {
 				return problems, err
 			}
@@ -31,7 +41,7 @@ func lockProblems(ctx context.Context, c coord.Coordinator) (problems []member.P
 			}
 		}
 	}
-	return problems, err
+	return problems, nil
 }
 
 // blockingKeys returns a lock's entries that never expire, and its counter if that is not a number.

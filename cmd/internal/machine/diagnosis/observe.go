@@ -5,7 +5,6 @@ package diagnosis
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/visor"
 )
@@ -36,7 +36,7 @@ type Observation struct {
 	leaving  map[string]wanted.Departure
 	children []visor.Child // of all machines that have answered
 
-	config     []byte // as stored; nil if there is none
+	config     []byte // as stored; nil if there is none. Only Problems reads it
 	manifest   manifest.Manifest
 	unreadable error // why the manifest is unknown, or nil
 	registered manifest.Servers
@@ -63,7 +63,7 @@ type Network interface {
 
 // Observe returns the state of the wanted models and of all other clusters with a configuration, by name
 // and type. If name is not empty, it leaves out all but that model and its challenger. It calls all their servers and
-// agents concurrently, unless the network is nil.
+// agents concurrently, unless the network is nil. With etcd, its requests do not grow with the number of models.
 func Observe(ctx context.Context, c coord.Coordinator, network Network, name string) ([]Observation, error) {
 	listing, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
@@ -84,9 +84,16 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 		return nil, err
 	}
 
+	tree := c
+	if name == "" {
+		if tree, err = snapshot.Take(listing, c, []string{coord.Actors, coord.Proxies}, nil); err != nil {
+			return nil, err
+		}
+	}
+
 	all := make([]Observation, len(clusters))
 	for i, cluster := range clusters {
-		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}); err != nil {
+		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: tree, Type: cluster.Type, Name: cluster.Name}); err != nil {
 			return nil, err
 		}
 		all[i].reports = reports.Of(cluster.Type, cluster.Name)
@@ -115,7 +122,7 @@ func list(ctx context.Context, c coord.Coordinator, record wanted.Record, name s
 	if len(all) > 0 {
 		return all, nil
 	}
-	configs, err := coord.ListConfigs(ctx, c)
+	configs, err := wanted.Configured(ctx, c)
 	for _, config := range configs {
 		all = append(all, backup.Cluster{Type: config.Type, Name: config.Name})
 	}
@@ -159,8 +166,10 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 		})
 	}
 	calls.Wait()
+
+	ofAllMachines := slices.Concat(children...)
 	for i := range all {
-		all[i].children = slices.Concat(children...)
+		all[i].children = ofAllMachines
 	}
 }
 
@@ -172,9 +181,6 @@ func readRecords(ctx context.Context, s manifest.Store) (o Observation, err erro
 	o = Observation{
 		Cluster: backup.Cluster{Type: s.Type, Name: s.Name}, manifest: record.Manifest, unreadable: unreadable,
 		answers: make(map[string]answer),
-	}
-	if o.config, err = coord.ReadConfig(ctx, s.Coordinator, s.Type, s.Name); err != nil && !errors.Is(err, coord.ErrNoNode) {
-		return o, err
 	}
 	if o.registered, err = s.Registered(ctx); err != nil {
 		return o, err
@@ -189,9 +195,11 @@ func readRecords(ctx context.Context, s manifest.Store) (o Observation, err erro
 // unregistered returns the addresses of the cluster's servers among some children that have not registered.
 func (o Observation) unregistered(children []visor.Child) (all []string) {
 	for _, c := range children {
+		if c.Type != o.Cluster.Type || c.Name != o.Cluster.Name {
+			continue
+		}
 		id, err := coord.ParseIdentity(c.ID)
-		if err == nil && c.Type == o.Cluster.Type && c.Name == o.Cluster.Name &&
-			!slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity == id }) {
+		if err == nil && !slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity == id }) {
 			all = append(all, id.Addr())
 		}
 	}

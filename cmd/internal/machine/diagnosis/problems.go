@@ -2,10 +2,12 @@ package diagnosis
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -41,12 +43,36 @@ func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]memb
 	problems = append(problems, locks...)
 	findings, err := lasting(ctx, func(ctx context.Context) ([]finding, error) {
 		clusters, err := Observe(ctx, c, network, "")
-		return diagnose(clusters), err
+		if err != nil {
+			return nil, err
+		}
+		if err := addConfigs(ctx, c, clusters); err != nil {
+			return nil, err
+		}
+		return diagnose(clusters), nil
 	})
 	for _, f := range findings {
 		problems = append(problems, f.Problem)
 	}
 	return problems, err
+}
+
+// addConfigs adds the stored configurations to some observations.
+func addConfigs(ctx context.Context, c coord.Coordinator, clusters []Observation) error {
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	tree, err := snapshot.Take(ctx, c, []string{coord.Configs}, nil)
+	if err != nil {
+		return err
+	}
+
+	for i, o := range clusters {
+		clusters[i].config, err = coord.ReadConfig(ctx, tree, o.Cluster.Type, o.Cluster.Name)
+		if err != nil && !errors.Is(err, coord.ErrNoNode) {
+			return err
+		}
+	}
+	return nil
 }
 
 // lasting repeats a search for settleTime, and returns the last findings about the subjects that

@@ -18,13 +18,8 @@ import (
 )
 
 // Risks returns the faults that are published or that probes have found, and then what the loss of one machine
-// would cost, unless the cluster has only one. It calls no servers or agents.
-func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey, probes Probes) ([]activity.Risk, error) {
-	clusters, err := Observe(ctx, c, nil, "")
-	if err != nil {
-		return nil, err
-	}
-
+// would cost, unless the cluster has only one. clusters is the result of Observe. It calls no servers or agents.
+func Risks(ctx context.Context, c coord.Coordinator, clusters []Observation, survey *member.Survey, probes Probes) ([]activity.Risk, error) {
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 	connected, err := wanted.Machines(ctx, c)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 )
 
 // RequestLimit is how long a command waits for one answer.
@@ -49,4 +50,11 @@ func (b Bounded) Children(ctx context.Context, path string) ([]string, error) {
 // List implements coord.Coordinator.
 func (b Bounded) List(ctx context.Context, path string, known func(string) bool) ([]coord.Child, error) {
 	return bounded(ctx, func(ctx context.Context) ([]coord.Child, error) { return b.Coordinator.List(ctx, path, known) })
+}
+
+// ReadTrees implements snapshot.Reader.
+func (b Bounded) ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error) {
+	return bounded(ctx, func(ctx context.Context) (map[string]coord.Node, error) {
+		return snapshot.ReadTrees(ctx, b.Coordinator, withData, namesOnly)
+	})
 }

@@ -1,0 +1,104 @@
+// Package snapshot reads parts of the coordination tree with one request, so that code which looks at each model does
+// not need requests for each model.
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/coord"
+)
+
+// Reader is a coord.Coordinator that can read whole subtrees.
+type Reader interface {
+	// ReadTrees returns the nodes at and below some roots by path, all at one moment. Those of the roots in namesOnly
+	// may lack their data. The error is errors.ErrUnsupported if the coordinator wraps one that is no Reader.
+	ReadTrees(ctx context.Context, withData, namesOnly []string) (map[string]coord.Node, error)
+}
+
+// ReadTrees calls the method of a coordinator that is a Reader, and otherwise returns errors.ErrUnsupported.
+func ReadTrees(ctx context.Context, c coord.Coordinator, withData, namesOnly []string) (map[string]coord.Node, error) {
+	if r, ok := c.(Reader); ok {
+		return r.ReadTrees(ctx, withData, namesOnly)
+	}
+	return nil, errors.ErrUnsupported
+}
+
+// Take returns a coordinator that answers reads at and below some roots from memory, as they are now. For the roots in
+// namesOnly, that applies only to Children. It passes all other calls on, and is c itself if that is no Reader.
+func Take(ctx context.Context, c coord.Coordinator, withData, namesOnly []string) (coord.Coordinator, error) {
+	nodes, err := ReadTrees(ctx, c, withData, namesOnly)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return c, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &tree{Coordinator: c, withData: withData, namesOnly: namesOnly, nodes: nodes, children: index(nodes)}, nil
+}
+
+// index returns the names of the children of each path. As in etcd, a parent need not be a node.
+func index(nodes map[string]coord.Node) map[string]map[string]bool {
+	children := map[string]map[string]bool{}
+	for p := range nodes {
+		for p != "/" {
+			slash := strings.LastIndexByte(p, '/')
+			parent, name := p[:max(slash, 1)], p[slash+1:]
+			if children[parent] == nil {
+				children[parent] = map[string]bool{}
+			}
+			children[parent][name] = true
+			p = parent
+		}
+	}
+	return children
+}
+
+// tree is the result of Take. It never changes.
+type tree struct {
+	coord.Coordinator
+	withData, namesOnly []string
+
+	nodes    map[string]coord.Node
+	children map[string]map[string]bool
+}
+
+// within reports whether a path is at or below any of some roots.
+func within(path string, roots []string) bool {
+	return slices.ContainsFunc(roots, func(root string) bool { return path == root || strings.HasPrefix(path, root+"/") })
+}
+
+// Get implements coord.Coordinator.
+func (t *tree) Get(ctx context.Context, path string) (coord.Node, error) {
+	if !within(path, t.withData) {
+		return t.Coordinator.Get(ctx, path)
+	}
+	node, exists := t.nodes[path]
+	if !exists {
+		return node, fmt.Errorf("get %s: %w", path, coord.ErrNoNode)
+	}
+	return node, nil
+}
+
+// Children implements coord.Coordinator.
+func (t *tree) Children(ctx context.Context, path string) ([]string, error) {
+	if !within(path, t.withData) && !within(path, t.namesOnly) {
+		return t.Coordinator.Children(ctx, path)
+	}
+	return slices.Sorted(maps.Keys(t.children[path])), nil
+}
+
+// List implements coord.Coordinator.
+func (t *tree) List(ctx context.Context, path string, known func(string) bool) (children []coord.Child, err error) {
+	if !within(path, t.withData) {
+		return t.Coordinator.List(ctx, path, known)
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.children[path])) {
+		children = append(children, coord.Child{Name: name, Node: t.nodes[path+"/"+name]})
+	}
+	return children, nil
+}
