@@ -1,12 +1,14 @@
 // Package names detects calls to a server whose name means another model.
 //
 // The original's servers ignore that name, and clients rely on it. A name is therefore only wrong if a model has it.
+//
+// Most servers are only called by proxies, and never need the names. If all of them watched the configurations, each
+// change of one model would cost every server something. So a server follows the names only while calls depend on them.
 package names
 
 import (
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,120 +16,205 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/watching"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// retryPause is the time between two attempts to read the names.
-const retryPause = time.Second
+const (
+	// retryPause is the time between two attempts to read the names.
+	retryPause = time.Second
+	// patience is how long calls wait for the present names, before they use the last ones that were read.
+	patience = time.Second
+	// linger is how long the names are still followed after a call has needed them, at least.
+	linger = 5 * time.Second
+	// restPeriod is how often the names are read while no call needs them. It limits their age during an outage.
+	restPeriod = 10 * time.Minute
+)
 
-// Others follows the names of the other models. It keeps them while the coordination service does not answer.
+// Others knows the names of the other models. It keeps them while the coordination service does not answer.
 type Others struct {
-	names atomic.Pointer[map[string]bool] // nil until they have been read
-	own   atomic.Pointer[string]          // likewise
+	last   atomic.Pointer[reading] // nil until the names have been read
+	needed atomic.Bool             // whether a call has depended on them lately
+}
+
+// reading has the names at one time.
+type reading struct {
+	others map[string]bool
+	own    string
+	// settled has the names of the server's cluster, unless a promotion can change them.
+	settled []string
+
+	follower *follower
+	followed bool                      // whether a change of the names leads to another reading
+	replaced chan struct{}             // closed when there is one
+	deadline atomic.Pointer[time.Time] // until which calls wait for that; nil before the first one
 }
 
 // Own returns the name by which users know the model of the server's cluster, and false until it has been read.
 func (o *Others) Own() (name string, known bool) {
-	if own := o.own.Load(); own != nil {
-		return *own, true
+	switch r := o.last.Load(); {
+	case r == nil:
+		return "", false
+	case r.settled != nil:
+		return r.own, true
+	default:
+		return o.present(r).own, true
 	}
-	return "", false
 }
 
 // Has reports whether a client means another model by a name. known is false until the names have been read.
 func (o *Others) Has(name []byte) (has, known bool) {
-	names := o.names.Load()
-	if names == nil {
+	r := o.last.Load()
+	if r == nil {
 		return false, false
 	}
-	return (*names)[string(name)], true
+	if len(name) == 0 || slices.ContainsFunc(r.settled, func(own string) bool { return own == string(name) }) {
+		return false, true
+	}
+	return o.present(r).others[string(name)], true
 }
 
-// Follow reads the names after each change, until ctx is done.
+// present returns the present names, given the last reading. If they are not followed yet, it waits a moment for that.
+func (o *Others) present(last *reading) *reading {
+	if !o.needed.Load() { // so that concurrent calls do not write to one cache line
+		o.needed.Store(true)
+	}
+	if last.followed {
+		return last
+	}
+
+	wait.Wake(last.follower.demand)
+	last.deadline.CompareAndSwap(nil, new(time.Now().Add(patience)))
+	if rest := time.Until(*last.deadline.Load()); rest > 0 && last.follower.coordinator.Session().Valid {
+		wait.Within(context.Background(), last.replaced, rest)
+	}
+	return o.last.Load()
+}
+
+// Follow reads the names whenever that is necessary, until ctx is done.
 func (o *Others) Follow(ctx context.Context, c coord.Coordinator, own activity.Cluster) {
-	t := &tree{coordinator: c, changed: make(chan struct{}, 1), stale: map[string]*atomic.Bool{}, children: map[string][]string{}}
-	defer t.watches.Wait()
+	f := &follower{Others: o, coordinator: c, own: own, demand: make(chan struct{}, 1)}
+	rival := c.Watch(ctx, coord.ConfigPath(own.Type, wanted.Rival(own.Name)))
 	for ctx.Err() == nil {
-		clusters, err := t.read(ctx)
-		if err != nil {
+		wait.Woken(rival) // the reading will show what has changed so far
+		if f.read(ctx, nil) != nil {
 			wait.Sleep(ctx, retryPause)
 			continue
 		}
-		o.own.Store(new(t.pairs.Names().Model(own.Type, own.Name)))
-		o.names.Store(new(others(own, clusters, t.pairs.All())))
-		wait.For(ctx, t.changed)
+
+		select {
+		case <-ctx.Done():
+		case <-rival:
+		case <-time.After(restPeriod):
+		case <-f.demand:
+			f.followWhileNeeded(ctx)
+		}
 	}
 }
 
-// tree caches what has been read. Every server has one, so it reads only what has changed.
-type tree struct {
+// follower is the state of Follow.
+type follower struct {
+	*Others
 	coordinator coord.Coordinator
-	watches     sync.WaitGroup
-	changed     chan struct{}
-	stale       map[string]*atomic.Bool // by watched path
-	children    map[string][]string     // by path
-	pairs       routes.Pairs
+	own         activity.Cluster
+	demand      chan struct{} // receives when a call needs names that are not followed
+	pairs       routes.Pairs  // as last read; only that of the server's own name is used
 }
 
-// read returns the clusters that have a configuration, and updates the pairs.
-func (t *tree) read(ctx context.Context) (all []activity.Cluster, err error) {
-	types, err := t.list(ctx, coord.Configs)
-	if err != nil {
-		return nil, err
+// followWhileNeeded reads the names after each change, until no call has needed them for a while.
+func (f *follower) followWhileNeeded(ctx context.Context) {
+	watches := watching.New(ctx, f.coordinator)
+	defer watches.Close()
+	defer wait.Woken(f.demand) // later calls may have repeated it
+	check := time.NewTicker(linger)
+	defer check.Stop()
+
+	watches.Add(coord.Configs)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-check.C:
+			if !f.needed.Swap(false) {
+				return
+			}
+		case <-watches.Changed:
+			if f.read(ctx, watches) != nil {
+				wait.Sleep(ctx, retryPause)
+				wait.Wake(watches.Changed)
+			}
+		}
 	}
-	for _, typ := range types {
-		names, err := t.list(ctx, coord.ConfigTypePath(typ))
+}
+
+// read replaces the last reading. It adds the paths that it reads to some watches, unless these are nil.
+func (f *follower) read(ctx context.Context, watches *watching.Set) error {
+	if watches != nil {
+		types, err := f.coordinator.Children(ctx, coord.Configs)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		for _, name := range names {
-			all = append(all, activity.Cluster{Type: typ, Name: name})
+		for _, typ := range types { // in ZooKeeper, a watch does not extend to grandchildren
+			watches.Add(coord.ConfigTypePath(typ))
 		}
 	}
-	// The record of wanted models changes often, and has no pair unless a name has a second cluster.
-	if len(t.pairs.All()) == 0 && !slices.ContainsFunc(all, isSecond) {
-		return all, nil
-	}
-	return all, t.refresh(ctx, wanted.Path, func() error { return t.pairs.Read(ctx, t.coordinator) })
-}
 
-func (t *tree) list(ctx context.Context, path string) ([]string, error) {
-	err := t.refresh(ctx, path, func() (err error) {
-		t.children[path], err = t.coordinator.Children(ctx, path)
-		return err
-	})
-	return t.children[path], err
-}
-
-// refresh calls read unless it has succeeded since the last change at a path.
-func (t *tree) refresh(ctx context.Context, path string, read func() error) error {
-	stale, watched := t.stale[path]
-	if !watched {
-		stale = t.watch(ctx, path)
-	}
-	if !stale.Swap(false) {
-		return nil
-	}
-	err := read()
+	clusters, err := wanted.Configured(ctx, f.coordinator)
 	if err != nil {
-		stale.Store(true)
+		return err
 	}
-	return err
+
+	// The record of wanted models is large, and says nothing about a name without a second cluster.
+	base := wanted.Base(f.own.Name)
+	second := activity.Cluster{Type: f.own.Type, Name: wanted.Clusters(base)[1]}
+	if f.pairs.Find(f.own.Type, []byte(base)) != nil || slices.Contains(clusters, second) {
+		if err := f.pairs.Read(ctx, f.coordinator); err != nil {
+			return err
+		}
+		if watches != nil {
+			watches.Add(wanted.Path)
+		}
+	}
+
+	next := interpret(f.own, clusters, f.pairs.Find(f.own.Type, []byte(base)))
+	next.follower = f
+	next.followed = watches != nil
+	if last := f.last.Swap(next); last != nil {
+		close(last.replaced)
+	}
+	return nil
 }
 
-// watch returns a flag that is set now, and after each change at a path.
-func (t *tree) watch(ctx context.Context, path string) *atomic.Bool {
-	stale := new(atomic.Bool)
-	stale.Store(true)
-	t.stale[path] = stale
-	changes := t.coordinator.Watch(ctx, path)
-	t.watches.Go(func() {
-		wait.Each(ctx, changes, func() {
-			stale.Store(true)
-			wait.Wake(t.changed)
-		})
-	})
-	return stale
+// interpret returns the names for the server of a cluster. pair is that of its name, or nil.
+func interpret(own activity.Cluster, clusters []activity.Cluster, pair *wanted.Pair) *reading {
+	pairs := slices.DeleteFunc(assumePairs(clusters), func(p wanted.Pair) bool { return p.Type == own.Type && p.Name == wanted.Base(own.Name) })
+	if pair != nil {
+		pairs = append(pairs, *pair)
+	}
+	r := &reading{others: others(own, clusters, pairs), own: wanted.Names(pairs).Model(own.Type, own.Name), replaced: make(chan struct{})}
+
+	hasRival := slices.Contains(clusters, activity.Cluster{Type: own.Type, Name: wanted.Rival(own.Name)})
+	inTrial := pair != nil && pair.Challenger != ""
+	if !hasRival && !inTrial {
+		r.settled = aliases(own, pairs)
+	}
+	return r
+}
+
+// assumePairs returns a pair for each name with a second cluster. It may confuse the roles of the two clusters, which
+// together have the same names either way.
+func assumePairs(clusters []activity.Cluster) (pairs []wanted.Pair) {
+	for _, c := range clusters {
+		if wanted.Side(c.Name) == 0 {
+			continue
+		}
+		p := wanted.Pair{Type: c.Type, Name: wanted.Base(c.Name), Current: c.Name}
+		if slices.Contains(clusters, activity.Cluster{Type: c.Type, Name: p.Name}) {
+			p.Challenger = p.Name
+		}
+		pairs = append(pairs, p)
+	}
+	return pairs
 }
 
 // isSecond reports whether a cluster is NAME@2.

@@ -1,0 +1,47 @@
+// Package watching merges the watches of several paths in the coordination tree.
+package watching
+
+import (
+	"context"
+	"sync"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// Set is a growing set of watches. One goroutine may use it.
+type Set struct {
+	// Changed receives when any of the paths may have changed, and also after one was added.
+	Changed chan struct{}
+
+	coordinator coord.Coordinator
+	ctx         context.Context
+	cancel      context.CancelFunc
+	watches     sync.WaitGroup
+	paths       map[string]bool
+}
+
+// New returns an empty set, which must be closed.
+func New(ctx context.Context, c coord.Coordinator) *Set {
+	ctx, cancel := context.WithCancel(ctx)
+	return &Set{Changed: make(chan struct{}, 1), coordinator: c, ctx: ctx, cancel: cancel, paths: map[string]bool{}}
+}
+
+// Add watches the paths that the set does not have yet.
+func (s *Set) Add(paths ...string) {
+	for _, path := range paths {
+		if s.paths[path] {
+			continue
+		}
+		s.paths[path] = true
+
+		changes := s.coordinator.Watch(s.ctx, path)
+		s.watches.Go(func() { wait.Each(s.ctx, changes, func() { wait.Wake(s.Changed) }) })
+	}
+}
+
+// Close ends all watches.
+func (s *Set) Close() {
+	s.cancel()
+	s.watches.Wait()
+}
