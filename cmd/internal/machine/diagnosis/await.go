@@ -11,12 +11,15 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/watching"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
 const (
+	// awaitPeriod is the least time between two looks.
 	awaitPeriod = 100 * time.Millisecond
 	// reportPeriod is how often a command that waits says why, and looks for servers that do not start.
 	reportPeriod = 5 * time.Second
@@ -38,10 +41,22 @@ type Waiter struct {
 
 // Until calls look until that returns an error or no state, or ctx ends. It reports the state from time to
 // time, and sets thorough for the call before.
+//
+// It looks again when the wanted models change. Gateways follow such a change a moment later, which no watch shows, so
+// it also looks after pauses that double.
 func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bool) (state string, err error)) error {
+	return w.until(ctx, subject, new(backup.Cluster), look)
+}
+
+// until is like Until, and also looks again when the servers of a cluster change. look sets that once it is known.
+func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Cluster, look func(thorough bool) (string, error)) error {
+	watches := watching.New(ctx, w.Coordinator)
+	defer watches.Close()
+	pause := awaitPeriod
+
 	state, reported := "the coordination service does not answer", ""
 	for report := time.Now().Add(reportPeriod); ctx.Err() == nil; {
-		thorough := time.Now().After(report)
+		thorough := !time.Now().Before(report)
 		now, err := look(thorough)
 		if err != nil || now == "" {
 			return err
@@ -55,7 +70,17 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 				fmt.Fprintln(w.Progress, state)
 			}
 		}
+
+		watches.Add(wanted.Path)
+		if typ, name := cluster.Type, cluster.Name; name != "" {
+			watches.Add(coord.NodesPath(typ, name), coord.ActivesPath(typ, name), coord.FloorPath(typ, name))
+		}
 		wait.Sleep(ctx, awaitPeriod)
+		if wait.Woken(watches.Changed) || wait.Within(ctx, watches.Changed, min(pause-awaitPeriod, time.Until(report))) {
+			pause = awaitPeriod
+		} else {
+			pause = min(2*pause, reportPeriod)
+		}
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return fmt.Errorf("interrupted. %w", ErrContinues)
@@ -67,7 +92,8 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, loaded wanted.Source, err error) {
 	obstacle := "" // Only the agents know why a server does not start, and only a thorough look asks them.
 	warned := false
-	err = w.Until(ctx, name+" is not loaded yet", func(thorough bool) (string, error) {
+	var cluster backup.Cluster
+	err = w.until(ctx, name+" is not loaded yet", &cluster, func(thorough bool) (string, error) {
 		var network Network
 		if thorough {
 			network = w.Network
@@ -79,6 +105,8 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 		if all = only(all, m.ID); len(all) == 0 || all[0].Model.Deleted {
 			return "", ErrDeleted
 		}
+		cluster = all[0].Cluster
+
 		switch now := all[0].Model; {
 		case now.Source != nil && now.Source.File == m.Source.File:
 			if thorough {
@@ -124,7 +152,8 @@ func (o Observation) obstacle() (what string, lasting bool) {
 // ends the wait with an error. Model also reports if these servers then refuse some calls.
 func (w Waiter) Model(ctx context.Context, name, id string, check func(Observation) error) error {
 	blocked := "" // which only a thorough look shows
-	return w.Until(ctx, "the change of "+name+" is not complete yet", func(thorough bool) (string, error) {
+	var cluster backup.Cluster
+	return w.until(ctx, "the change of "+name+" is not complete yet", &cluster, func(thorough bool) (string, error) {
 		var network Network
 		if thorough {
 			network = w.Network
@@ -137,6 +166,7 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 			return "", ErrDeleted
 		}
 		o := all[0]
+		cluster = o.Cluster
 		if thorough {
 			blocked, _ = o.blocked()
 		}
