@@ -129,7 +129,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	defer loading.Wait()
 	loading.Go(func() { k.runSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
-	loading.Go(func() { k.runSources(ctx, c, reread) })
+	loading.Go(func() { k.runSources(ctx, c, view, reread) })
 	if k.History != nil {
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}

@@ -1,6 +1,7 @@
 package wanted
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,9 +53,10 @@ const (
 )
 
 // runSources follows the sources of this machine until ctx is done. Without any, it rests until reread reports a new record.
-func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, reread <-chan struct{}) {
+func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer k.Transfer.Close()
 	failed := map[string]time.Time{} // by the id of a model
+	waiting := map[string]Model{}    // likewise; the models as they were when they last waited for their servers
 	var used []string                // files
 	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
 		r := k.record.Load()
@@ -70,7 +72,17 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, reread <-c
 			if files = append(files, m.Source.File); m.Paused() || time.Since(failed[m.ID]) < sourcePause {
 				continue
 			}
-			if err := k.follow(ctx, manifest.Store{Coordinator: c, Type: m.Type, Name: name}, m); err != nil && ctx.Err() == nil {
+
+			store := manifest.Store{Coordinator: c, Type: m.Type, Name: name}
+			if waiting[m.ID].equal(m) && k.lacksServers(ctx, view, store, m) {
+				continue
+			}
+			delete(waiting, m.ID)
+
+			switch err := k.follow(ctx, store, m); {
+			case errors.Is(err, errUnregistered):
+				waiting[m.ID] = m
+			case err != nil && ctx.Err() == nil:
 				failed[m.ID] = time.Now()
 				k.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
 				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() }) // the log has it
@@ -80,6 +92,7 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, reread <-c
 			if len(files) == 0 {
 				k.Transfer.Close()
 				clear(failed)
+				clear(waiting)
 			}
 			k.Files.sweep(files, used)
 			used, swept = files, time.Now()
@@ -88,6 +101,27 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, reread <-c
 			wait.Within(ctx, reread, abandoned)
 		}
 	}
+}
+
+// errUnregistered means that a source waits for the servers of its model.
+var errUnregistered = errors.New("the servers have not registered yet")
+
+// lacksServers reports whether allRegistered is known to be false. While servers are starting, the cached state shows
+// that without a request.
+func (k *Keeper) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
+	_, machines := k.cached()
+	expected := 0
+	for _, machine := range machines {
+		if !machine.Degraded {
+			expected += m.Machines[machine.Name]
+		}
+	}
+	if registered, err := view.Nodes(ctx, coord.NodesPath(s.Type, s.Name)); err == nil && len(registered) < max(expected, 1) {
+		return true
+	}
+
+	complete, err := allRegistered(ctx, s, m)
+	return err == nil && !complete
 }
 
 // follow takes the next step for the source of a model, if its servers are ready for that.
@@ -113,7 +147,7 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 	begins := m.Source.Replace && !m.Source.Begun
 	if begins || now.Hold == m.Source.File {
 		if placed, err := allRegistered(ctx, s, m); !placed {
-			return err
+			return cmp.Or(err, errUnregistered)
 		}
 	}
 	if begins {
