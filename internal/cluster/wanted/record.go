@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -260,6 +261,28 @@ func readNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
 
 // Parse reads what Text has written. An empty text has no models.
 func Parse(text []byte) (Record, error) {
+	if last := lastParsed.Load(); last != nil && last.text == string(text) {
+		return last.record.clone(), nil
+	}
+
+	r, err := decode(text)
+	if err == nil {
+		lastParsed.Store(&parsed{string(text), r.clone()})
+	}
+	return r, err
+}
+
+// parsed is a result of Parse, which never changes.
+type parsed struct {
+	text   string
+	record Record
+}
+
+// lastParsed saves most of the time of Parse: all parts of an agent read the record after each change, and a backup
+// reads it several times for each model.
+var lastParsed atomic.Pointer[parsed]
+
+func decode(text []byte) (Record, error) {
 	var r Record
 	var err error
 	if len(text) > 0 {

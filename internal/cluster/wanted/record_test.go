@@ -1,11 +1,14 @@
 package wanted
 
 import (
+	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/format"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
@@ -55,5 +58,45 @@ func TestUnreadableRecords(t *testing.T) {
 	}
 	if _, err := Parse([]byte(`{"version": 1, "mod`)); err == nil {
 		t.Error("a damaged record is accepted")
+	}
+}
+
+func TestParsedRecordsShareNothing(t *testing.T) {
+	text := Record{
+		Models:  map[string]Model{"m": {Machines: map[string]int{"a": 1}, Fallback: &Fallback{}, Source: &Source{}, Loaded: &Source{}}},
+		Leaving: map[string]Departure{"a": {}},
+	}.Text()
+	for range 3 {
+		r, err := Parse(text)
+		if err != nil || !bytes.Equal(r.Text(), text) {
+			t.Fatalf("%s, %v", r.Text(), err)
+		}
+		m := r.Models["m"]
+		m.Machines["a"]++
+		m.Fallback.Keeps = true
+		m.Source.Begun = true
+		m.Loaded.Begun = true
+		clear(r.Models)
+		clear(r.Leaving)
+	}
+}
+
+func BenchmarkParse(b *testing.B) {
+	r := Record{Models: map[string]Model{}}
+	for i := range 300 {
+		r.Models[fmt.Sprint(i)] = Model{
+			ID: rand.Text(), Type: "classifier", Servers: 1, Machines: map[string]int{"a": 1},
+			Versions: Versions{ID: rand.Text(), Policy: versions.Default}, Lineage: versions.Lineage{{Model: rand.Text()}},
+		}
+	}
+	text := r.Text()
+	for name, parse := range map[string]func([]byte) (Record, error){"changed": decode, "unchanged": Parse} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if _, err := parse(text); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
