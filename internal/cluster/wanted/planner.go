@@ -19,6 +19,10 @@ import (
 // defaultReplaceAfter is longer than the restart of a machine.
 const defaultReplaceAfter = 10 * time.Minute
 
+// batchTime is how long the planner collects changes of models before it stores them. Each write has the whole record,
+// so writing one change at a time would make a restore cost the square of its models.
+const batchTime = time.Second
+
 // planner changes the record, if its machine is the first of the connected ones that stay. On the others,
 // it only notes since when machines are absent.
 type planner struct {
@@ -38,18 +42,40 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
 		return nil
 	}
+
+	changes := map[string]*Model{}
+	began := time.Now()
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
 		next, failed := p.next(ctx, r, name, f, now)
 		if failed == nil && (next == nil || !next.equal(m)) {
-			// The loads in f are outdated now. The change of the record begins another round.
-			return errors.Join(err, p.replace(ctx, r, name, next))
+			changes[name] = next
+			f.reserve(m, next)
 		}
-		if failed != nil && failed != errOutdated { // which begins another round, too
+		if failed != nil && failed != errOutdated { // which begins another round
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
+
+		foreign := r.Authority != p.Authority // then replace only adopts the record
+		if len(changes) > 0 && (foreign || time.Since(began) >= batchTime) {
+			break
+		}
+	}
+	if len(changes) > 0 { // which begin another round, too
+		return errors.Join(err, p.replace(ctx, r, changes))
 	}
 	return errors.Join(err, p.depart(ctx, r, machines))
+}
+
+// reserve adds the servers that a model gains to the loads of the machines. Those that it loses still count, because
+// its change may not be stored.
+func (f fleet) reserve(m Model, next *Model) {
+	if next == nil {
+		return
+	}
+	for machine := range f.load {
+		f.load[machine] += max(next.Machines[machine]-m.Machines[machine], 0)
+	}
 }
 
 // equal reports whether two models are stored alike.
@@ -204,10 +230,10 @@ func (p *planner) forget(ctx context.Context, store manifest.Store, ids func(man
 	return err
 }
 
-// replace stores the next state of a model unless what it was derived from has changed meanwhile.
-func (p *planner) replace(ctx context.Context, before Record, name string, next *Model) error {
+// replace stores the next states of some models, each unless what it was derived from has changed meanwhile.
+func (p *planner) replace(ctx context.Context, before Record, changes map[string]*Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
-		if r.Authority != before.Authority || !r.Models[name].equal(before.Models[name]) || !maps.Equal(r.Leaving, before.Leaving) {
+		if r.Authority != before.Authority || !maps.Equal(r.Leaving, before.Leaving) {
 			return nil
 		}
 		if r.Authority != p.Authority { // the machines are those of another cluster
@@ -215,10 +241,17 @@ func (p *planner) replace(ctx context.Context, before Record, name string, next 
 			for _, m := range r.Models {
 				clear(m.Machines)
 			}
-		} else if next != nil {
-			r.Models[name] = *next
-		} else {
-			delete(r.Models, name)
+			return nil
+		}
+
+		for name, next := range changes {
+			switch {
+			case !r.Models[name].equal(before.Models[name]):
+			case next == nil:
+				delete(r.Models, name)
+			default:
+				r.Models[name] = *next
+			}
 		}
 		return nil
 	})
