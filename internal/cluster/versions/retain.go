@@ -99,3 +99,13 @@ func LastSize(entries []Entry) int64 {
 	}
 	return entries[len(entries)-1].Size
 }
+
+// ample reports whether fit is certain to keep everything, given the total and the largest size of the stored versions,
+// and further entries.
+func (d Disk) ample(total, largest int64, further []Entry) bool {
+	for _, e := range further {
+		total += e.Size
+		largest = max(largest, e.Size)
+	}
+	return total <= d.room(0, largest)
+}

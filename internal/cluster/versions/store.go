@@ -201,20 +201,46 @@ func (s Store) disk() (d Disk, err error) {
 // usage returns the disk, which is zero if it is unknown, and the size of all versions.
 func (s Store) usage() (d Disk, stored int64) {
 	d, _ = s.disk()
-	for _, id := range s.Histories() {
-		for _, e := range s.List(id) {
-			stored += e.Size
-		}
-	}
+	stored, _ = s.sizes()
 	return d, stored
 }
 
-// plan returns the stored versions, and those that would fit the disk after a change of one history's.
+// sizes returns the total size of the files of all versions, and that of the largest. It reads no entries, each of
+// which has a whole configuration.
+func (s Store) sizes() (total, largest int64) {
+	for _, id := range s.Histories() {
+		all, _ := os.ReadDir(s.folder(id)) // it may just have been erased
+		for _, f := range all {
+			if !strings.HasSuffix(f.Name(), dataFile) {
+				continue
+			}
+			if info, err := f.Info(); err == nil {
+				total += info.Size()
+				largest = max(largest, info.Size())
+			}
+		}
+	}
+	return total, largest
+}
+
+// plan returns the stored versions, and those that would fit the disk after a change of one history's. While the disk
+// has ample room, it leaves out the other histories.
 func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fitting map[string][]Entry, err error) {
 	d, err := s.disk()
 	if err != nil {
 		return nil, nil, err
 	}
+
+	var own, changed []Entry
+	if change != nil {
+		own = s.Lineage(id).prioritized(s.List(id))
+		changed = change(own)
+	}
+	total, largest := s.sizes()
+	if d.ample(total, largest, changed) {
+		return map[string][]Entry{id: own}, map[string][]Entry{id: changed}, nil
+	}
+
 	stored, size := map[string][]Entry{}, int64(0)
 	for _, other := range s.Histories() {
 		stored[other] = s.Lineage(other).prioritized(s.List(other))

@@ -11,6 +11,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 func numbers(entries []Entry) (all []uint64) {
@@ -247,5 +251,24 @@ func TestCommandInterruptsSchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		end()
+	})
+}
+
+func TestAmpleRoomFitsEverything(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		d := Disk{Total: 1000, Free: rapid.Int64Range(0, 1000).Draw(t, "free")}
+		histories := map[string][]Entry{}
+		var total, largest int64
+		for _, size := range rapid.SliceOfN(rapid.Int64Range(1, 100), 0, 5).Draw(t, "stored") {
+			histories["old"] = append(histories["old"], Entry{Version: Version{Size: size}})
+			total += size
+			largest = max(largest, size)
+		}
+		histories["new"] = []Entry{{Version: Version{Size: rapid.Int64Range(1, 200).Draw(t, "new")}}}
+
+		kept := fit(histories, d, total)
+		if d.ample(total, largest, histories["new"]) && len(kept["old"])+len(kept["new"]) < len(histories["old"])+1 {
+			t.Errorf("of %v, only %v fit", histories, kept)
+		}
 	})
 }
