@@ -187,17 +187,16 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 	defer stalled.Stop()
 	all, _ := t.Clusters.List() // an earlier call has listed them, unless list is set
 	if list {
-		all = nil
-		for _, s := range service.Services() {
-			names, err := t.Coordinator.Children(ctx, coord.ConfigTypePath(s.Type))
-			if err != nil {
-				return err
-			}
-			stalled.Reset(readLimit)
-			for _, name := range names {
-				all = append(all, activity.Cluster{Type: s.Type, Name: name})
-			}
+		configured, err := wanted.Configured(ctx, t.Coordinator)
+		if err != nil {
+			return err
 		}
+		stalled.Reset(readLimit)
+		all = slices.DeleteFunc(configured, func(c activity.Cluster) bool {
+			_, known := service.Lookup(c.Type)
+			return !known
+		})
+
 		record, err := t.Pairs.read(ctx, t.Coordinator) // last, because a challenger is recorded before its configuration
 		if err != nil {
 			return err
