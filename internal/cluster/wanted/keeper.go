@@ -67,6 +67,8 @@ type Keeper struct {
 
 	record   atomic.Pointer[Record]    // the last one that was read
 	machines atomic.Pointer[[]Machine] // likewise; set first
+
+	claimed map[string]string // the FamilyID for which the saves of a cluster were last claimed; only Run uses it
 }
 
 // History keeps the versions of models on a machine.
@@ -212,21 +214,31 @@ func (r *round) run(ctx context.Context) error {
 
 // claimSaves makes sure that no model finds the saves of another one.
 func (k *Keeper) claimSaves(record Record) {
+	claimed := map[string]string{}
 	for name, m := range record.Models {
-		if !m.Deleted {
-			k.claim(name, m)
+		if m.Deleted {
+			continue
+		}
+
+		// Servers of release 1.4.0 save the models of a second cluster elsewhere, so each claim may find more.
+		done := k.claimed[name] == m.FamilyID() && Side(name) == 0
+		if done || k.claim(name, m) {
+			claimed[name] = m.FamilyID()
 		}
 	}
+	k.claimed = claimed
 }
 
-// claim calls Saves.Claim. It only logs a failure, so that a model can be deleted from a full disk.
-func (k *Keeper) claim(name string, m Model) {
+// claim reports whether Saves.Claim has succeeded. It only logs a failure, so that a model can be deleted from a full disk.
+func (k *Keeper) claim(name string, m Model) bool {
 	if k.Saves == nil {
-		return
+		return true
 	}
-	if err := k.Saves.Claim(m.Type, name, m.FamilyID()); err != nil {
+	err := k.Saves.Claim(m.Type, name, m.FamilyID())
+	if err != nil {
 		k.Log.Warn("the directory for the saves of " + name + ": " + err.Error())
 	}
+	return err == nil
 }
 
 // direct starts and stops this machine's servers.

@@ -31,10 +31,11 @@ type roster struct {
 
 // retain forgets the models that are not in a record.
 func (rs *rosters) retain(r Record) {
-	models := slices.Collect(maps.Values(r.Models))
-	maps.DeleteFunc(rs.known, func(id string, _ roster) bool {
-		return !slices.ContainsFunc(models, func(m Model) bool { return m.ID == id })
-	})
+	exists := map[string]bool{}
+	for _, m := range r.Models {
+		exists[m.ID] = true
+	}
+	maps.DeleteFunc(rs.known, func(id string, _ roster) bool { return !exists[id] })
 }
 
 // count returns the census of a model. It reads the roster only if that may have changed.

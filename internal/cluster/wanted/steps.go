@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // This file decides which servers a machine starts and stops.
@@ -54,7 +56,11 @@ const patience = time.Minute
 // a member that is away and has its disk here. Such a server has not finished leaving, so it is
 // started again, and then retired like any other that is not needed.
 func steps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
+	byCluster := map[activity.Cluster][]Server{}
 	for _, s := range own {
+		cluster := activity.Cluster{Type: s.Type, Name: s.Name}
+		byCluster[cluster] = append(byCluster[cluster], s)
+
 		wanted := r.Has(s.Type, s.Name)
 		if !s.Stopping && (wanted && (r.Models[s.Name].Paused() || s.Outdated) || !wanted && s.Wanted) {
 			all = append(all, Step{Verb: Pause, Type: s.Type, Name: s.Name, ID: s.ID})
@@ -62,7 +68,7 @@ func steps(r Record, machine string, own []Server, stranded map[string]bool) (al
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
-		servers := slices.DeleteFunc(slices.Clone(own), func(s Server) bool { return s.Type != m.Type || s.Name != name })
+		servers := byCluster[activity.Cluster{Type: m.Type, Name: name}]
 		step, failed := Step{Type: m.Type, Name: name}, slices.IndexFunc(servers, func(s Server) bool { return s.Failed })
 		switch want := m.Machines[machine]; {
 		case m.Deleted && len(servers) == 0:

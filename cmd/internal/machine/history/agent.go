@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -76,20 +77,24 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 	defer running.Wait()
 	running.Go(func() { a.Store.Guard(ctx, a.Log) })
 	workers := map[string]*worker{} // by history
+	var last *wanted.Record
+	var models map[string]Model // of last
 	var orphans map[string]time.Time
 	for swept := (time.Time{}); wait.Sleep(ctx, versions.Tick); {
 		record, machines := cached()
 		if record == nil || !c.Session().Valid {
 			continue
 		}
-		models := modelsWithVersions(*record, machines)
+		if record != last {
+			last, models = record, modelsWithVersions(*record, machines)
+		}
 		for id, m := range models {
 			if workers[id] == nil {
 				workers[id] = new(worker)
 			}
 			w := workers[id]
 			w.watch(ctx, c, m)
-			if w.begin(record) { // in a goroutine, so that a slow model delays no other
+			if w.begin(record, m) { // in a goroutine, so that a slow model delays no other
 				running.Go(func() {
 					defer w.busy.Store(false)
 					a.work(ctx, c, w, m)
@@ -116,7 +121,8 @@ type worker struct {
 	watched string // the cluster
 	changes <-chan struct{}
 	unwatch context.CancelFunc
-	record  *wanted.Record // with which the last step began; nil after a change of the manifest
+	record  *wanted.Record // the last one in which the model was compared; nil after a change of the manifest
+	model   Model          // with which the last step began
 
 	untraced atomic.Bool // the manifest may have an epoch that the lineage lacks
 
@@ -125,18 +131,21 @@ type worker struct {
 	seen   string    // the model's versions and machines when they were last replicated
 	next   time.Time // when to replicate them in any case
 	logged string    // the last error
-	rest   time.Time // before which a step has nothing to do, unless the record or the manifest changes
+	rest   time.Time // before which a step has nothing to do, unless the model or its manifest changes
 }
 
 // begin reports whether the worker has become busy, because a step may have something to do.
-func (w *worker) begin(record *wanted.Record) bool {
+func (w *worker) begin(record *wanted.Record, m Model) bool {
 	if w.busy.Load() {
 		return false
 	}
-	if record == w.record && time.Now().Before(w.rest) {
+
+	// Most changes of the record concern other models.
+	unchanged := record == w.record || w.record != nil && reflect.DeepEqual(m, w.model)
+	w.record, w.model = record, m
+	if unchanged && time.Now().Before(w.rest) {
 		return false
 	}
-	w.record = record
 	w.busy.Store(true)
 	return true
 }

@@ -21,10 +21,10 @@ type Model struct {
 
 // modelsWithVersions returns the models that have a history, by its id.
 func modelsWithVersions(r wanted.Record, machines []wanted.Machine) map[string]Model {
-	all := map[string]Model{}
+	all, staying := map[string]Model{}, r.Staying(machines)
 	for cluster, m := range r.Models {
 		if m.Versions.ID != "" && !m.Deleted {
-			all[m.Versions.ID] = Model{m, wanted.Base(cluster), cluster, machines, r.Staying(machines)}
+			all[m.Versions.ID] = Model{m, wanted.Base(cluster), cluster, machines, staying}
 		}
 	}
 	return all
