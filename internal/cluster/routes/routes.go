@@ -136,6 +136,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 	var offline time.Time // when there was last no session
 	for listed := false; ctx.Err() == nil; {
 		session, before := t.Coordinator.Session(), t.known.Models
+		pause := period
 		switch {
 		case session.Valid && t.read(ctx, !listed, time.Since(offline) < session.Timeout) == nil:
 			listed = true
@@ -143,6 +144,9 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		case !session.Valid || t.surveyed.Load() != nil:
 			listed, offline = false, time.Now()
 			t.survey(ctx, pool)
+			if !session.Valid {
+				pause = surveyPause(t.known.Models)
+			}
 		}
 		updated(changed(before, t.known.Models))
 		select {
@@ -151,7 +155,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 			listed = false
 		case <-wantedChanges: // which are frequent while servers move, and rarely concern a pair
 			listed = listed && !t.awaiting && t.samePairs(ctx)
-		case <-time.After(period):
+		case <-time.After(pause):
 		}
 	}
 }

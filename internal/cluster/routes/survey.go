@@ -47,6 +47,19 @@ type finding struct {
 // askLimit is how long a process may take to answer a survey.
 const askLimit = time.Second
 
+// askRate is how many servers a gateway asks in a second, on average.
+const askRate = 20
+
+// surveyPause returns the time between two surveys of some models. An overloaded machine loses its sessions, and
+// would never regain them if all gateways then called hundreds of its servers every second.
+func surveyPause(models []model) time.Duration {
+	servers := 0
+	for _, m := range models {
+		servers += len(m.Servers)
+	}
+	return max(period, time.Duration(servers)*time.Second/askRate)
+}
+
 // These errors name no model, because any caller may ask whether a gateway is ready.
 var (
 	errNoServers = errors.New("the gateway reaches neither the coordination service nor a server")

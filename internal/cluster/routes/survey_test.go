@@ -3,6 +3,7 @@ package routes
 import (
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -35,5 +36,13 @@ func TestDecide(t *testing.T) {
 	challenged := wanted.Names{{Type: "stat", Name: "mail", Current: "mail", Challenger: "shop"}}
 	if _, unready := decide(known, found{a: {serves: mail}, c: silent}, challenged); unready != nil {
 		t.Errorf("with a challenger that is cut off: %v", unready)
+	}
+}
+
+func TestSurveyPause(t *testing.T) {
+	for servers, want := range map[int]time.Duration{0: time.Second, 20: time.Second, 300: 15 * time.Second} {
+		if got := surveyPause([]model{{Servers: make([]coord.Identity, servers)}}); got != want {
+			t.Errorf("%d servers: %v, want %v", servers, got, want)
+		}
 	}
 }
