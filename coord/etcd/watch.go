@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"math/rand/v2"
 	"slices"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -28,12 +30,33 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(c.ctx, cancel)()
-		for ctx.Err() == nil {
+		for pause := time.Duration(0); ctx.Err() == nil; {
+			began := time.Now()
 			c.watch(ctx, path)
+			pause = watchPause(pause, time.Since(began))
+
+			restart := *c.restart.Load()
 			wait.Sleep(ctx, firstPause)
+			wait.Within(ctx, restart, rand.N(pause))
 		}
 	})
 	return ch
+}
+
+const (
+	// lastWatchPause is the longest pause before a watch starts again, unless there is a new connection or session.
+	lastWatchPause = 2 * time.Second
+	// stableWatch is how long a watch must have lasted to start again at once.
+	stableWatch = 2 * lastAttempt
+)
+
+// watchPause returns the longest pause after a watch has ended, given the previous one and how long the watch has lasted.
+// While an ensemble is slow, clients keep changing their endpoint. Restarting all watches each time would keep it slow.
+func watchPause(previous, lasted time.Duration) time.Duration {
+	if lasted >= stableWatch {
+		return firstPause
+	}
+	return min(max(2*previous, firstPause), lastWatchPause)
 }
 
 // restartWatches notifies all subscribers, and replaces the watches, so that none

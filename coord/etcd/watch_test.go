@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -50,5 +51,18 @@ func TestRefusedWatches(t *testing.T) {
 		}
 		succeeds(t)(c.Create(t.Context(), path, []byte("x"), coord.Persistent))
 		poll.Until(t, "a notification for "+path, func() bool { return len(changed) > 0 })
+	}
+}
+
+func TestWatchPause(t *testing.T) {
+	for _, test := range []struct{ previous, lasted, want time.Duration }{
+		{0, 0, firstPause},
+		{firstPause, lastAttempt, 2 * firstPause},
+		{lastWatchPause, 0, lastWatchPause},
+		{lastWatchPause, stableWatch, firstPause},
+	} {
+		if got := watchPause(test.previous, test.lasted); got != test.want {
+			t.Errorf("%+v: %v", test, got)
+		}
 	}
 }
