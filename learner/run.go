@@ -26,6 +26,8 @@ type run struct {
 	served   chan error // receives the end of the RPC server; nil until that runs
 	stops    []func()   // of what runs in the background
 	serving  func()     // calls Options.Serving, only once
+
+	stopWatchdog func()
 }
 
 // Run starts the node and answers calls. It stops gracefully and returns nil
@@ -35,7 +37,7 @@ type run struct {
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
 	n.useAgentState(supervised.FromContext(ctx))
-	r := &run{Node: n, serving: func() {}}
+	r := &run{Node: n, serving: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
 		r.serving = sync.OnceFunc(n.opts.Serving)
 	}
@@ -128,9 +130,6 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
-	if c.watchdog != nil {
-		r.stops = append(r.stops, c.watchdog.Start(c.view))
-	}
 	if r.returns() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}
@@ -157,6 +156,9 @@ func (r *run) enter(ctx context.Context) error {
 		return err
 	}
 	r.log.Info("registered group membership")
+	if c.watchdog != nil { // from now on, other servers wait for this one
+		r.stopWatchdog = c.watchdog.Start(c.view)
+	}
 	r.announcePart(ctx)
 	if r.returns() {
 		if err := r.compare(ctx); err != nil {
@@ -221,6 +223,7 @@ func (r *run) stop(ctx context.Context) error {
 		stop()
 	}
 	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
+	r.stopWatchdog() // only now, because a node whose disk hangs may never get here, and must be able to withdraw
 	if r.served == nil {
 		return nil
 	}

@@ -27,9 +27,17 @@ func (n *Node) addWatchdog() {
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
 		Member: c.member, Coordinator: c.coordinator, Returning: returning, Log: n.log,
-		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client},
+		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.contents,
 	})
 	c.watchdog.Handle(n.server)
+}
+
+// contents returns what the watchdog reports of the node's data.
+func (n *Node) contents() (c watchdog.Contents) {
+	n.model.RLock()
+	defer n.model.RUnlock()
+	c.Model = n.common
+	return c
 }
 
 // withdrawn returns an error while the node has withdrawn from its cluster.

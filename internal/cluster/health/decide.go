@@ -50,9 +50,18 @@ func (f Facts) Persists(self Report) bool {
 	return involved && f.explains(f.machine(self), links)
 }
 
-// Needs reports whether a server that has withdrawn must return in spite of its fault, because no other one answers.
+// Needs reports whether a server that has withdrawn must return in spite of its fault, because no other one answers
+// or is about to.
 func (f Facts) Needs(self Report) bool {
-	return !slices.ContainsFunc(f.Active, func(id coord.Identity) bool { return id != self.Server })
+	isOther := func(id coord.Identity) bool { return id != self.Server }
+	takesOver := func(r Report) bool { return isOther(r.Server) && f.canAnswer(r) }
+	return !slices.ContainsFunc(f.Active, isOther) && !slices.ContainsFunc(f.Reports, takesOver)
+}
+
+// canAnswer reports whether a server is active, or would become so if no faulty one took part in its MIX.
+func (f Facts) canAnswer(r Report) bool {
+	waits := r.Standby && r.Disk == "" && slices.Contains(f.Registered, r.Server)
+	return waits || slices.Contains(f.Active, r.Server)
 }
 
 // fault is a failed probe from one server to another. For a hung disk, both are the same.
@@ -132,7 +141,7 @@ func (f Facts) canSpare(machine string, faults []fault) bool {
 		case slices.Contains(f.Registered, r.Server):
 			remaining[f.machine(r)] = true
 			available[r.ID] = true
-			answers = answers || slices.Contains(f.Active, r.Server)
+			answers = answers || f.canAnswer(r)
 		}
 	}
 

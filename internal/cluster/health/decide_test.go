@@ -40,6 +40,9 @@ func (f Facts) with(events string) Facts {
 			r.Disk = Disk(what)
 		case "inactive":
 			f.Active = without(f.Active, r.Server)
+		case "standby":
+			r.Standby = true
+			f.Active = without(f.Active, r.Server)
 		case "withdrawn":
 			r.Withdrawn = "a fault"
 			f.Active = without(f.Active, r.Server)
@@ -72,6 +75,9 @@ func TestCause(t *testing.T) {
 		{"one of two disks", "ab", "0hung", "0"},
 		{"the only server", "a", "0hung", ""},
 		{"the only active server", "abc", "0hung 1inactive 2inactive", ""},
+		{"the others have restarted", "abc", "0hung 1standby 2standby", "0"},
+		{"all have restarted", "abc", "1>0 2>0 0standby 1standby 2standby", "0"},
+		{"one of the others has the model", "abc", "0hung 1standby 2inactive", "0"},
 		{"one server of a laptop", "aaa", "1hung", "1"},
 		{"closed ports", "abc", "1>0 2>0", "0"},
 		{"no outbound connections", "abc", "0>1 0>2", "0"},
@@ -105,6 +111,23 @@ func TestPersists(t *testing.T) {
 	} {
 		f := healthy("abc").with("0withdrawn " + events)
 		if got := f.Persists(f.Reports[0]); got != want {
+			t.Errorf("%q: got %t, want %t", events, got, want)
+		}
+	}
+}
+
+func TestNeeds(t *testing.T) {
+	for events, want := range map[string]bool{
+		"":                                      false,
+		"1inactive":                             false,
+		"1inactive 2inactive":                   true,
+		"1inactive 2standby":                    false,
+		"1inactive 2standby 2hung":              true,
+		"1inactive 2standby 2withdrawn":         true,
+		"1withdrawn 1silent 2withdrawn 2silent": true,
+	} {
+		f := healthy("abc").with("0hung 0standby 0withdrawn " + events)
+		if got := f.Needs(f.Reports[0]); got != want {
 			t.Errorf("%q: got %t, want %t", events, got, want)
 		}
 	}

@@ -35,6 +35,9 @@ type Report struct {
 
 	// Withdrawn is the cause for which the server has given up its registration, or empty.
 	Withdrawn string `json:"withdrawn,omitempty"`
+
+	// Standby is set if the server could become active without the data of any other one. Earlier releases never set it.
+	Standby bool `json:"standby,omitempty"`
 }
 
 // Disk is the condition of a server's disk. It is empty if writes are prompt.

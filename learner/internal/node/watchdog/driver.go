@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -82,6 +83,8 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 	}
 
 	wait.Wake(d.wantProbes)
+	wait.Wake(d.wantSurvey)
+	d.survey.Load().describe(&own, facts.Manifest)
 	if d.diskFault || slices.ContainsFunc(others, needsComparison) {
 		wait.Wake(d.wantWrite)
 	}
@@ -169,15 +172,23 @@ func (d *driver) decide(ctx context.Context, own health.Report, facts health.Fac
 		return nil
 	}
 
-	needed := facts.Needs(own)
+	needed := facts.Needs(own) && !d.restarting(ctx)
 	switch {
 	case !d.timing.ShouldReturn(facts.Persists(own), needed, time.Now()):
 	case needed:
 		d.rejoin("no other server answers")
 	default:
+		d.timing.Returned(time.Now()) // only a relapse after this makes the next probation longer
 		d.rejoin("its fault has ended")
 	}
 	return nil
+}
+
+// restarting reports whether agents have stopped the model's servers on purpose. This one would only delay their start.
+func (d *driver) restarting(ctx context.Context) bool {
+	store := d.Member.Store
+	record, err := wanted.Read(ctx, d.client)
+	return err == nil && record.Has(store.Type, store.Name) && record.Models[store.Name].Paused()
 }
 
 // claimPath returns the path of the node that a server holds while it decides to withdraw. The end of its session
@@ -241,7 +252,6 @@ func (d *driver) rejoin(reason string) {
 	d.cause.Store(nil)
 
 	d.diskFault = false
-	d.timing.Returned(time.Now())
 	d.Log.Info("this server returns to its model, because " + reason)
 }
 

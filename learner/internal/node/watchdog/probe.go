@@ -3,8 +3,6 @@ package watchdog
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -146,23 +144,9 @@ func (w *Watchdog) probeDisk(ctx context.Context) {
 
 	w.writing.Store(true)
 	write := w.Member.Writes.Begin()
-	_ = writeScratch(w.Member.Dir) // only its duration matters; the journal reports a disk that returns errors
+	_ = files.Probe(w.Member.Dir) // only its duration matters; the journal reports a disk that returns errors
 	w.Member.Writes.End(write)
 	w.writing.Store(false)
 
 	wait.Sleep(ctx, probePeriod)
-}
-
-// writeScratch writes and syncs a file that has no name, so that nothing remains if the process is killed meanwhile.
-func writeScratch(dir string) error {
-	files.Await(dir)
-	path := filepath.Join(dir, ".probe")
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY, files.Private)
-	if err != nil {
-		return err
-	}
-
-	unlinked := os.Remove(path)
-	_, written := f.WriteAt([]byte{0}, 0)
-	return errors.Join(unlinked, written, f.Sync(), f.Close())
 }

@@ -32,7 +32,9 @@ type Server struct {
 	Client      rpc.ClientOptions // for connections to peers
 	// Returning is called before a server that has withdrawn accepts the calls of proxies again.
 	Returning func()
-	Log       *slog.Logger
+	// Contents returns what the server has. It may block for as long as the disk hangs.
+	Contents func() Contents
+	Log      *slog.Logger
 }
 
 // Watchdog watches one server. Its methods may be called concurrently.
@@ -44,9 +46,11 @@ type Watchdog struct {
 
 	wantProbes chan struct{} // asks for a round of probes
 	wantWrite  chan struct{} // asks for a probe of the disk
+	wantSurvey chan struct{} // asks for the Contents
 	changed    chan struct{} // wakes the driver
 
 	round   atomic.Pointer[round]          // the latest one
+	survey  atomic.Pointer[survey]         // the latest one
 	reports atomic.Pointer[health.Reports] // of the other servers of the model, as read last
 	cause   atomic.Pointer[string]         // nil unless the server has withdrawn
 }
@@ -57,9 +61,11 @@ func New(s Server) *Watchdog {
 		Server:     s,
 		wantProbes: make(chan struct{}, 1),
 		wantWrite:  make(chan struct{}, 1),
+		wantSurvey: make(chan struct{}, 1),
 		changed:    make(chan struct{}, 1),
 	}
 	w.round.Store(&round{next: make(chan struct{})})
+	w.survey.Store(new(survey))
 	w.reports.Store(new(health.Reports))
 	return w
 }
@@ -74,6 +80,7 @@ func (w *Watchdog) Start(view *coord.View) (stop func()) {
 		defer tasks.Wait()
 		tasks.Go(func() { wait.Each(ctx, w.wantProbes, func() { w.probePeers(ctx) }) })
 		tasks.Go(func() { wait.Each(ctx, w.wantWrite, func() { w.probeDisk(ctx) }) })
+		tasks.Go(func() { wait.Each(ctx, w.wantSurvey, w.takeSurvey) })
 		tasks.Go(func() { wait.Each(ctx, w.Member.Writes.Begun(), func() { w.noticeSlowWrite(ctx) }) })
 
 		newDriver(w).run(ctx)

@@ -1,0 +1,41 @@
+package watchdog
+
+import (
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/learner/changes"
+)
+
+// This file reports which data a server has, so that others know whether they can do without it.
+
+// Contents are the data of a server.
+type Contents struct {
+	Model changes.Model // the version of its model
+}
+
+// survey is the result of Server.Contents. A goroutine of its own takes it, because the driver must not block.
+type survey struct {
+	Contents
+	began time.Time
+}
+
+// surveyLife is how long a survey is valid. It covers several steps of the driver.
+const surveyLife = 2 * time.Second
+
+func (w *Watchdog) takeSurvey() {
+	began := time.Now()
+	w.survey.Store(&survey{w.Contents(), began})
+}
+
+// describe adds the contents to a server's report, unless they are outdated.
+func (s *survey) describe(r *health.Report, now manifest.Manifest) {
+	if time.Since(s.began) >= surveyLife {
+		return
+	}
+
+	// A server outside the roster has to wait for the members that have a disk.
+	independent := now.Has(r.ID) || !now.OnDisk()
+	r.Standby = independent && now.Admits(s.Model)
+}
