@@ -110,6 +110,9 @@ func (all Reports) Of(typ, name string) Reports {
 	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Type != typ || r.Name != name })
 }
 
+// OfAgents returns the reports of agents. One has a report only while its disk hangs, and names no cluster in it.
+func (all Reports) OfAgents() Reports { return all.Of("", "") }
+
 // Withdrawn returns the reports of the servers that have withdrawn.
 func (all Reports) Withdrawn() Reports {
 	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Withdrawn == "" })

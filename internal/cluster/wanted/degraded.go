@@ -7,34 +7,97 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
+
+// This file finds the machines that are connected, but cannot do their work.
 
 // MachinesByHealth is like Machines, but marks the degraded ones and lists them last. The first machine of a list plans
 // changes and keeps versions, which it could not do with a hung disk.
 func MachinesByHealth(ctx context.Context, c coord.Coordinator) ([]Machine, error) {
+	machines, _, err := readHealth(ctx, c)
+	return machines, err
+}
+
+// readHealth is MachinesByHealth, and also returns the reports.
+func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Reports, error) {
 	all, err := Machines(ctx, c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	reports, err := health.Read(ctx, c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	return ByHealth(all, reports), reports, nil
+}
 
+// ByHealth is MachinesByHealth for machines and reports that have been read.
+func ByHealth(all []Machine, reports health.Reports) []Machine {
 	var healthy, degraded []Machine
 	for _, m := range all {
-		m.Degraded = slices.ContainsFunc(reports.Withdrawn(), m.runs)
+		m.Stalled = slices.ContainsFunc(reports.OfAgents(), m.Sent)
+		m.Degraded = m.Stalled || slices.ContainsFunc(reports.Withdrawn(), m.Sent)
 		if m.Degraded {
 			degraded = append(degraded, m)
 		} else {
 			healthy = append(healthy, m)
 		}
 	}
-	return append(healthy, degraded...), nil
+	return append(healthy, degraded...)
 }
 
-// runs reports whether the server of a report is on the machine. Without a certificate, a server knows only its host.
-func (m Machine) runs(r health.Report) bool {
+// Sent reports whether a report is from a process of the machine.
+func (m Machine) Sent(r health.Report) bool { return m.is(r.Machine) }
+
+// Runs reports whether a registered server is on the machine.
+func (m Machine) Runs(s manifest.Server) bool { return m.is(s.Machine) }
+
+// Hosts reports whether an address is on the machine's host.
+func (m Machine) Hosts(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	return err == nil && m.is(host)
+}
+
+// is reports whether a process names the machine. Without a certificate, a server knows only its host.
+func (m Machine) is(name string) bool {
 	host, _, err := net.SplitHostPort(m.Agent)
-	return r.Machine == m.Name || err == nil && r.Machine == host
+	return name == m.Name || err == nil && name == host
+}
+
+// Excused returns how many of a model's servers cannot register because of a fault, by connected machine. No change
+// waits for these. registered and reports are those of the model.
+func (m Model) Excused(machines []Machine, registered manifest.Servers, reports health.Reports) map[string]int {
+	withdrawn := slices.DeleteFunc(reports.Withdrawn(), func(r health.Report) bool { // a report can outlast the withdrawal
+		return slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.Identity == r.Server })
+	})
+
+	excused := map[string]int{}
+	for _, machine := range machines {
+		placed := m.Machines[machine.Name]
+		n := min(placed, count(withdrawn, machine.Sent))
+		if machine.Stalled {
+			n = placed - count(registered, machine.Runs)
+		}
+		if n > 0 {
+			excused[machine.Name] = n
+		}
+	}
+	return excused
+}
+
+func count[S ~[]E, E any](all S, matches func(E) bool) (n int) {
+	for _, e := range all {
+		if matches(e) {
+			n++
+		}
+	}
+	return n
+}
+
+func total(byMachine map[string]int) (sum int) {
+	for _, n := range byMachine {
+		sum += n
+	}
+	return sum
 }

@@ -1,23 +1,65 @@
 package wanted
 
-import "time"
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+)
 
 // generation is the last model that had a name. A machine can miss that one was deleted, restored or reconfigured, for
 // example while its disk hangs.
 type generation struct {
 	id          string
 	hasFallback bool
+	config      string    // the stored one; empty until it has been read for this generation
 	since       time.Time // servers that were started earlier are outdated; zero if this process knows of no change
 }
 
 // after returns the generation once the machine has read a model. g is zero for the first reading.
 func (g generation) after(m Model, now time.Time) generation {
-	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, since: g.since}
+	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, since: g.since}
 
 	// A fallback stays until the servers of all connected machines run with the new configuration.
 	reconfigured := next.hasFallback && (!g.hasFallback || m.NextConfig != "")
 	if g.id != "" && (next.id != g.id || reconfigured) {
-		next.since = now
+		next.config, next.since = "", now
 	}
 	return next
+}
+
+// with returns the generation once the machine has read the model's stored configuration.
+func (g generation) with(config string, now time.Time) generation {
+	if g.config != "" && g.config != config {
+		g.since = now
+	}
+	g.config = config
+	return g
+}
+
+// followGenerations updates the generations after the record has been read. A machine that was frozen or cut off may have
+// missed an update and the end of its fallback, so it compares the configurations in each new session.
+func (r *round) followGenerations(ctx context.Context, record Record) error {
+	session := r.c.Session().ID
+	for name, m := range record.Models {
+		g := r.ids[name].after(m, time.Now())
+		r.ids[name] = g
+		known := g.config != "" && session == r.session
+		if known || m.Paused() {
+			continue
+		}
+
+		config, err := coord.ReadConfig(ctx, r.c, m.Type, name)
+		if errors.Is(err, coord.ErrNoNode) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		r.ids[name] = g.with(string(config), time.Now())
+	}
+
+	r.session = session
+	return nil
 }

@@ -132,6 +132,8 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	loading.Go(func() { k.runSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
 	loading.Go(func() { k.runSources(ctx, c, view, reread) })
+	slow := make(chan struct{}, 1)
+	loading.Go(func() { k.watchDisk(ctx, presence, slow) })
 	if k.History != nil {
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}
@@ -154,7 +156,12 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 			r.current = false
 		case <-tick.C:
 		}
-		switch err := r.run(ctx); {
+
+		late := time.AfterFunc(slowRound, func() { wait.Wake(slow) })
+		err := r.run(ctx)
+		late.Stop()
+
+		switch {
 		case err == nil:
 			logged = ""
 		case ctx.Err() == nil && err.Error() != logged:
@@ -176,6 +183,8 @@ type round struct {
 	drained time.Time             // when this machine was last known to have nothing left to hand over
 	current bool                  // whether the record and the machines have been read since they have changed
 	ids     map[string]generation // by the name of a model
+	session string                // in which they were last read
+	starts  lateStarts
 
 	deleted map[activity.Cluster]bool // models that no longer exist, but have had servers here since
 }
@@ -188,27 +197,29 @@ func (r *round) run(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundLimit)
 	defer cancel()
-	if !r.current {
+	if !r.current || r.session != r.c.Session().ID {
 		record, err := Read(ctx, r.c)
 		if err != nil {
 			return err
 		}
-		machines, err := MachinesByHealth(ctx, r.c)
+		machines, reports, err := readHealth(ctx, r.c)
 		if err != nil {
 			return err
 		}
+		if err := r.followGenerations(ctx, record); err != nil {
+			return err
+		}
 		r.current = true
+		r.planner.reports = reports
 		r.machines.Store(&machines)
 		r.record.Store(&record)
 		wait.Wake(r.reread)
 		r.claimSaves(record)
 		r.planner.rosters.retain(record)
-		for name, m := range record.Models {
-			r.ids[name] = r.ids[name].after(m, time.Now())
-		}
 	}
 	record, machines := r.cached()
 	r.directGateway(*record)
+	r.starts.observe(r.Machine.Name, machines, time.Now())
 	return errors.Join(r.direct(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
@@ -265,6 +276,8 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		switch step.Verb {
 		case Erase:
 			failed = r.erase(ctx, step, record)
+		case Start:
+			failed = r.start(ctx, step, record.Models[step.Name])
 		case Revert:
 			failed = r.revert(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
 		default:
@@ -275,6 +288,18 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		}
 	}
 	return err
+}
+
+// start starts servers, unless those of other machines should become active first.
+func (r *round) start(ctx context.Context, s Step, m Model) error {
+	active, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
+	if err != nil {
+		return err
+	}
+	if r.starts.delays(r.Machine.Name, m, len(active), time.Now()) {
+		return nil
+	}
+	return r.agent.Do(ctx, s)
 }
 
 // erase deletes a model's data on this machine, and records that.

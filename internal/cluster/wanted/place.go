@@ -19,14 +19,19 @@ const (
 
 // fleet is what is known about the machines.
 type fleet struct {
+	connected    []Machine
 	load         map[string]int           // of the connected ones: servers of all models
 	maxServers   map[string]int           // of the connected ones, as in Machine
 	leaving      map[string]bool          // connected ones that are being removed
-	degraded     map[string]bool          // connected ones with a withdrawn server
+	degraded     map[string]bool          // connected ones, as in Machine
 	novices      map[string]bool          // connected ones that have joined lately
 	absent       map[string]time.Duration // the others that have servers, and for how long
 	gone         map[string]bool          // absent ones that the operator has given up
 	replaceAfter time.Duration
+
+	// These concern the model that is being placed.
+	excused map[string]int // see Model.Excused
+	ring    bool           // whether its servers own rows, which they hand to all other members when they leave
 }
 
 // census is what is known about the servers of a model.
@@ -46,6 +51,46 @@ func (f fleet) placed(m Model) (connected, staying int) {
 		}
 	}
 	return connected, staying
+}
+
+// working is like placed, but leaves out the servers that are excused.
+func (f fleet) working(m Model) (connected, staying int) {
+	connected, staying = f.placed(m)
+	for name, n := range f.excused {
+		connected -= n
+		if !f.leaving[name] {
+			staying -= n
+		}
+	}
+	return connected, staying
+}
+
+// mayShrink reports whether a server of a model could hand over what it has now. expected is the number of those on absent
+// machines. These and the excused ones are not needed for that, unless they own rows.
+func (f fleet) mayShrink(m Model, c census, expected int) bool {
+	working, staying := f.working(m)
+	tolerated := expected + total(f.excused)
+	if f.ring {
+		tolerated = 0
+	}
+	return staying >= m.Servers && c.registered == working && c.active == working && len(c.away) <= tolerated
+}
+
+// surplus returns the machine that is to stop a server of a model next. ranked are those that stay, from the emptiest to the fullest.
+func (f fleet) surplus(m Model, ranked []string) string {
+	var leaving, degraded, fullest string
+	for _, name := range slices.Concat(ranked, slices.Sorted(maps.Keys(f.leaving))) {
+		switch {
+		case m.Machines[name] <= f.excused[name]:
+		case f.leaving[name]:
+			leaving = name
+		case f.degraded[name]:
+			degraded = name
+		default:
+			fullest = name
+		}
+	}
+	return cmp.Or(leaving, degraded, fullest)
 }
 
 // exporter returns the machine that is to move a fixed model off its surplus servers, or "". These are on machines
@@ -81,7 +126,7 @@ func (m *Model) dropSurplus(leaving map[string]Departure) {
 
 // place returns the next numbers of a model's servers on each machine.
 //
-// Missing servers are added at once. One is removed only while all others are active, so that it can hand
+// Missing servers are added at once. One is removed only while all others that can run are active, so that it can hand
 // over what it has, and a server moves by adding one first, as from a machine that is leaving. A machine that was replaced stays in the result
 // until the roster has forgotten its servers: if it returns, these may have the only copy of the model.
 func place(m Model, f fleet, c census) map[string]int {
@@ -90,11 +135,9 @@ func place(m Model, f fleet, c census) map[string]int {
 		next = map[string]int{}
 	}
 	connected, staying := f.placed(m)
-	expected, leaving := 0, ""
+	expected := 0
 	for name, n := range next {
 		switch absent, is := f.absent[name]; {
-		case !is && f.leaving[name]:
-			leaving = max(leaving, name)
 		case !is:
 		case !f.replaces(m, c, absent):
 			expected += n
@@ -125,16 +168,21 @@ func place(m Model, f fleet, c census) map[string]int {
 			next[name]++
 		}
 	}
-	if m.Fixed() || m.Source != nil || staying < m.Servers || expected > 0 || !c.steady(connected) {
+	if m.Fixed() || m.Source != nil || !f.mayShrink(m, c, expected) {
 		return next
 	}
+
 	all := ranked()
-	fullest := cmp.Or(leaving, all[len(all)-1])
-	if connected > m.Servers {
-		if next[fullest]--; next[fullest] == 0 {
-			delete(next, fullest)
+	if working, _ := f.working(m); working > m.Servers {
+		name := f.surplus(m, all)
+		if next[name]--; next[name] == 0 {
+			delete(next, name)
 		}
-	} else if name, ok := emptiest(); ok && next[fullest] > next[name]+1 {
+		return next
+	}
+
+	complete := expected == 0 && c.steady(connected)
+	if name, ok := emptiest(); ok && complete && next[all[len(all)-1]] > next[name]+1 {
 		next[name]++
 	}
 	return next

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -31,6 +32,7 @@ type planner struct {
 	view *coord.View
 
 	rosters *rosters
+	reports health.Reports       // as read with the record
 	absent  map[string]time.Time // by machine
 }
 
@@ -88,6 +90,7 @@ func (m Model) equal(other Model) bool {
 // observe returns the state of the machines.
 func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
+		connected:    machines,
 		load:         map[string]int{},
 		maxServers:   map[string]int{},
 		leaving:      map[string]bool{},
@@ -128,14 +131,17 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 // next returns the next state of a model, or nil if it has been deleted.
 func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
 	m := r.Models[name]
-	registered, err := p.view.Nodes(ctx, coord.NodesPath(m.Type, name))
-	if err != nil {
-		return nil, err
-	}
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
+	if m.Paused() {
+		if stopped, err := p.stopped(ctx, store, f); !stopped {
+			return &m, err
+		}
+	}
+
 	connected := func(machine string) bool { _, absent := f.absent[machine]; return !absent }
+	erases := func(x Machine) bool { _, placed := m.Machines[x.Name]; return placed && !x.Stalled }
 	switch {
-	case m.Paused() && len(registered) > 0, m.Deleted && slices.ContainsFunc(slices.Collect(maps.Keys(m.Machines)), connected):
+	case m.Deleted && slices.ContainsFunc(f.connected, erases):
 		return &m, nil
 	case m.Deleted:
 		return nil, p.ifUnchanged(ctx, name, m, func() error {
@@ -160,9 +166,13 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	if err != nil {
 		return nil, err
 	}
+	known, reports := p.rosters.known[m.ID], p.reports.Of(m.Type, name)
+	f.excused = m.Excused(f.connected, known.servers, reports)
+	f.ring = known.manifest.Ring.Copies > 0
+
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
-	if ids := forgettable(m, c, divided && !p.rosters.covered(m), f.replaceAfter); len(ids) > 0 {
+	if ids := forgettable(m, c, divided && !known.covered(), f.replaceAfter); len(ids) > 0 {
 		return &m, p.forget(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {
@@ -172,6 +182,8 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	}
 	if placed, _ := f.placed(m); c.active > 0 && c.active >= placed {
 		m.Fallback = nil
+	}
+	if working, _ := f.working(m); c.active > 0 && c.active >= working {
 		if m.Challenger && m.Source == nil && !m.Trial.Noted {
 			err = errors.Join(err, p.beginTrial(ctx, r, name, &m))
 		}
@@ -181,6 +193,22 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	}
 	m.Machines = place(m, f, c)
 	return &m, err
+}
+
+// stopped reports whether all servers of a cluster have ended, except those that a stalled agent cannot stop. These
+// withdraw once others have started.
+func (p *planner) stopped(ctx context.Context, store manifest.Store, f fleet) (bool, error) {
+	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
+	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
+	if err != nil || len(nodes) == 0 || len(stalled) == 0 {
+		return err == nil && len(nodes) == 0, err
+	}
+
+	registered, err := store.Registered(ctx)
+	for _, m := range stalled {
+		registered = slices.DeleteFunc(registered, m.Runs)
+	}
+	return err == nil && len(registered) == 0, err
 }
 
 // beginTrial lets a challenger receive updates, and notes the epochs of both models.

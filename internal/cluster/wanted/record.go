@@ -398,7 +398,8 @@ type Machine struct {
 
 	MaxServers int `json:"max_servers,omitempty"` // 0 for the default
 
-	Degraded bool `json:"-"` // whether one of its servers has withdrawn; see MachinesByHealth
+	Degraded bool `json:"-"` // whether it is Stalled, or one of its servers has withdrawn; see MachinesByHealth
+	Stalled  bool `json:"-"` // whether its agent waits for a disk that hangs, and so starts and stops no servers
 }
 
 // Capacity returns how many servers the machine can run.

@@ -26,7 +26,8 @@ type roster struct {
 	at                 time.Time
 	registered, active []coord.Identity     // at that time
 	away               map[string]time.Time // since when, by id
-	covered            bool                 // whether the running members have copies of all their rows
+	servers            manifest.Servers     // the registered ones
+	manifest           manifest.Manifest
 }
 
 // retain forgets the models that are not in a record.
@@ -50,12 +51,12 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 	}
 	r, known := rs.known[m.ID]
 	if !known || !slices.Equal(r.registered, registered) || !slices.Equal(r.active, active) || len(r.away) > 0 && now.Sub(r.at) >= awayPeriod {
-		away, covered, err := readAway(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
+		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
 			return census{}, err
 		}
-		next := roster{now, registered, active, map[string]time.Time{}, covered}
-		for _, id := range away {
+		next := roster{now, registered, active, map[string]time.Time{}, servers, record}
+		for _, id := range record.Away(servers) {
 			next.away[id] = cmp.Or(r.away[id], now)
 		}
 		if r = next; rs.known == nil {
@@ -70,17 +71,17 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 	return c, nil
 }
 
-// covered reports whether, at the last count, a model's running servers had copies of all rows of those that are away.
-func (rs *rosters) covered(m Model) bool { return rs.known[m.ID].covered }
+// covered reports whether the running servers have copies of all rows of those that are away.
+func (r roster) covered() bool { return r.manifest.Dispensable(r.manifest.Away(r.servers)) }
 
-// readAway returns the ids of the members that have no session, and whether the others have copies of their rows.
-func readAway(ctx context.Context, s manifest.Store) (away []string, covered bool, err error) {
+// readRoster returns the registered servers and the manifest.
+func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {
 	servers, err := s.Registered(ctx) // first, so that a server which has just left does not seem to be away
 	if err != nil {
-		return nil, false, err
+		return nil, manifest.Manifest{}, err
 	}
 	record, err := s.Read(ctx)
-	return record.Away(servers), record.Dispensable(record.Away(servers)), err
+	return servers, record.Manifest, err
 }
 
 // readStopped returns the ids of the members that have no session. It returns none while one of this machine's servers

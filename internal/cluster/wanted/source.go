@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -334,13 +333,13 @@ func abandon(ctx context.Context, s manifest.Store, source *Source) (undone bool
 }
 
 // allRegistered reports whether a model has the servers that the connected machines are to run, and no others.
-// Those that have withdrawn get the new model when they return, like those of an absent machine.
+// Those that are excused get the new model when they return, like those of an absent machine.
 func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
-	machines, err := Machines(ctx, s.Coordinator)
+	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
 		return false, err
 	}
-	reports, err := health.Read(ctx, s.Coordinator)
+	registered, err := s.Registered(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -349,10 +348,8 @@ func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error)
 	for _, machine := range machines {
 		placed += m.Machines[machine.Name]
 	}
-	placed -= len(reports.Of(s.Type, s.Name).Withdrawn())
-
-	registered, err := s.Registered(ctx)
-	return err == nil && placed > 0 && len(registered) == placed, err
+	placed -= total(m.Excused(machines, registered, reports.Of(s.Type, s.Name)))
+	return placed > 0 && len(registered) == placed, nil
 }
 
 // export writes a fixed model to its source, and lets its surplus servers stop.

@@ -198,11 +198,11 @@ func (r *run) checkChallenger(t trial) error {
 			continue
 		}
 
-		state := o.State()
-		if state == diagnosis.Ready && !o.Model.Receives { // it gets no copies of the updates yet
+		state := o.Unready()
+		if state == "" && !o.Model.Receives { // it gets no copies of the updates yet
 			state = "it is starting"
 		}
-		if state != diagnosis.Ready {
+		if state != "" {
 			return errors.New("nothing was changed, because the challenger of " + t.Name + " is not ready: " + activity.Visible(state, 1000))
 		}
 	}

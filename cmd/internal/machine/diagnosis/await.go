@@ -179,11 +179,14 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 		if f := o.Failure(); f != nil && !o.Model.Paused() && (fallback == nil || !fallback.Keeps && len(o.actives) > 0) {
 			return "", fmt.Errorf("the server %s does not start, and is tried again every minute: %s\n%s", f.ID, f.Error, f.Output)
 		}
-		if state, _ := o.Pending(); o.Model.Deleted {
+		if state, do := o.unfinished(); o.Model.Deleted {
 			return o.explain(state), nil
 		} else if state != "" {
-			state = fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers)
-			return o.explain(state), nil
+			state = o.explain(fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers))
+			if absent := o.absent(); len(absent) > 0 && do == startOrRemove(absent[0]) {
+				state += "; " + do
+			}
+			return state, nil
 		}
 		if err := w.answers(ctx, o); err != nil {
 			return o.explain(err.Error()), nil

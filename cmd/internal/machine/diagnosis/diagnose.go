@@ -234,7 +234,7 @@ func Departure(r wanted.Record, name string, machines []wanted.Machine) (what, d
 	const wait = "wait, and see jubatus model list"
 	switch d, uses := r.Leaving[name], r.Hosts(name); {
 	case !d.Gone && !d.Drained && !slices.ContainsFunc(machines, func(m wanted.Machine) bool { return m.Name == name }):
-		return "waiting for it to return", "start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(name)
+		return "waiting for it to return", startOrRemove(name)
 	case d.Obstacle != "":
 		return "its member cannot move yet: " + d.Obstacle, "start the other machines"
 	case len(uses) > 0:

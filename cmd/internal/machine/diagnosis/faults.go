@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // This file interprets the reports of servers that run, but cannot do all of their work.
@@ -52,12 +53,39 @@ func (o Observation) excused() []string {
 	return slices.Sorted(maps.Keys(o.Withdrawn()))
 }
 
+// countExcused returns how many of the servers that the connected machines are to run are excused. That includes those
+// of a stalled agent.
+func (o Observation) countExcused() (n int) {
+	if len(o.actives) == 0 {
+		return 0
+	}
+
+	// A withdrawal may so far show only in a server's status, which names no machine.
+	reported := o.reports.Withdrawn()
+	for _, addr := range o.excused() {
+		if !slices.ContainsFunc(reported, func(r health.Report) bool { return r.Server.Addr() == addr }) {
+			n++
+		}
+	}
+	for _, servers := range o.Model.Excused(o.machines, o.registered, reported) {
+		n += servers
+	}
+	return n
+}
+
 // away returns the ids of the members that are neither registered nor excused.
 func (o Observation) away() []string {
 	excused := o.excused()
 	return slices.DeleteFunc(o.manifest.Away(o.registered), func(id string) bool {
-		return slices.Contains(excused, o.manifest.Roster[id].Address)
+		addr := o.manifest.Roster[id].Address
+		stalled := slices.ContainsFunc(o.stalled(), func(m wanted.Machine) bool { return m.Hosts(addr) })
+		return slices.Contains(excused, addr) || stalled && len(o.actives) > 0
 	})
+}
+
+// stalled returns the machines whose agents wait for their disks.
+func (o Observation) stalled() []wanted.Machine {
+	return slices.DeleteFunc(slices.Clone(o.machines), func(m wanted.Machine) bool { return !m.Stalled })
 }
 
 // diagnoseExcused returns the problem of a withdrawn server that this machine cannot call, and its solution, or nothing.
@@ -94,6 +122,12 @@ func (o Observation) faults() (faults []activity.Risk) {
 	withdrawn := o.Withdrawn()
 	for _, addr := range slices.Sorted(maps.Keys(withdrawn)) {
 		add(withdrawal(addr, withdrawn[addr]), awaitReturn)
+	}
+
+	for _, m := range o.stalled() {
+		if o.Model.Machines[m.Name] > 0 {
+			add("the machine "+m.Name+" starts and stops no servers, because writes to its disk hang", repairHungDisk)
+		}
 	}
 	return faults
 }

@@ -22,7 +22,7 @@ func TestFaults(t *testing.T) {
 	missesB := health.Report{Server: serverA.Identity, Unreachable: map[string]string{addrB: "timeout"}}
 	runs := health.Report{Server: serverB.Identity}
 	hangs := health.Report{Server: serverB.Identity, Disk: health.Hung}
-	withdrawn := health.Report{Server: serverB.Identity, Withdrawn: "a cause"}
+	withdrawn := health.Report{Server: serverB.Identity, Machine: "b", Withdrawn: "a cause"}
 
 	for name, test := range map[string]struct {
 		reports            health.Reports

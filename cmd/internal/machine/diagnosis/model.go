@@ -27,15 +27,31 @@ func (o Observation) State() string {
 	return state
 }
 
+// Unready is like State, but returns nothing if the model works, even if it does so without the servers of faulty machines.
+func (o Observation) Unready() string {
+	if state, _ := o.unfinished(); state != "" {
+		return o.explain(state)
+	}
+	what, _ := o.diagnoseRegistered()
+	return what
+}
+
+// diagnoseRegistered returns the first problem of the registered servers that were asked, and its solution.
+func (o Observation) diagnoseRegistered() (what, do string) {
+	for _, s := range o.registered {
+		if what, do := o.diagnoseServer(s); what != "" && o.answers[s.Identity.Addr()].asked() {
+			return what, do
+		}
+	}
+	return "", ""
+}
+
 func (o Observation) stateWithRemedy() (state, remedy string) {
 	if state, remedy := o.Pending(); state != "" {
 		return o.explain(state), remedy
 	}
-	for _, s := range o.registered {
-		addr := s.Identity.Addr()
-		if what, remedy := o.diagnoseServer(s); what != "" && o.answers[addr].asked() {
-			return what, remedy
-		}
+	if what, remedy := o.diagnoseRegistered(); what != "" {
+		return what, remedy
 	}
 	for _, addr := range o.excused() {
 		if what, remedy := o.diagnoseExcused(addr); what != "" {
@@ -51,7 +67,28 @@ func (o Observation) stateWithRemedy() (state, remedy string) {
 
 // Pending returns how a model's servers differ from those that are wanted, and what to do if that
 // lasts. Both are empty if they do not differ.
-func (o Observation) Pending() (state, do string) {
+func (o Observation) Pending() (state, do string) { return o.pending(0) }
+
+// unfinished returns what a command still has to wait for, or nothing. That is as in Pending, except for the servers of
+// absent machines if the others work without them. These follow the change when they return.
+func (o Observation) unfinished() (state, do string) {
+	expected := 0
+	if o.worksWithoutAway() {
+		for _, name := range o.absent() {
+			expected += o.Model.Machines[name]
+		}
+	}
+	return o.pending(expected)
+}
+
+// worksWithoutAway reports whether the active servers can answer all calls.
+func (o Observation) worksWithoutAway() bool {
+	hasAllRows := o.manifest.Ring.Copies == 0 || o.manifest.Covered(o.registered.Has)
+	return len(o.actives) > 0 && hasAllRows
+}
+
+// pending is Pending, but does not wait for an expected number of servers on absent machines.
+func (o Observation) pending(expected int) (state, do string) {
 	const wait = "wait, and see the logs of the machines if this does not end"
 	m, absent := o.Model, o.absent()
 	placed, leaving := 0, false
@@ -59,9 +96,9 @@ func (o Observation) Pending() (state, do string) {
 		_, leaves := o.leaving[machine.Name]
 		placed, leaving = placed+m.Machines[machine.Name], leaving || leaves && m.Machines[machine.Name] > 0
 	}
-	excused := len(o.excused())
-	registered := len(o.registered) + excused
-	active := len(o.actives) + excused
+	working := placed - o.countExcused()
+	registered, active := len(o.registered), len(o.actives)
+	lacksMachine := placed+expected < m.Servers
 	blocked, unblock := o.blocked()
 	switch f := o.Failure(); {
 	case m.ID == "":
@@ -77,21 +114,26 @@ func (o Observation) Pending() (state, do string) {
 		return blocked, unblock
 	case m.Source != nil:
 		return o.pendingSource(wait)
-	case placed < m.Servers && len(absent) > 0:
-		return "waiting for the machine " + strings.Join(absent, ", "),
-			"start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(absent[0])
-	case placed < m.Servers && active == placed:
+	case lacksMachine && len(absent) > 0:
+		return "waiting for the machine " + strings.Join(absent, ", "), startOrRemove(absent[0])
+	case lacksMachine && active == working:
 		return "waiting for a machine with room for its servers", "wait, add a machine, or use jubatus model scale"
-	case active < m.Servers:
+	case lacksMachine, active < min(working, m.Servers):
 		return "starting servers", wait
 	case leaving:
 		return "moving servers", wait
-	case placed != m.Servers || registered != placed || active != placed:
+	case working > m.Servers && len(absent) > 0 && o.manifest.Ring.Copies > 0:
+		return "retiring servers, whose rows cannot move without the machine " + strings.Join(absent, ", "), startOrRemove(absent[0])
+	case working > m.Servers || registered != working || active != working:
 		return "retiring servers", wait
 	case len(absent) == 0 && len(o.away()) > 0:
 		return "retiring servers", wait // one has not finished leaving
 	}
 	return "", ""
+}
+
+func startOrRemove(machine string) string {
+	return "start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(machine)
 }
 
 func notStarting(f *visor.Child) string {

@@ -91,6 +91,7 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 		}
 	}
 
+	machines = wanted.ByHealth(machines, reports)
 	all := make([]Observation, len(clusters))
 	for i, cluster := range clusters {
 		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: tree, Type: cluster.Type, Name: cluster.Name}); err != nil {

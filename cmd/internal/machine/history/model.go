@@ -72,7 +72,9 @@ func (m Model) owner() (wanted.Machine, bool) {
 func (m Model) changing() bool {
 	placed := 0
 	for _, machine := range m.holders() {
-		placed += m.Machines[machine.Name]
+		if !machine.Degraded { // whose surplus servers stay until the fault has ended
+			placed += m.Machines[machine.Name]
+		}
 	}
 	return m.Paused() || m.Source != nil || placed > m.Servers
 }
