@@ -34,9 +34,16 @@ func (n *Node) addWatchdog() {
 
 // contents returns what the watchdog reports of the node's data.
 func (n *Node) contents() (c watchdog.Contents) {
+	if store := n.waiting(); store != nil {
+		c.Predictions = store.Size() > 0
+	}
+
 	n.model.RLock()
 	defer n.model.RUnlock()
 	c.Model = n.common
+	if n.durable != nil {
+		c.Acknowledged = n.cluster.member.Writes.Acknowledged(n.durable.Updates())
+	}
 	return c
 }
 

@@ -139,7 +139,7 @@ func (r *recorder) outdate(ctx context.Context) error {
 func (r *recorder) Updated() bool {
 	r.Model.RLock()
 	defer r.Model.RUnlock()
-	return r.updated > r.since || r.begin > r.since
+	return r.updated.Load() > r.since || r.begin > r.since
 }
 
 // Imported reports whether the model is still the one that a standalone server, or one of another

@@ -34,13 +34,15 @@ type recorder struct {
 	// Set by open.
 	journal *journal.Log
 	runs    []run  // the earlier ones
+	run     uint64 // the id of this one
 	begin   uint64 // the first change of this run
 
 	// Guarded by Model.
-	head    []byte // memory of record
-	clock   clock
-	since   uint64 // the first change after the model was cleared last
-	updated uint64 // the record after the last call of this run
+	head  []byte // memory of record
+	clock clock
+	since uint64 // the first change after the model was cleared last
+
+	updated atomic.Uint64 // the record after the last call of this run; changed under Model
 
 	sent     atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
 	joined   atomic.Bool // whether this run has received the result of a MIX
@@ -61,6 +63,10 @@ func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	r.calls.Store(rand.Uint64())
 	if r.runs, err = runsBefore(r.Dir, next); err == nil {
 		r.journal, err = journal.Open(r.Dir, next, r.Sync)
+	}
+	if err == nil {
+		r.run = r.journal.Run()
+		r.Writes.Committed(r.run, 0)
 	}
 	return err
 }
@@ -148,7 +154,7 @@ func (r *recorder) Changed(c engine.Change) {
 		r.record(c)
 	}
 	if c.Method != "" { // so the model is locked
-		r.updated = r.journal.Stats().Next
+		r.updated.Store(r.journal.Stats().Next)
 	}
 }
 
@@ -224,11 +230,13 @@ func (c *clock) read(now func() time.Time, committed bool) int64 {
 // Commit returns when all changes are as safe as Options.Sync demands.
 func (r *recorder) Commit() error {
 	defer r.Writes.End(r.Writes.Begin())
+	updated := r.updated.Load()
 	files.Await(r.Dir)
 
 	if err := r.required(r.journal.Commit()); err != nil {
 		return refuse(err)
 	}
+	r.Writes.Committed(r.run, max(updated, r.begin)-r.begin)
 	return nil
 }
 

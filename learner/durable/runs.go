@@ -67,7 +67,9 @@ func (r *recorder) runsUntil(next uint64) []run {
 func (r *recorder) Own() changes.Set { return changesOf(r.runsUntil(r.journal.Stats().Next)) }
 
 // Updates is like Own, but may leave out the records of MIX after the last call. The model is locked.
-func (r *recorder) Updates() changes.Set { return changesOf(r.runsUntil(max(r.updated, r.begin))) }
+func (r *recorder) Updates() changes.Set {
+	return changesOf(r.runsUntil(max(r.updated.Load(), r.begin)))
+}
 
 // needed returns the first record that must be kept, if the oldest checkpoint needs those from
 // a number on: the first that a model may lack which this server takes in the future, or that

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
 // Path is the directory of the reports. Each is an ephemeral node, whose name is the identity of its server.
@@ -38,6 +39,18 @@ type Report struct {
 
 	// Standby is set if the server could become active without the data of any other one. Earlier releases never set it.
 	Standby bool `json:"standby,omitempty"`
+
+	// Acknowledged has the updates that a withdrawn server has acknowledged. It is nil if these are not known, or if the
+	// server has other data that MIX does not share.
+	Acknowledged *Updates `json:"acknowledged,omitempty"`
+	// Mixed has those updates of the withdrawn servers that are in this server's model. It is nil if that is not known.
+	Mixed *Updates `json:"mixed,omitempty"`
+}
+
+// Updates are some updates of a model in one epoch.
+type Updates struct {
+	Epoch   uint64      `json:"epoch"`
+	Changes changes.Set `json:"changes,omitempty"`
 }
 
 // Disk is the condition of a server's disk. It is empty if writes are prompt.
@@ -121,4 +134,17 @@ func (all Reports) Withdrawn() Reports {
 // Has reports whether a server has a report.
 func (all Reports) Has(server coord.Identity) bool {
 	return slices.ContainsFunc(all, func(r Report) bool { return r.Server == server })
+}
+
+// Shared reports whether a withdrawn server of a model is known to have nothing that is missing without it. That is
+// so if another server has all its updates, or a model that has replaced them.
+func (all Reports) Shared(withdrawn Report) bool {
+	own := withdrawn.Acknowledged
+	return own != nil && slices.ContainsFunc(all, func(other Report) bool {
+		if other.Mixed == nil || other.Withdrawn != "" || other.Disk == Hung {
+			return false
+		}
+		has := changes.Model{Clears: other.Mixed.Epoch, Changes: other.Mixed.Changes}
+		return has.Covers(changes.Floor{Clears: own.Epoch, Changes: own.Changes})
+	})
 }

@@ -109,9 +109,8 @@ func (r *round) reportDrained(ctx context.Context, record Record) error {
 		return nil
 	}
 	return Update(ctx, r.c, func(now *Record) error {
-		if d, leaves := now.Leaving[name]; leaves && len(now.Uses(name)) == 0 {
-			d.Drained, r.drained = true, time.Now()
-			now.Leaving[name] = d
+		if now.markDrained(name) {
+			r.drained = time.Now()
 		}
 		return nil
 	})
@@ -120,13 +119,44 @@ func (r *round) reportDrained(ctx context.Context, record Record) error {
 // depart takes the next step for each machine that is leaving.
 func (p *planner) depart(ctx context.Context, r Record, machines []Machine) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(r.Leaving)) {
-		if d := r.Leaving[name]; len(r.Staying(machines)) > 0 && (d.Drained || d.Gone) {
-			if failed := p.remove(ctx, r, name, machines); failed != nil {
-				err = errors.Join(err, fmt.Errorf("the machine %s: %w", name, failed))
-			}
+		var failed error
+		switch d := r.Leaving[name]; {
+		case len(r.Staying(machines)) == 0:
+		case d.Drained || d.Gone:
+			failed = p.remove(ctx, r, name, machines)
+		case slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name && m.Stalled }):
+			failed = p.drainStalled(ctx, r, name, machines)
+		}
+		if failed != nil {
+			err = errors.Join(err, fmt.Errorf("the machine %s: %w", name, failed))
 		}
 	}
 	return err
+}
+
+// drainStalled is reportDrained for a machine whose agent cannot do that.
+func (p *planner) drainStalled(ctx context.Context, r Record, name string, machines []Machine) error {
+	if len(r.Uses(name)) > 0 {
+		return nil
+	}
+	if done, err := p.forgotten(ctx, r, r.Leaving[name], r.Staying(machines)); !done {
+		return err
+	}
+	return Update(ctx, p.c, func(now *Record) error {
+		now.markDrained(name)
+		return nil
+	})
+}
+
+// markDrained records that nothing is left on a machine, unless it stays or is in use again. It reports whether it has.
+func (r Record) markDrained(machine string) bool {
+	d, leaves := r.Leaving[machine]
+	if !leaves || len(r.Uses(machine)) > 0 {
+		return false
+	}
+	d.Drained = true
+	r.Leaving[machine] = d
+	return true
 }
 
 // forgotten reports whether no roster has a server of a machine that is gone. Their sessions can outlast the

@@ -139,7 +139,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	}
 
 	r := &round{Keeper: k, c: c, view: view, agent: agent, reread: reread, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
-	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
+	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}, forgot: map[string]time.Time{}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	reports := c.Watch(ctx, health.Path)
 	tick := time.NewTicker(period)
@@ -193,6 +193,7 @@ func (r *round) run(ctx context.Context) error {
 	if !r.c.Session().Valid { // the others may only be absent for this machine
 		r.current = false
 		r.planner.absent, r.planner.rosters.known = nil, nil
+		clear(r.planner.forgot)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundLimit)
@@ -267,6 +268,9 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		}
 	}
 	stranded, err := r.stranded(ctx, record, own)
+	for i, s := range own {
+		own[i].Forgotten = r.forgotten(s, record.Models[s.Name])
+	}
 	err = errors.Join(err, r.forgetDeleted(ctx, record, own))
 	if len(own) == 0 {
 		err = errors.Join(err, r.reportDrained(ctx, record))
@@ -343,6 +347,14 @@ func (r *round) describe(ctx context.Context, s *Server) error {
 	since := r.ids[s.Name].since
 	s.Outdated = !since.IsZero() && s.Age > time.Since(since)
 	return err
+}
+
+// forgotten reports whether a server has withdrawn, and was no member of its model at the last count.
+func (r *round) forgotten(s Server, m Model) bool {
+	known, counted := r.planner.rosters.known[m.ID]
+	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
+		return report.Server.String() == s.ID && !known.manifest.Has(report.ID)
+	})
 }
 
 // stranded returns the names of the models with a member that is away and has its disk on this machine.

@@ -34,6 +34,7 @@ type planner struct {
 	rosters *rosters
 	reports health.Reports       // as read with the record
 	absent  map[string]time.Time // by machine
+	forgot  map[string]time.Time // when spare has taken its first step, by the id of a model
 }
 
 // plan makes the next change of each model.
@@ -187,6 +188,9 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		if m.Challenger && m.Source == nil && !m.Trial.Noted {
 			err = errors.Join(err, p.beginTrial(ctx, r, name, &m))
 		}
+	}
+	if done, failed := p.spare(ctx, store, &m, f, c, now); done {
+		return &m, errors.Join(err, failed)
 	}
 	if machine := exporter(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}

@@ -25,6 +25,7 @@ type Server struct {
 	// The keeper sets these.
 	Registered, Active bool
 	Outdated           bool // it was started for another model with the name, or with another configuration
+	Forgotten          bool // it has withdrawn, and is not in the roster
 	Others             int  // active servers of its cluster on any machine
 }
 
@@ -83,7 +84,11 @@ func steps(r Record, machine string, own []Server, stranded map[string]bool) (al
 			continue // its values have not been exported
 		case len(servers) > want:
 			last := servers[len(servers)-1]
-			if last.Others < m.Servers || !last.Active && !last.Failed && last.Age < patience {
+			if i := slices.IndexFunc(servers, func(s Server) bool { return s.Forgotten }); i >= 0 {
+				last = servers[i]
+			}
+			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < patience
+			if last.Others < m.Servers || joining {
 				continue // it may have the only copy of the model, or updates to share
 			}
 			step.Verb, step.ID = Retire, last.ID

@@ -1,10 +1,15 @@
 package model
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -92,4 +97,70 @@ func (r *run) membersOn(s site, machine string, d wanted.Departure, store manife
 	registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == d.Host })
 	ids, all = d.Members(now.Manifest, registered)
 	return ids, all, nil
+}
+
+// reportDelay is how long the servers of a model may need to report which updates of a withdrawn one they have.
+const reportDelay = 3 * time.Second
+
+// checkFaulty returns an error if a machine is degraded and may have the only copy of some data, which could not move.
+func (r *run) checkFaulty(s site, m machine) error {
+	for end := time.Now().Add(reportDelay); ; time.Sleep(reportDelay / 10) {
+		names, err := r.immovable(r.ctx, s.record, m.Name)
+		if err != nil || len(names) == 0 {
+			return err
+		}
+		if time.Now().After(end) {
+			return errors.New("nothing was changed, because " + repairOrGiveUp(m.Name, names))
+		}
+	}
+}
+
+// faultAdvice is checkFaulty for a removal that has begun. It returns an addition to the state of that.
+func (r *run) faultAdvice(ctx context.Context, record wanted.Record, machine string) string {
+	names, _ := r.immovable(ctx, record, machine) // the caller reports a service that does not answer
+	if len(names) == 0 {
+		return ""
+	}
+	return "; " + repairOrGiveUp(machine, names)
+}
+
+func repairOrGiveUp(machine string, models []string) string {
+	return fmt.Sprintf("the machine %s has a fault, and may have data of %s that no other one has. Repair it; see jubatus cluster check. "+
+		"Or give these data up, and stop it afterwards: jubatus machine remove --gone %s", machine, strings.Join(models, ", "), shell.Quote(machine))
+}
+
+// immovable returns the names of the models that may have data only on a machine, if that is degraded.
+func (r *run) immovable(ctx context.Context, record wanted.Record, name string) (names []string, err error) {
+	machines, err := wanted.Machines(ctx, r.c)
+	if err != nil {
+		return nil, err
+	}
+	reports, err := health.Read(ctx, r.c)
+	if err != nil {
+		return nil, err
+	}
+	machines = wanted.ByHealth(machines, reports)
+	i := slices.IndexFunc(machines, func(m wanted.Machine) bool { return m.Name == name && m.Degraded })
+	if i < 0 {
+		return nil, nil
+	}
+
+	for _, cluster := range slices.Sorted(maps.Keys(record.Models)) {
+		m := record.Models[cluster]
+		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: cluster}
+		registered, err := store.Registered(ctx)
+		if err != nil {
+			return nil, err
+		}
+		now, err := store.Read(ctx)
+		if err != nil {
+			return nil, err
+		}
+
+		h := wanted.Holdings{Manifest: now.Manifest, Registered: registered, Reports: reports.Of(m.Type, cluster)}
+		if !m.Deleted && h.Immovable(m, machines[i]) {
+			names = append(names, record.Name(m.Type, cluster))
+		}
+	}
+	return names, nil
 }

@@ -30,6 +30,7 @@ type machine struct {
 
 	agent   string // empty if it is absent
 	slot    string // empty if it is absent and has no member
+	faulty  bool   // whether it is connected, but degraded
 	revoked bool
 	expired bool // whether its certificate has expired
 }
@@ -46,7 +47,7 @@ func (r *run) site(ctx context.Context) (s site, err error) {
 	if s.record, err = wanted.Read(ctx, r.c); err != nil {
 		return s, err
 	}
-	if s.connected, err = wanted.Machines(ctx, r.c); err != nil {
+	if s.connected, err = wanted.MachinesByHealth(ctx, r.c); err != nil {
 		return s, err
 	}
 	if s.certs, err = issued.List(ctx, r.c); err != nil {
@@ -76,6 +77,7 @@ func (s site) machines() []machine {
 	for _, c := range s.connected {
 		m := byName[c.Name]
 		m.Address, m.Release, m.agent, m.slot = host(c.Agent), cmp.Or(c.Release, "1.3.0"), c.Agent, c.Slot
+		m.faulty = c.Degraded
 		byName[c.Name] = m
 	}
 	all := []machine{}

@@ -80,7 +80,7 @@ func (r *run) removeMachine(o *removeOptions) error {
 		return err
 	}
 	r.printf("removed the machine %s at %s\n", m.Name, m.Address)
-	if !gone {
+	if !gone || m.faulty {
 		r.printf("Stop jubatus up there. The cluster no longer needs its directory.\n")
 	}
 	return nil
@@ -114,7 +114,7 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
 		m = all[0]
-		if !gone || m.revoked && time.Now().After(end) {
+		if !gone || m.faulty || m.revoked && time.Now().After(end) {
 			return s, m, nil
 		}
 		if m.agent == "" {
@@ -124,7 +124,8 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 			continue
 		}
 		if _, err := r.children(m); err == nil && !m.revoked || time.Now().After(end) {
-			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first", m.Name)
+			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first. "+
+				"If that fails, stop the machine, and use --gone again", m.Name)
 		}
 	}
 }
@@ -185,9 +186,12 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 		more, err := r.checkUnmanaged(s, m.Name, d)
 		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses+more, m.Name, m.Address), err
 	}
+	if err := r.checkFaulty(s, m); err != nil {
+		return "", err
+	}
 	children, err := r.children(m)
-	if err != nil {
-		return "", fmt.Errorf("the machine %s does not answer: %w. If it will never return, use --gone", m.Name, err)
+	if err != nil && !m.faulty { // the agent of a faulty machine may wait for its disk
+		return "", fmt.Errorf("the machine %s does not answer: %w. If it will never return, stop it, and use --gone", m.Name, err)
 	}
 	for _, c := range children {
 		if !s.record.Has(c.Type, c.Name) {
@@ -295,7 +299,7 @@ func (r *run) awaitRemoval(m machine) error {
 			}
 			what, _ := diagnosis.Departure(record, m.Name, connected)
 			if thorough {
-				obstacles = r.obstacles(ctx, record.Uses(m.Name))
+				obstacles = r.obstacles(ctx, record.Uses(m.Name)) + r.faultAdvice(ctx, record, m.Name)
 			}
 			return what + obstacles, nil
 		}

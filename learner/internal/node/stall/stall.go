@@ -2,11 +2,13 @@
 package stall
 
 import (
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
 const (
@@ -18,7 +20,7 @@ const (
 )
 
 // Tracker knows the pending writes that keep a server from working. Its methods may be called concurrently.
-// Begin and End do nothing if it is nil.
+// Begin, End and Committed do nothing if it is nil.
 type Tracker struct {
 	begun chan struct{}
 
@@ -26,6 +28,8 @@ type Tracker struct {
 	last     Write
 	pending  map[Write]time.Time
 	lastSlow time.Time // when a slow write has last ended
+
+	run, committed uint64 // see Committed
 }
 
 // Write identifies a pending write.
@@ -62,6 +66,30 @@ func (t *Tracker) End(w Write) {
 		t.lastSlow = time.Now()
 	}
 	delete(t.pending, w)
+}
+
+// Committed records that the journal has the first n changes of the server's present run.
+func (t *Tracker) Committed(run, n uint64) {
+	if t == nil {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.run = run
+	t.committed = max(t.committed, n)
+}
+
+// Acknowledged returns a server's updates without those whose callers still wait for the disk.
+func (t *Tracker) Acknowledged(updates changes.Set) changes.Set {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	acknowledged := maps.Clone(updates)
+	if n := acknowledged[t.run]; n > t.committed {
+		acknowledged[t.run] = t.committed
+	}
+	return acknowledged
 }
 
 // Begun returns a channel that receives after a write has begun, so that an idle server needs no timer.

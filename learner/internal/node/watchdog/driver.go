@@ -84,7 +84,7 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 
 	wait.Wake(d.wantProbes)
 	wait.Wake(d.wantSurvey)
-	d.survey.Load().describe(&own, facts.Manifest)
+	d.survey.Load().describe(&own, facts.Manifest, others)
 	if d.diskFault || slices.ContainsFunc(others, needsComparison) {
 		wait.Wake(d.wantWrite)
 	}

@@ -1,0 +1,121 @@
+package wanted
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+)
+
+// A server of a degraded machine cannot leave by itself. If the model no longer wants it, and the other servers have all its
+// data, the planner removes it in two steps. First the roster forgets it, after which it refuses updates. Then its
+// machine loses it, unless a later report shows an update from just before.
+
+// spareDelay is the time between these steps. It is longer than a server needs to report an update.
+const spareDelay = 3 * time.Second
+
+// Holdings say where the data of a model are.
+type Holdings struct {
+	Manifest   manifest.Manifest
+	Registered manifest.Servers
+	Reports    health.Reports // of the model
+}
+
+// away returns the ids of the members on a machine that have no session.
+func (h Holdings) away(machine Machine) []string {
+	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
+	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
+}
+
+// Dispensable reports whether other servers are known to have all data of those on a machine that have no session.
+func (h Holdings) Dispensable(machine Machine) bool {
+	if h.Manifest.Ring.Copies > 0 {
+		return h.Manifest.Covered(h.Registered.Has)
+	}
+
+	unknown := h.away(machine)
+	for _, r := range h.Reports.Withdrawn() {
+		switch {
+		case !machine.Sent(r):
+		case h.Reports.Shared(r):
+			unknown = slices.DeleteFunc(unknown, func(id string) bool { return id == r.ID })
+		case r.Acknowledged != nil: // even if it is no longer a member
+			return false
+		}
+	}
+	return len(unknown) == 0
+}
+
+// Immovable reports whether a model may have data that are only on a degraded machine, and cannot leave it.
+func (h Holdings) Immovable(m Model, machine Machine) bool {
+	placed := m.Machines[machine.Name]
+	if placed == 0 && len(h.away(machine)) == 0 {
+		return false
+	}
+
+	// Servers without copies elsewhere keep their sessions.
+	neverWithdraw := m.Fixed() || placed == total(m.Machines)
+	return neverWithdraw || !h.Dispensable(machine)
+}
+
+// spared returns a degraded machine whose servers without a session a model should give up now.
+//
+// That is only necessary if the machine is leaving, or if these own rows, so that no other server could leave without
+// them. Otherwise, they stay until the fault has ended.
+func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
+	working, staying := f.working(m)
+	replaced := staying >= m.Servers && c.registered == working && c.active == working
+	if !replaced || m.Fixed() || m.Source != nil {
+		return Machine{}, false
+	}
+
+	for _, machine := range f.connected {
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.ring)
+		hasServers := f.excused[machine.Name] > 0 || len(h.away(machine)) > 0
+		if inTheWay && hasServers && h.Dispensable(machine) {
+			return machine, true
+		}
+	}
+	return Machine{}, false
+}
+
+// spare takes the next step to give up the servers that spared returns. If done is set, m has changed or must not change.
+func (p *planner) spare(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
+	known := p.rosters.known[m.ID]
+	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
+	since := p.forgot[m.ID]
+	delete(p.forgot, m.ID)
+
+	machine, found := spared(*m, f, c, h)
+	if !found {
+		return false, nil
+	}
+	if len(h.away(machine)) > 0 {
+		return true, p.forget(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+			if h := (Holdings{latest, registered, h.Reports}); h.Dispensable(machine) {
+				return h.away(machine)
+			}
+			return nil
+		})
+	}
+
+	if since.IsZero() {
+		since = now
+	}
+	if now.Sub(since) < spareDelay {
+		p.forgot[m.ID] = since
+		return true, nil
+	}
+
+	p.Log.Info(fmt.Sprintf("the model %s gives up its servers on the machine %s, whose data the others have", store.Name, machine.Name))
+	m.Machines = maps.Clone(m.Machines)
+	m.Machines[machine.Name] -= f.excused[machine.Name]
+	if m.Machines[machine.Name] == 0 {
+		delete(m.Machines, machine.Name)
+	}
+	return true, nil
+}
