@@ -159,6 +159,9 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 	}
 	children := make([][]visor.Child, len(machines))
 	for i, m := range machines {
+		if m.Stalled { // its agent would not answer
+			continue
+		}
 		calls.Go(func() {
 			children[i], _ = network.Children(ctx, m.Agent) // its servers show that it does not answer
 			for _, o := range all {

@@ -93,13 +93,14 @@ func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wa
 // slowestCopy is the rate, in bytes a second, for which spread waits.
 const slowestCopy = 20 << 20
 
-// spread waits until the other machines of a model have copied its last version. One that fails tries again by itself.
+// spread waits until the other machines of a model have copied its last version. One that fails or is degraded
+// does that later by itself.
 func (a *Agent) spread(ctx context.Context, m Model, size int64) {
 	ctx, cancel := context.WithTimeout(ctx, 2*listLimit+time.Duration(size/slowestCopy)*time.Second)
 	defer cancel()
 	var calls sync.WaitGroup
 	for _, other := range m.holders() {
-		if other.Name != a.Machine {
+		if other.Name != a.Machine && !other.Degraded {
 			calls.Go(func() {
 				_, _ = call[bool](ctx, a.Network, other.Agent, methodReplicate, versions.Request{ID: m.Versions.ID})
 			})
