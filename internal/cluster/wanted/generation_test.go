@@ -1,8 +1,12 @@
 package wanted
 
 import (
+	"errors"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
 
 func TestChangesThatOutdateServers(t *testing.T) {
@@ -25,6 +29,27 @@ func TestChangesThatOutdateServers(t *testing.T) {
 		g = g.after(step.model, now)
 		if g.since.Equal(now) != step.outdates {
 			t.Errorf("%s: servers are outdated since %v", step.name, g.since)
+		}
+	}
+}
+
+func TestAMissedUpdateOutdatesServers(t *testing.T) {
+	c := coordtest.NewFake().Open()
+	defer c.Close()
+	r := &round{c: c, ids: map[string]generation{}}
+	record := Record{Models: map[string]Model{"mail": {ID: "a", Type: "classifier"}}}
+
+	for _, step := range []struct {
+		config   string
+		outdated bool
+	}{{"first", false}, {"first", false}, {"second", true}} {
+		r.session = "an earlier one"
+		err := errors.Join(
+			coord.Prepare(t.Context(), c, "classifier", "mail"),
+			coord.WriteConfig(t.Context(), c, "classifier", "mail", []byte(step.config)),
+			r.followGenerations(t.Context(), record))
+		if since := r.ids["mail"].since; err != nil || since.IsZero() == step.outdated {
+			t.Errorf("%s: servers are outdated since %v: %v", step.config, since, err)
 		}
 	}
 }

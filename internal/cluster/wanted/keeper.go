@@ -138,8 +138,11 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}
 
-	r := &round{Keeper: k, c: c, view: view, agent: agent, reread: reread, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
-	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}, forgot: map[string]time.Time{}}
+	r := &round{
+		Keeper: k, c: c, view: view, agent: agent, reread: reread,
+		ids: map[string]generation{}, starts: lateStarts{}, deleted: map[activity.Cluster]bool{},
+	}
+	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}, suspects: suspects{}, forgot: map[string]time.Time{}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	reports := c.Watch(ctx, health.Path)
 	tick := time.NewTicker(period)
@@ -220,7 +223,7 @@ func (r *round) run(ctx context.Context) error {
 	}
 	record, machines := r.cached()
 	r.directGateway(*record)
-	r.starts.observe(r.Machine.Name, machines, time.Now())
+	r.planner.suspects.observe(machines, time.Now())
 	return errors.Join(r.direct(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
@@ -300,7 +303,8 @@ func (r *round) start(ctx context.Context, s Step, m Model) error {
 	if err != nil {
 		return err
 	}
-	if r.starts.delays(r.Machine.Name, m, len(active), time.Now()) {
+	_, suspected := r.planner.suspects[r.Machine.Name]
+	if r.starts.delays(r.Machine.Name, suspected, m, len(active), time.Now()) {
 		return nil
 	}
 	return r.agent.Do(ctx, s)

@@ -2,46 +2,56 @@ package wanted
 
 import (
 	"cmp"
-	"slices"
+	"maps"
 	"time"
 )
 
+// The reports of a degraded machine end with its servers, so a restart of all servers hides the fault. This file remembers it.
+
 const (
-	// suspicion is how long a machine starts its servers late after it was degraded. Their reports end with them, so a
-	// restart of all servers hides the fault.
+	// suspicion is how long a machine is suspected after it was degraded.
 	suspicion = time.Minute
 	// headStart is how long such a machine waits for another one's server to become active.
 	headStart = 15 * time.Second
 )
 
-// lateStarts decides whether a machine lets others start first. The first server of an empty model is the only one in
-// its roster, so all later ones would wait for it, even if they cannot reach it.
-type lateStarts struct {
-	degraded time.Time            // when the machine was last seen to be so
-	waiting  map[string]time.Time // since when, by the id of a model
-}
+// suspects has the machines that were degraded lately, with the last time at which they were.
+type suspects map[string]time.Time
 
-// observe notes whether a machine is degraded.
-func (l *lateStarts) observe(own string, machines []Machine, now time.Time) {
-	if slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == own && m.Degraded }) {
-		l.degraded = now
+func (s suspects) observe(machines []Machine, now time.Time) {
+	maps.DeleteFunc(s, func(_ string, degraded time.Time) bool { return now.Sub(degraded) >= suspicion })
+	for _, m := range machines {
+		if m.Degraded {
+			s[m.Name] = now
+		}
 	}
 }
 
-// delays reports whether a machine should not start the servers of a model yet, which has a number of active ones.
-func (l *lateStarts) delays(own string, m Model, active int, now time.Time) bool {
-	suspect := now.Sub(l.degraded) < suspicion
-	alone := total(m.Machines) == m.Machines[own]
-	if suspect && !alone && active == 0 {
-		if l.waiting == nil {
-			l.waiting = map[string]time.Time{}
-		}
-		l.waiting[m.ID] = cmp.Or(l.waiting[m.ID], now)
-		if now.Sub(l.waiting[m.ID]) < headStart {
+// all returns the set of their names.
+func (s suspects) all() map[string]bool {
+	names := map[string]bool{}
+	for name := range s {
+		names[name] = true
+	}
+	return names
+}
+
+// lateStarts has the models whose servers a suspected machine has not started yet, with the time since when, by their ids.
+//
+// The first server of an empty model is the only one in its roster, so all later ones wait for it, even if they
+// cannot reach it.
+type lateStarts map[string]time.Time
+
+// delays reports whether a machine should let others start a model first, which has a number of active servers.
+func (l lateStarts) delays(machine string, suspected bool, m Model, active int, now time.Time) bool {
+	alone := total(m.Machines) == m.Machines[machine]
+	if suspected && !alone && active == 0 {
+		l[m.ID] = cmp.Or(l[m.ID], now)
+		if now.Sub(l[m.ID]) < headStart {
 			return true
 		}
 	}
 
-	delete(l.waiting, m.ID)
+	delete(l, m.ID)
 	return false
 }

@@ -158,6 +158,7 @@ func TestSteps(t *testing.T) {
 		"one after the other":    {model(0), []Server{one, server("2", func(s *Server) { s.Stopping = true })}, nil},
 		"not replaced yet":       {Model{Type: "graph", Servers: 1}, []Server{one}, nil},
 		"shares first":           {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
+		"forgotten":              {model(1), []Server{server("1", func(s *Server) { s.Active, s.Forgotten = false, true }), two}, step(Retire, 0, "1")},
 		"failed just now":        {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
 		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},
 		"new configuration":      {Model{Type: "graph", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
@@ -226,5 +227,39 @@ func TestEachMachineHasItsOwnCapacity(t *testing.T) {
 	}
 	if room := (Record{}).Room(machines); room != 58 {
 		t.Errorf("there is room for %d servers", room)
+	}
+}
+
+func TestShrinkingBesideAFault(t *testing.T) {
+	three := counts{"a": 1, "b": 1, "c": 1}
+	oneAway, twoAway := map[string]time.Duration{"x": 0}, map[string]time.Duration{"x": 0, "y": 0}
+	for name, test := range map[string]struct {
+		servers int
+		fault   string // of the machine a
+		ring    bool
+		census  census
+		want    counts
+	}{
+		"the faulty one is the surplus": {2, "withdrawn", false, census{2, 2, oneAway}, three},
+		"a healthy one leaves":          {1, "withdrawn", false, census{2, 2, oneAway}, counts{"a": 1, "b": 1}},
+		"also beside an absent machine": {1, "absent", false, census{2, 2, oneAway}, counts{"a": 1, "b": 1}},
+		"not with rows":                 {1, "withdrawn", true, census{2, 2, oneAway}, three},
+		"unless it is no member":        {1, "withdrawn", true, census{2, 2, nil}, counts{"a": 1, "b": 1}},
+		"not while another one is away": {1, "withdrawn", false, census{2, 2, twoAway}, three},
+		"not while another one joins":   {1, "withdrawn", false, census{2, 1, oneAway}, three},
+		"a degraded machine goes first": {2, "degraded", false, census{3, 3, nil}, counts{"b": 1, "c": 1}},
+	} {
+		f := fleet{load: maps.Clone(three), degraded: map[string]bool{"a": true}, ring: test.ring, replaceAfter: defaultReplaceAfter}
+		switch test.fault {
+		case "withdrawn":
+			f.excused = counts{"a": 1}
+		case "absent":
+			delete(f.load, "a")
+			f.absent = map[string]time.Duration{"a": time.Minute}
+		}
+
+		if got := place(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
 	}
 }

@@ -31,10 +31,11 @@ type planner struct {
 	c    coord.Coordinator
 	view *coord.View
 
-	rosters *rosters
-	reports health.Reports       // as read with the record
-	absent  map[string]time.Time // by machine
-	forgot  map[string]time.Time // when spare has taken its first step, by the id of a model
+	rosters  *rosters
+	suspects suspects
+	reports  health.Reports       // as read with the record
+	absent   map[string]time.Time // by machine
+	forgot   map[string]time.Time // when spare has taken its first step, by the id of a model
 }
 
 // plan makes the next change of each model.
@@ -137,6 +138,10 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		if stopped, err := p.stopped(ctx, store, f); !stopped {
 			return &m, err
 		}
+	}
+
+	if m.Source != nil { // the load needs every server that is placed
+		f.degraded = p.suspects.all()
 	}
 
 	connected := func(machine string) bool { _, absent := f.absent[machine]; return !absent }

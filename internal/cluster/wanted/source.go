@@ -237,10 +237,10 @@ func (k *Keeper) refuse(ctx context.Context, s manifest.Store, m Model, failed e
 // load loads a source into servers that are on hold, and clears that. If it fails, pending reports whether the hold remains.
 func (k *Keeper) load(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
-	if m.Source.Replace {
-		failed = k.awaitHold(ctx, s, file) // so that the old model has every acknowledged update
-	}
-	if failed == nil {
+
+	// The old model then has every acknowledged update. And no server that cannot be reached becomes an owner of rows,
+	// after which it could not withdraw.
+	if failed = k.awaitHold(ctx, s, file); failed == nil {
 		failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file))
 	}
 	if failed == nil {

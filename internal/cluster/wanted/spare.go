@@ -64,8 +64,8 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 
 // spared returns a degraded machine whose servers without a session a model should give up now.
 //
-// That is only necessary if the machine is leaving, or if these own rows, so that no other server could leave without
-// them. Otherwise, they stay until the fault has ended.
+// That is only necessary if the machine is leaving, or if another server is to leave and cannot hand its rows to them.
+// Otherwise, they stay until the fault has ended, because only their reports keep new servers off their machine.
 func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 	working, staying := f.working(m)
 	replaced := staying >= m.Servers && c.registered == working && c.active == working
@@ -73,8 +73,9 @@ func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 		return Machine{}, false
 	}
 
+	rowsMustMove := f.ring && working > m.Servers
 	for _, machine := range f.connected {
-		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.ring)
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || rowsMustMove)
 		hasServers := f.excused[machine.Name] > 0 || len(h.away(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true

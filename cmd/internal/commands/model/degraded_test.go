@@ -1,13 +1,22 @@
 package model
 
 import (
+	"context"
+	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The first machine would plan the changes and keep the versions, but its disk hangs.
@@ -41,4 +50,263 @@ func TestCommandsBesideAWithdrawnServer(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		s.has(l, 5)
 	})
+}
+
+// A hostFault affects the first machine, which would plan the changes.
+type hostFault func(*schedule) (repair func())
+
+func hangDisk(s *schedule) (repair func()) { return sync.OnceFunc(disktest.Hang(s.hosts[0].dir)) }
+
+func closePorts(s *schedule) (repair func()) {
+	s.closed.Store(s.hosts[0])
+	return func() { s.closed.Store(nil) }
+}
+
+func powerOff(s *schedule) (repair func()) {
+	s.hosts[0].stop()
+	return func() {}
+}
+
+// onThreeMachines is like withModel for a model with three servers, which have shared some updates.
+func onThreeMachines(t *testing.T, typ string, test func(*schedule, *ledgertest.Ledger)) {
+	withModel(t, typ, nil, func(s *schedule, l *ledgertest.Ledger) {
+		s.says("3 servers", "scale", "main", "3")
+		s.update(l, saved)
+		s.has(l, saved)
+		time.Sleep(10 * time.Second) // until no connection between servers is left
+		test(s, l)
+	})
+}
+
+// actives returns the addresses of the active servers of main.
+func (s *schedule) actives() (addrs []string) {
+	_, pair := s.pair()
+	all, err := coord.FetchNodes(s.ctx, s.admin, coord.ActivesPath(s.engine.Type, pair.Current))
+	s.check(err)
+	for _, id := range all {
+		addrs = append(addrs, id.Addr())
+	}
+	return addrs
+}
+
+// notice makes the servers of main find a fault.
+func (s *schedule) notice() {
+	for _, addr := range s.actives() {
+		ctx, cancel := context.WithTimeout(s.ctx, 5*time.Second)
+		_, _ = s.network.Call(ctx, addr, health.CheckMethod) // the fault may make it fail
+		cancel()
+	}
+	time.Sleep(15 * time.Second)
+}
+
+// wantHealthy demands that main has n active servers, of which none is on the first machine, and that it learns.
+func (s *schedule) wantHealthy(l *ledgertest.Ledger, n int) {
+	s.t.Helper()
+	active := s.actives()
+	if len(active) != n || slices.ContainsFunc(active, func(addr string) bool { return host(addr) == s.hosts[0].ip }) {
+		s.t.Fatalf("the servers %v are active, want %d healthy ones", active, n)
+	}
+	s.update(l, 3)
+	s.has(l, l.Len())
+}
+
+// withColumn returns a configuration that no earlier model fits.
+func (s *schedule) withColumn(key string) string {
+	rule := fmt.Sprintf(`"converter":{"string_rules":[{"key":%q,"type":"str","sample_weight":"bin","global_weight":"bin"}],`, key)
+	return s.file(strings.Replace(s.engine.Config, `"converter":{`, rule, 1))
+}
+
+func TestChangesBesideAFaultyMachine(t *testing.T) {
+	for i, test := range []struct {
+		name, typ string
+		fault     hostFault
+		noticed   bool
+	}{
+		{"a hung disk that no server has met", "classifier", hangDisk, false},
+		{"closed ports", "recommender", closePorts, true},
+		{"no power", "classifier", powerOff, true},
+		{"a hung disk", "classifier", hangDisk, true},
+		{"a hung disk", "recommender", hangDisk, true},
+		{"closed ports", "classifier", closePorts, true},
+		{"no power", "recommender", powerOff, true},
+	} {
+		if sampled() && i > 2 {
+			return
+		}
+		t.Run(test.typ+" with "+test.name, func(t *testing.T) {
+			onThreeMachines(t, test.typ, func(s *schedule, l *ledgertest.Ledger) {
+				s.challenge()
+				defer test.fault(s)()
+				if test.noticed {
+					s.notice()
+					s.says("answers for main now", "promote", "main", "--yes")
+				}
+				s.says("deleted", "try", "main", "--stop", "--yes", "--wait", "1m")
+
+				for _, key := range []string{"first", "second"} {
+					s.says("the new configuration", "update", "main", "--config", s.withColumn(key), "--yes", "--wait", "1m")
+					l.Drop(0, l.Len())
+					s.wantHealthy(l, 2)
+				}
+
+				for _, n := range []int{2, 1} {
+					s.says("answers", "scale", "main", fmt.Sprint(n), "--wait", "1m")
+					s.wantHealthy(l, n)
+				}
+				s.says("deleted", "delete", "main", "--yes", "--wait", "1m")
+			})
+		})
+	}
+}
+
+// A server that joins just before the load must not become an owner of rows.
+func TestRollbackRestartsServersBesideClosedPorts(t *testing.T) {
+	for _, noticed := range []bool{true, false} {
+		t.Run(fmt.Sprint("noticed=", noticed), func(t *testing.T) {
+			onThreeMachines(t, "recommender", func(s *schedule, l *ledgertest.Ledger) {
+				good := filepath.Join(s.root, "good.jubatus")
+				s.says("saved", "export", "main", good)
+				s.says("the new configuration", "update", "main", "--config", s.withColumn("k"), "--yes", "--keep_for", "0")
+				s.closed.Store(s.hosts[2])
+				if noticed {
+					s.notice()
+				}
+
+				s.says("", "rollback", "main", "--to", good, "--yes", "--wait", "1m")
+				time.Sleep(30 * time.Second)
+				s.update(l, 3)
+				s.has(l, l.Len())
+			})
+		})
+	}
+}
+
+// The faulty server is still a member, which an update of the configuration would end.
+func TestShrinkingBesideAFaultyMachine(t *testing.T) {
+	for _, typ := range []string{"classifier", "recommender"} {
+		for name, fault := range map[string]hostFault{"closed ports": closePorts, "no power": powerOff} {
+			t.Run(typ+" with "+name, func(t *testing.T) {
+				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
+					fault(s)
+					s.notice()
+					s.says("2 servers", "scale", "main", "2", "--wait", "30s")
+					s.wantHealthy(l, 2)
+
+					if l.Keyed && name == "no power" { // the machine may only be cut off, and accept rows
+						s.refuses("machine remove --gone m2", "scale", "main", "1", "--wait", "10s")
+						s.check(s.command(s.ctx, "machine", "remove", "--yes", "--gone", "m2"))
+					}
+					s.says("1 server", "scale", "main", "1", "--wait", "30s")
+					s.wantHealthy(l, 1)
+				})
+			})
+		}
+	}
+}
+
+func TestRemovalOfADegradedMachine(t *testing.T) {
+	for _, typ := range []string{"classifier", "recommender"} {
+		for name, fault := range map[string]hostFault{"a hung disk": hangDisk, "closed ports": closePorts} {
+			t.Run(typ+" with "+name, func(t *testing.T) {
+				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
+					direct := s.callOn(s.hosts[0])
+					defer fault(s)()
+					if name == "a hung disk" {
+						_ = l.Update(direct) // which is in its model, but is never acknowledged
+					}
+					s.notice()
+					s.update(l, saved)
+
+					s.check(s.command(s.ctx, "machine", "remove", "--yes", "--wait", "30s", "m2"))
+					s.wantHealthy(l, 3)
+				})
+			})
+		}
+	}
+}
+
+// callOn returns the calls to the server of main on a machine. Each ends after a second.
+func (s *schedule) callOn(h *simHost) ledgertest.Call {
+	active := s.actives()
+	addr := active[slices.IndexFunc(active, func(addr string) bool { return host(addr) == h.ip })]
+	return func(method string, args ...any) (goldentest.Value, error) {
+		ctx, cancel := context.WithTimeout(s.ctx, time.Second)
+		defer cancel()
+		result, err := s.network.Call(ctx, addr, method, append([]any{"main"}, args...)...)
+		if err != nil {
+			return nil, err
+		}
+		return goldentest.Decode(result)
+	}
+}
+
+func TestRemovalKeepsWhatOnlyADegradedMachineHas(t *testing.T) {
+	const nextStep = "jubatus machine remove --gone m2"
+	refuses := func(s *schedule, text string) {
+		s.t.Helper()
+		err := s.command(s.ctx, "machine", "remove", "--yes", "--wait", "30s", "m2")
+		if !strings.Contains(fmt.Sprint(err), text) || !strings.Contains(err.Error(), nextStep) {
+			s.t.Fatalf("got %v, want %q and the next step", err, text)
+		}
+	}
+	withdrawn := func(t *testing.T, test func(s *schedule, l *ledgertest.Ledger, direct ledgertest.Call, repair func())) {
+		onThreeMachines(t, "classifier", func(s *schedule, l *ledgertest.Ledger) {
+			direct := s.callOn(s.hosts[0])
+			repair := closePorts(s)
+			s.notice()
+			test(s, l, direct, repair)
+		})
+	}
+
+	t.Run("an update", func(t *testing.T) {
+		withdrawn(t, func(s *schedule, l *ledgertest.Ledger, direct ledgertest.Call, _ func()) {
+			s.check(l.Update(direct))
+			time.Sleep(2 * time.Second)
+			refuses(s, "nothing was changed")
+			if r, _ := s.pair(); len(r.Leaving) > 0 {
+				s.t.Errorf("the machines %v are leaving", r.Leaving)
+			}
+
+			s.check(s.command(s.ctx, "machine", "remove", "--yes", "--gone", "m2"))
+			s.has(l, saved)
+		})
+	})
+
+	t.Run("a prediction", func(t *testing.T) {
+		withdrawn(t, func(s *schedule, _ *ledgertest.Ledger, direct ledgertest.Call, _ func()) {
+			_, err := direct("predict", []any{[]any{}, []any{[]any{"x", 1.0}}, []any{}})
+			s.check(err)
+			time.Sleep(2 * time.Second)
+			refuses(s, "nothing was changed")
+		})
+	})
+
+	t.Run("another model", func(t *testing.T) {
+		onThreeMachines(t, "classifier", func(s *schedule, _ *ledgertest.Ledger) {
+			s.says("3 servers", "create", "copy", "--type", "stat", "--servers", "3")
+			closePorts(s)
+			s.notice()
+			refuses(s, "data of copy that")
+		})
+	})
+
+	// The update arrives at any time until the server is forgotten, and refuses it.
+	for delay := time.Duration(0); delay < 2*time.Second; delay += need.Sample(time.Second, 200*time.Millisecond) {
+		t.Run(fmt.Sprint("an update after ", delay), func(t *testing.T) {
+			withdrawn(t, func(s *schedule, l *ledgertest.Ledger, direct ledgertest.Call, repair func()) {
+				s.check(wanted.Update(s.ctx, s.admin, func(r *wanted.Record) error {
+					r.Leaving["m2"] = wanted.Departure{Host: s.hosts[0].ip}
+					return nil
+				}))
+				time.Sleep(delay)
+				if l.Update(direct) == nil {
+					refuses(s, "is not removed yet")
+					repair()
+				}
+
+				s.check(s.command(s.ctx, "machine", "remove", "--yes", "m2"))
+				s.wantHealthy(l, 3)
+			})
+		})
+	}
 }

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -24,6 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/version"
@@ -51,6 +54,7 @@ type world struct {
 	running sync.WaitGroup
 	hosts   []*simHost // changed only while no machine is leaving
 	revoked sync.Map
+	closed  atomic.Pointer[simHost] // the machine whose servers exchange no calls with others, or nil
 
 	mu      sync.Mutex
 	history []string
@@ -238,7 +242,7 @@ func (h *simHost) keep(ctx context.Context) {
 		Erase: h.models().Erase, Saves: h.models(),
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },
 		Files: h.files(), Ensemble: h.world, History: h.versions,
-		Transfer: &fleet.Transfer{Network: h.network, AdvanceIDs: h.advanceIDs},
+		Transfer: &fleet.Transfer{Network: fleet.Network{Dial: h.dial}, AdvanceIDs: h.advanceIDs},
 	}).Run(ctx, c, view, h)
 }
 
@@ -267,6 +271,12 @@ func (h *simHost) Servers(context.Context) (all []wanted.Server, _ error) {
 
 // Do implements wanted.Agent. A third of the servers that are to leave end before they have.
 func (h *simHost) Do(ctx context.Context, step wanted.Step) error {
+	// An agent writes its state before it starts a process, and after it has sent a signal.
+	if step.Verb == wanted.Start {
+		files.Await(h.dir)
+	}
+	defer files.Await(h.dir)
+
 	config, _ := coord.ReadConfig(ctx, h.admin, step.Type, step.Name) // without one, the server fails
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -286,6 +296,14 @@ func (h *simHost) Do(ctx context.Context, step wanted.Step) error {
 	return nil
 }
 
+// dial connects the machine to servers.
+func (h *simHost) dial(ctx context.Context, addr string) (net.Conn, error) {
+	if closed := h.closed.Load(); closed != nil && (h == closed) != (host(addr) == closed.ip) {
+		return nil, syscall.ECONNREFUSED
+	}
+	return h.network.Dial(ctx, addr)
+}
+
 // unstartable is a parameter with which no server starts.
 const unstartable = "0.13"
 
@@ -303,7 +321,7 @@ func (h *simHost) start(typ, name string, fails bool) error {
 	}
 	l, session := nettest.Listen(h.t, port), h.service.Open()
 	n, err := learner.New(learner.Options{
-		Type: typ, Name: name, Program: "server", Addr: h.ip, Port: port, Threads: 2, DataDir: h.models().Dir(typ, name), Listener: l, Dial: h.network.Dial,
+		Type: typ, Name: name, Program: "server", Addr: h.ip, Port: port, Threads: 2, DataDir: h.models().Dir(typ, name), Listener: l, Dial: h.dial,
 		State: filepath.Join(h.folder(typ, name), id), DefaultState: true, DrainTimeout: 13 * time.Second, Log: h.logger(id),
 		Machine: h.name, Coordinator: "fake", Connect: func(context.Context) (coord.Coordinator, error) { return session, nil },
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10},
