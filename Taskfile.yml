@@ -49,7 +49,7 @@ tasks:
       - go test -timeout 30m ./integration/crash
       - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/member ./learner
       - go test -timeout 3h ./integration/sim
-      - go test -run 'TestTorture|TestAnyMachineCanFail' -timeout 90m ./integration/...
+      - go test -run 'TestTorture|TestAnyMachineCanFail|TestDegradedMachines' -timeout 2h ./integration/...
 
   ci:
     desc: Run what CI runs; "task ci -- quick" runs one stage

@@ -21,6 +21,7 @@ type degradable struct {
 	testing.TB
 	machines    []*harness.Machine
 	application *harness.Machine         // has the files of clients
+	options     []string                 // of "jubatus up"
 	clients     map[string]printedClient // by model
 	servers     map[seat]*goclient.Client
 }
@@ -34,8 +35,21 @@ type seat struct {
 // degradableModels are named after their types.
 var degradableModels = []string{"classifier", "recommender"}
 
-// onDegradable runs a scenario in a network of its own.
+// onDegradable runs a scenario with the degradableModels in a network of its own.
 func onDegradable(t testing.TB, scenario func(*degradable)) {
+	onEmptyDegradable(t, nil, func(d *degradable) {
+		for _, model := range degradableModels {
+			d.machines[0].Run(t, "jubatus", "model", "create", model, "--type", model, "--servers", "3")
+			d.clients[model] = printClient(t, d.machines[0], d.application, model)
+			d.dialServers(model)
+		}
+		d.awaitHealth()
+		scenario(d)
+	})
+}
+
+// onEmptyDegradable is like onDegradable, but creates no models. The options are for "jubatus up".
+func onEmptyDegradable(t testing.TB, options []string, scenario func(*degradable)) {
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "iptables", "strace")
 	if !harness.OwnNetwork(t) {
@@ -45,19 +59,13 @@ func onDegradable(t testing.TB, scenario func(*degradable)) {
 	x := harness.StartNetwork(t, 4)
 	d := &degradable{
 		TB: t, machines: x.Machines[:3], application: x.Machines[3],
+		options: slices.Concat(survivorOptions, options),
 		clients: map[string]printedClient{}, servers: map[seat]*goclient.Client{},
 	}
 	var join []string
 	for _, m := range d.machines {
-		join = m.Up(t, append(join, survivorOptions...)...)
+		join = m.Up(t, append(join, d.options...)...)
 	}
-
-	for _, model := range degradableModels {
-		d.machines[0].Run(t, "jubatus", "model", "create", model, "--type", model, "--servers", "3")
-		d.clients[model] = printClient(t, d.machines[0], d.application, model)
-		d.dialServers(model)
-	}
-	d.awaitHealth()
 	scenario(d)
 }
 
@@ -141,7 +149,7 @@ func (d *degradable) labels(m *harness.Machine) (map[string]uint64, error) {
 // share trains a new label on one of the machines besides the victim, and returns how long it takes to reach the other.
 func (d *degradable) share(victim *harness.Machine, label string) time.Duration {
 	d.Helper()
-	healthy := slices.DeleteFunc(slices.Clone(d.machines), func(m *harness.Machine) bool { return m == victim })
+	healthy := d.besides(victim)
 	ctx, cancel := context.WithTimeout(d.Context(), harness.Timeout)
 	defer cancel()
 
@@ -167,8 +175,7 @@ type degradation struct {
 // The faults that also affect etcd spare its leader, so that no session ends for that reason.
 func (d *degradable) degradations() []degradation {
 	leader := d.leader()
-	followers := slices.DeleteFunc(slices.Clone(d.machines), func(m *harness.Machine) bool { return m == leader })
-	slices.SortFunc(followers, func(a, b *harness.Machine) int { return strings.Compare(a.CertifiedName(d.TB), b.CertifiedName(d.TB)) })
+	followers := d.besides(leader)
 	lesser, greater := followers[0], followers[1]
 
 	return []degradation{
@@ -177,6 +184,13 @@ func (d *degradable) degradations() []degradation {
 		{name: "a hung disk", victim: lesser, begin: func() func() { return d.hangDisk(lesser) }},
 		{name: "closed ports", victim: leader, begin: func() func() { return d.closePorts(leader) }},
 	}
+}
+
+// besides returns all machines but one, sorted by their names in the cluster.
+func (d *degradable) besides(one *harness.Machine) []*harness.Machine {
+	others := slices.DeleteFunc(slices.Clone(d.machines), func(m *harness.Machine) bool { return m == one })
+	slices.SortFunc(others, func(a, b *harness.Machine) int { return strings.Compare(a.CertifiedName(d.TB), b.CertifiedName(d.TB)) })
+	return others
 }
 
 // leader returns the machine that has the leader of etcd.
@@ -202,6 +216,13 @@ func (d *degradable) leader() (leader *harness.Machine) {
 	})
 	return leader
 }
+
+func (d *degradable) powerOff(m *harness.Machine) (repair func()) {
+	m.Kill(d.TB)
+	return func() { m.StartUp(d.TB, d.options...) }
+}
+
+func (d *degradable) freeze(m *harness.Machine) (repair func()) { return freeze(d.TB, m) }
 
 func (d *degradable) breakLink(a, b *harness.Machine) (repair func()) {
 	return d.dropPackets(a, "INPUT -s "+b.IP, "OUTPUT -d "+b.IP)

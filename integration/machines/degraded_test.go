@@ -18,13 +18,18 @@ import (
 
 // The servers of a half-broken machine withdraw, the others do all the work, and after the repair they return with
 // all updates. Calls may fail until the withdrawal, but no acknowledged row is ever read wrong.
+// CI breaks only a link, because TestCommandsDuringFaults has the other faults.
 func TestDegradedMachines(t *testing.T) {
 	need.System(t)
 	onDegradable(t, func(d *degradable) {
 		w := d.startWatchedLoad()
 		defer w.stop()
 
-		for _, fault := range d.degradations() {
+		faults := d.degradations()
+		if !need.Torturing() {
+			faults = faults[:1]
+		}
+		for _, fault := range faults {
 			t.Log(time.Now().Format(time.StampMilli), fault.name, "on", fault.victim.IP)
 			repair := fault.begin()
 			d.awaitWithdrawn(fault)

@@ -144,13 +144,18 @@ func (s *survivors) powerOff(m *harness.Machine) (repair func()) {
 }
 
 func (s *survivors) freeze(m *harness.Machine) (repair func()) {
+	s.note("freeze", m)
+	return freeze(s.T, m)
+}
+
+// freeze stops all processes of a machine.
+func freeze(t testing.TB, m *harness.Machine) (repair func()) {
 	signal := func(signal syscall.Signal) {
-		for _, pid := range m.Processes(s.T) {
+		for _, pid := range m.Processes(t) {
 			_ = syscall.Kill(pid, signal) // fails if the process has ended
 		}
 	}
 
-	s.note("freeze", m)
 	signal(syscall.SIGSTOP)
 	return func() { signal(syscall.SIGCONT) }
 }
