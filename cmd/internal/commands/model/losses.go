@@ -115,13 +115,16 @@ func (r *run) checkFaulty(s site, m machine) error {
 	}
 }
 
-// faultAdvice is checkFaulty for a removal that has begun. It returns an addition to the state of that.
-func (r *run) faultAdvice(ctx context.Context, record wanted.Record, machine string) string {
+// nextStep says what to do about a removal that has begun, and meets an obstacle.
+func (r *run) nextStep(ctx context.Context, record wanted.Record, machine string) string {
 	names, _ := r.immovable(ctx, record, machine) // the caller reports a service that does not answer
-	if len(names) == 0 {
-		return ""
+	switch {
+	case record.Leaving[machine].Gone:
+		return "if that lasts, remove the cause"
+	case len(names) > 0:
+		return repairOrGiveUp(machine, names)
 	}
-	return "; " + repairOrGiveUp(machine, names)
+	return "if that lasts, remove the cause, or keep the machine: jubatus machine remove --cancel " + shell.Quote(machine)
 }
 
 func repairOrGiveUp(machine string, models []string) string {

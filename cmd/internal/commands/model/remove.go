@@ -299,7 +299,10 @@ func (r *run) awaitRemoval(m machine) error {
 			}
 			what, _ := diagnosis.Departure(record, m.Name, connected)
 			if thorough {
-				obstacles = r.obstacles(ctx, record.Uses(m.Name)) + r.faultAdvice(ctx, record, m.Name)
+				obstacles = r.obstacles(ctx, record.Uses(m.Name))
+				if obstacles != "" {
+					obstacles += "; " + r.nextStep(ctx, record, m.Name)
+				}
 			}
 			return what + obstacles, nil
 		}
