@@ -53,6 +53,12 @@ func (f Facts) Persists(self Report) bool {
 // Needs reports whether a server that has withdrawn must return in spite of its fault, because no other one answers
 // or is about to.
 func (f Facts) Needs(self Report) bool {
+	// It could not answer under a hold, or if the cluster has continued without it.
+	dropped := !f.Manifest.Has(self.ID) && f.Manifest.OnDisk()
+	if dropped || f.Manifest.Hold != "" {
+		return false
+	}
+
 	isOther := func(id coord.Identity) bool { return id != self.Server }
 	takesOver := func(r Report) bool { return isOther(r.Server) && f.canAnswer(r) }
 	return !slices.ContainsFunc(f.Active, isOther) && !slices.ContainsFunc(f.Reports, takesOver)

@@ -47,6 +47,10 @@ func (f Facts) with(events string) Facts {
 			r.Withdrawn = "a fault"
 			f.Active = without(f.Active, r.Server)
 			f.Registered = without(f.Registered, r.Server)
+		case "forgotten":
+			f.Manifest = f.Manifest.Forget(r.ID)
+		case "held":
+			f.Manifest.Hold = "a file"
 		case "silent":
 			f.Reports = slices.Delete(f.Reports, i, i+1)
 		default:
@@ -121,6 +125,8 @@ func TestNeeds(t *testing.T) {
 		"":                                      false,
 		"1inactive":                             false,
 		"1inactive 2inactive":                   true,
+		"1inactive 2inactive 0forgotten":        false,
+		"1inactive 2inactive 0held":             false,
 		"1inactive 2standby":                    false,
 		"1inactive 2standby 2hung":              true,
 		"1inactive 2standby 2withdrawn":         true,

@@ -165,6 +165,14 @@ func (d *driver) retract(ctx context.Context, stored health.Reports) error {
 
 // decide lets the server withdraw or return if that is due.
 func (d *driver) decide(ctx context.Context, own health.Report, facts health.Facts) error {
+	if own.Disk != "" || own.Withdrawn != "" { // then the cached manifest is no longer updated
+		record, err := d.Member.Store.Read(ctx)
+		if err != nil {
+			return err
+		}
+		facts.Manifest = record.Manifest
+	}
+
 	if own.Withdrawn == "" {
 		if d.timing.ShouldWithdraw(facts.Cause(own) != "", time.Now()) && d.Coordinator.CanSuspend() {
 			return d.withdraw(ctx, own)
