@@ -245,17 +245,5 @@ func forTrials(name string, run func(*operated)) command {
 }
 
 func scaleTo(n int) command {
-	return command{fmt.Sprint("scale to ", n), func(m *operated) {
-		args := []string{"model", "scale", m.Type, fmt.Sprint(n)}
-		if rowsMustMove := m.Keyed && n == 1; !rowsMustMove || m.victim == nil || !m.fault.absent {
-			m.must(args...)
-			return
-		}
-
-		// An absent machine may be cut off, and still accept rows. So the command names both ways to continue.
-		out, err := m.attempt(append(args, "--wait", "1s")...)
-		if err == nil || !strings.Contains(out, "start jubatus up there") || !strings.Contains(out, "jubatus machine remove --gone") {
-			m.Fatalf("rows move without the absent machine, or no next step is named: %v\n%s", err, out)
-		}
-	}}
+	return command{fmt.Sprint("scale to ", n), func(m *operated) { m.must("model", "scale", m.Type, fmt.Sprint(n)) }}
 }

@@ -65,15 +65,21 @@ func (f fleet) working(m Model) (connected, staying int) {
 	return connected, staying
 }
 
+// suffices reports whether the working servers of a model are all active, and enough of them stay, so that others may go.
+func (f fleet) suffices(m Model, c census) bool {
+	working, staying := f.working(m)
+	movable := !m.Fixed() && m.Source == nil
+	return movable && staying >= m.Servers && c.registered == working && c.active == working
+}
+
 // mayShrink reports whether a server of a model could hand over what it has now. expected is the number of those on absent
 // machines. These and the excused ones are not needed for that, unless they own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
-	working, staying := f.working(m)
 	tolerated := expected + total(f.excused)
 	if f.ring {
 		tolerated = 0
 	}
-	return staying >= m.Servers && c.registered == working && c.active == working && len(c.away) <= tolerated
+	return f.suffices(m, c) && len(c.away) <= tolerated
 }
 
 // surplus returns the machine that is to stop a server of a model next. ranked are those that stay, from the emptiest to the fullest.
@@ -168,7 +174,7 @@ func place(m Model, f fleet, c census) map[string]int {
 			next[name]++
 		}
 	}
-	if m.Fixed() || m.Source != nil || !f.mayShrink(m, c, expected) {
+	if !f.mayShrink(m, c, expected) {
 		return next
 	}
 

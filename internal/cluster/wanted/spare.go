@@ -67,15 +67,12 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 // That is only necessary if the machine is leaving, or if another server is to leave and cannot hand its rows to them.
 // Otherwise, they stay until the fault has ended, because only their reports keep new servers off their machine.
 func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
-	working, staying := f.working(m)
-	replaced := staying >= m.Servers && c.registered == working && c.active == working
-	if !replaced || m.Fixed() || m.Source != nil {
+	if !f.suffices(m, c) {
 		return Machine{}, false
 	}
 
-	rowsMustMove := f.ring && working > m.Servers
 	for _, machine := range f.connected {
-		inTheWay := machine.Degraded && (f.leaving[machine.Name] || rowsMustMove)
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.movesRows(m))
 		hasServers := f.excused[machine.Name] > 0 || len(h.away(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
@@ -84,12 +81,40 @@ func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 	return Machine{}, false
 }
 
-// spare takes the next step to give up the servers that spared returns. If done is set, m has changed or must not change.
+// outwaited reports whether the roster of a model should forget its members on absent machines now, because another server
+// is to leave and cannot hand its rows to them. Their machines keep these servers, which join again if they return.
+func outwaited(m Model, f fleet, c census, h Holdings) bool {
+	absent := 0
+	for name, duration := range f.absent {
+		if duration >= reconnect {
+			absent += m.Machines[name]
+		}
+	}
+	onlyAbsent := len(c.away) > 0 && len(c.away) <= absent
+	return onlyAbsent && f.suffices(m, c) && f.movesRows(m) && h.Manifest.Covered(h.Registered.Has)
+}
+
+// movesRows reports whether a working server of a model is to hand its rows to the others.
+func (f fleet) movesRows(m Model) bool {
+	working, _ := f.working(m)
+	return f.ring && working > m.Servers
+}
+
+// spare takes the next step to give up the servers that spared and outwaited select. If done is set, m has changed or must not change.
 func (p *planner) spare(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
 	since := p.forgot[m.ID]
 	delete(p.forgot, m.ID)
+
+	if outwaited(*m, f, c, h) {
+		return true, p.forget(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+			if latest.Covered(registered.Has) {
+				return latest.Away(registered)
+			}
+			return nil
+		})
+	}
 
 	machine, found := spared(*m, f, c, h)
 	if !found {

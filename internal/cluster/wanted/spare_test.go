@@ -2,7 +2,9 @@ package wanted
 
 import (
 	"testing"
+	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -35,6 +37,35 @@ func TestDispensable(t *testing.T) {
 		}
 
 		if got := h.Dispensable(Machine{Name: "a", Agent: "10.0.0.1:9198"}); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+func TestOutwaited(t *testing.T) {
+	ring := manifest.Manifest{}
+	var servers manifest.Servers
+	for _, id := range []string{"A", "B", "C"} {
+		servers = append(servers, manifest.Server{Identity: coord.Identity{Host: id, Port: 9199}, ID: id, Disk: true})
+		ring = ring.Admit(servers[len(servers)-1], servers)
+	}
+	ring = ring.Found(2)
+
+	for name, test := range map[string]struct {
+		wanted   int
+		absent   time.Duration
+		manifest manifest.Manifest
+		want     bool
+	}{
+		"another server is to leave": {1, reconnect, ring, true},
+		"none is":                    {2, reconnect, ring, false},
+		"it may only be restarting":  {1, time.Second, ring, false},
+		"it may have the only copy":  {1, reconnect, ring.Begin(manifest.Epoch{Marker: 1}, true, servers, time.Now()), false},
+	} {
+		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
+		f := fleet{load: counts{"a": 1, "b": 1}, absent: map[string]time.Duration{"c": test.absent}, ring: true}
+		c := census{2, 2, map[string]time.Duration{"C": test.absent}}
+		if got := outwaited(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

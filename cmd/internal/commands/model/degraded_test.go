@@ -189,15 +189,10 @@ func TestShrinkingBesideAFaultyMachine(t *testing.T) {
 				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
 					fault(s)
 					s.notice()
-					s.says("2 servers", "scale", "main", "2", "--wait", "30s")
-					s.wantHealthy(l, 2)
-
-					if l.Keyed && name == "no power" { // the machine may only be cut off, and accept rows
-						s.refuses("machine remove --gone m2", "scale", "main", "1", "--wait", "10s")
-						s.check(s.command(s.ctx, "machine", "remove", "--yes", "--gone", "m2"))
+					for _, n := range []int{2, 3, 1} {
+						s.says("answers", "scale", "main", fmt.Sprint(n), "--wait", "30s")
+						s.wantHealthy(l, min(n, 2))
 					}
-					s.says("1 server", "scale", "main", "1", "--wait", "30s")
-					s.wantHealthy(l, 1)
 				})
 			})
 		}

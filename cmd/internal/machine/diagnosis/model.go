@@ -122,7 +122,7 @@ func (o Observation) pending(expected int) (state, do string) {
 		return "starting servers", wait
 	case leaving:
 		return "moving servers", wait
-	case working > m.Servers && len(absent) > 0 && o.manifest.Ring.Copies > 0:
+	case working > m.Servers && len(absent) > 0 && !o.worksWithoutAway():
 		return "retiring servers, whose rows cannot move without the machine " + strings.Join(absent, ", "), startOrRemove(absent[0])
 	case working > m.Servers || registered != working || active != working:
 		return "retiring servers", wait
