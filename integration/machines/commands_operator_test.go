@@ -88,13 +88,13 @@ func (o *operator) awaitNotice() {
 	})
 }
 
-// awaitRepair waits until the cluster is healthy, and every model with three servers has one on each machine.
+// awaitRepair waits until the cluster is healthy, and every model has a server on each machine.
 func (o *operator) awaitRepair() {
 	o.Helper()
 	harness.Until(o.TB, func() string {
 		for _, m := range o.list() {
 			unused := slices.ContainsFunc(o.machines, func(machine *harness.Machine) bool { return !m.uses(machine) })
-			if m.State != "ready" || len(m.Servers) > 1 && unused {
+			if m.State != "ready" || unused {
 				return fmt.Sprint("the servers are spread evenly; got ", m)
 			}
 		}
@@ -105,11 +105,20 @@ func (o *operator) awaitRepair() {
 
 func (o *operator) list() (all []listed) {
 	o.Helper()
-	out := o.must("model", "list", "--format", "json")
-	if err := json.Unmarshal([]byte(out), &all); err != nil {
-		o.Fatal(err, out)
-	}
+	o.decode(&all, "model", "list")
 	return all
+}
+
+// decode reads the JSON that a command prints. Its warnings are not part of that.
+func (o *operator) decode(result any, args ...string) {
+	o.Helper()
+	out, err := o.next().Command(o.Context(), "jubatus", append(args, "--format", "json")...).Output()
+	if err == nil {
+		err = json.Unmarshal(out, result)
+	}
+	if err != nil {
+		o.Fatalf("%s: %v\n%s", args, err, out)
+	}
 }
 
 func (l listed) uses(m *harness.Machine) bool {
@@ -277,16 +286,13 @@ func (m *operated) versionBefore(cause string) string {
 		Version int
 		Cause   string
 	}
-	out := m.must("model", "history", m.Type, "--format", "json")
-	if err := json.Unmarshal([]byte(out), &versions); err != nil {
-		m.Fatal(err, out)
-	}
+	m.decode(&versions, "model", "history", m.Type)
 
 	for _, v := range slices.Backward(versions) {
 		if v.Cause == cause {
 			return fmt.Sprint(v.Version)
 		}
 	}
-	m.Fatalf("no version of the %s is from before %s: %s", m.Type, cause, out)
+	m.Fatalf("no version of the %s is from before %s: %v", m.Type, cause, versions)
 	return ""
 }

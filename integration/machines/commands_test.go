@@ -58,8 +58,7 @@ var commandRounds = []commandRound{
 	dataRound,
 	{
 		name:   "sizes",
-		during: []command{scaleTo(4), scaleTo(2), scaleTo(1)},
-		after:  []command{scaleTo(3)},
+		during: []command{scaleTo(4), scaleTo(2), scaleTo(1), scaleTo(3)},
 	},
 	{
 		name:      "surprises",
