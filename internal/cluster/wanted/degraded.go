@@ -34,9 +34,13 @@ func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Rep
 
 // ByHealth is MachinesByHealth for machines and reports that have been read.
 func ByHealth(all []Machine, reports health.Reports) []Machine {
+	// If most disks are slow, the cluster is overloaded, and changes have to wait for them.
+	stalls := func(m Machine) bool { return slices.ContainsFunc(reports.OfAgents(), m.Sent) }
+	overloaded := 2*count(all, stalls) > len(all)
+
 	var healthy, degraded []Machine
 	for _, m := range all {
-		m.Stalled = slices.ContainsFunc(reports.OfAgents(), m.Sent)
+		m.Stalled = stalls(m) && !overloaded
 		m.Degraded = m.Stalled || slices.ContainsFunc(reports.Withdrawn(), m.Sent)
 		if m.Degraded {
 			degraded = append(degraded, m)

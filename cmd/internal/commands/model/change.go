@@ -376,6 +376,13 @@ func (r *run) deleteModel(m recorded) error {
 			return cmp.Or(err, fmt.Errorf("a restore has brought %s back meanwhile", name))
 		}
 	}
+
+	machines, _ := wanted.MachinesByHealth(r.ctx, r.c) // the model is deleted in any case
+	for _, machine := range machines {
+		if machine.Stalled && m.Machines[machine.Name] > 0 {
+			r.warn("the machine " + machine.Name + " keeps the data of " + name + ", because writes to its disk hang")
+		}
+	}
 	r.printf("deleted %s\n", name)
 	return nil
 }
