@@ -42,20 +42,18 @@ type commandRound struct {
 	removes bool
 }
 
-var dataRound = commandRound{
-	name:   "data",
-	before: []command{save},
-	during: []command{save, load, backUp, clearModel, undo, loadBackup},
-	after:  []command{load}, // the repaired machine has the earlier save
-}
-
 var commandRounds = []commandRound{
 	{
 		name:   "restarts",
 		before: []command{try},
 		during: []command{promote, stopTrial, export, update, rollBackToFile},
 	},
-	dataRound,
+	{
+		name:   "data",
+		before: []command{save},
+		during: []command{save, load, backUp, clearModel, undo, loadBackup},
+		after:  []command{load}, // the repaired machine has the earlier save
+	},
 	{
 		name:   "sizes",
 		during: []command{scaleTo(4), scaleTo(2), scaleTo(1), scaleTo(3)},
@@ -78,8 +76,8 @@ var commandRounds = []commandRound{
 func TestCommandsDuringFaults(t *testing.T) {
 	need.System(t)
 	withOperator(t, func(o *operator) {
-		o.play(dataRound, closedPorts)
-		o.play(commandRound{name: "a sample", during: []command{update}, removes: true}, hungDisk)
+		o.play(commandRound{name: "data", before: []command{save}, during: []command{save, backUp}, after: []command{load}}, closedPorts)
+		o.play(commandRound{name: "ends", during: []command{update}, removes: true}, hungDisk)
 	})
 }
 
