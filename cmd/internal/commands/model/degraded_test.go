@@ -159,6 +159,21 @@ func TestChangesBesideAFaultyMachine(t *testing.T) {
 	}
 }
 
+// The version before the update is the first write that meets the hung disk.
+func TestAnotherMachineKeepsTheVersion(t *testing.T) {
+	onThreeMachines(t, "classifier", func(s *schedule, l *ledgertest.Ledger) {
+		s.update(l, 1)
+		time.Sleep(2 * time.Second)
+		defer hangDisk(s)()
+
+		began := time.Now()
+		s.says("is version", "update", "main", "--config", s.withColumn("k"), "--yes")
+		if took := time.Since(began); took > time.Minute {
+			s.t.Errorf("the update has taken %v", took)
+		}
+	})
+}
+
 // A server that joins just before the load must not become an owner of rows.
 func TestRollbackRestartsServersBesideClosedPorts(t *testing.T) {
 	for _, noticed := range []bool{true, false} {

@@ -50,16 +50,20 @@ func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v ve
 		return v, err
 	}
 	r.ID, err = m.Versions.ID, errors.New("no machine with a server of the model is running")
-	for _, holder := range m.holders() { // the owner first
-		if v, err = c.keepOn(ctx, holder.Agent, r); err == nil || errors.As(err, new(*rpc.RemoteError)) {
+	holders := m.holders()
+	for i, holder := range holders { // the owner first
+		replaceable := i+1 < len(holders) && !holders[i+1].Degraded
+		if v, err = c.keepOn(ctx, holder, replaceable, r); err == nil || errors.As(err, new(*rpc.RemoteError)) {
 			break
 		}
 	}
 	return v, err
 }
 
-// keepOn asks an agent for a version, and waits for as long as that answers other calls.
-func (c Client) keepOn(ctx context.Context, agent string, r versions.Request) (versions.Version, error) {
+// keepOn asks an agent for a version, and waits for as long as that answers other calls. If it is replaceable, the wait
+// also ends when its machine turns out to be degraded, because an agent whose disk hangs still answers.
+func (c Client) keepOn(ctx context.Context, holder wanted.Machine, replaceable bool, r versions.Request) (versions.Version, error) {
+	agent := holder.Agent
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer wait.Go(ctx, func(ctx context.Context) {
@@ -67,10 +71,21 @@ func (c Client) keepOn(ctx context.Context, agent string, r versions.Request) (v
 			limited, done := context.WithTimeout(ctx, fleet.RequestLimit)
 			_, err = call[versions.Listing](limited, c.Network, agent, versions.MethodList, versions.Request{ID: r.ID})
 			done()
+			if replaceable && c.degraded(ctx, holder.Name) {
+				break
+			}
 		}
 		cancel()
 	})()
 	return call[versions.Version](ctx, c.Network, agent, versions.MethodKeep, r)
+}
+
+// degraded reports whether a machine is known to be degraded.
+func (c Client) degraded(ctx context.Context, machine string) bool {
+	ctx, cancel := context.WithTimeout(ctx, fleet.RequestLimit)
+	defer cancel()
+	all, _ := wanted.MachinesByHealth(ctx, c.Coordinator) // none are known after an error
+	return slices.ContainsFunc(all, func(m wanted.Machine) bool { return m.Name == machine && m.Degraded })
 }
 
 // KeepCluster is Keep for a server. It does nothing unless its cluster has the current model of a name.

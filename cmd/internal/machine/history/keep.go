@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -202,6 +203,7 @@ func (s *servers) Save(ctx context.Context, path string, room func(int64) error)
 	if err = all.SaveOnly(ctx, backup.Cluster{Type: s.Type, Name: s.Name}, path, io.Discard); err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
+	files.Await(path)
 	return examples, err
 }
 
