@@ -150,12 +150,14 @@ const faultyLimit = 300 * time.Millisecond
 
 // through returns the calls through a machine's gateway.
 func (m *operated) through(machine *harness.Machine) ledgertest.Call {
-	limit := harness.Timeout
-	if machine == m.victim {
-		limit = faultyLimit
-	}
-
 	return func(method string, args ...any) (goldentest.Value, error) {
+		// The victim's gateway may take seconds to give up the other machines, and then trains its own server. The oracle
+		// must know of that update, which only the victim has.
+		limit := harness.Timeout
+		if machine == m.victim && method != "train" {
+			limit = faultyLimit
+		}
+
 		gateway := rpc.NewClient(machine.IP+":9197", rpc.ClientOptions{Timeout: limit})
 		defer gateway.Close()
 
