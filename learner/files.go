@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/packed"
@@ -98,7 +99,7 @@ func (n *Node) save(c *engine.Call) error {
 	}
 
 	write := func() (string, error) { return n.saveAs(c.Context, id) }
-	path, err := n.protocol().Save(c.Context, id, optional.SaveNumber(c.Args), write)
+	path, err := member.Save(c.Context, n.protocol(), id, optional.SaveNumber(c.Args), write)
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,6 @@ type Protocol interface {
 
 	// Clear begins an epoch with an empty model.
 	Clear(ctx context.Context, alone func() error) error
-	// Save calls write, and records the file at the path that it returns. number is as in saverecord.Call.
-	Save(ctx context.Context, id string, number uint64, write func() (string, error)) (path string, err error)
 	// LoadSaved begins an epoch with the model that was last saved with an id.
 	LoadSaved(ctx context.Context, id string, alone func() error) error
 	// LoadBackup loads a model file, which is empty if stage_backup has staged it. The caller holds the master lock, and calls one server after the
@@ -62,10 +60,6 @@ func (Unmanaged) CommitDue() bool                                               
 func (Unmanaged) Commit(context.Context)                                          {}
 func (Unmanaged) Executed(uint64, []replica.Outcome)                              {}
 func (Unmanaged) Leave(context.Context, error)                                    {}
-
-func (Unmanaged) Save(_ context.Context, _ string, _ uint64, write func() (string, error)) (string, error) {
-	return write()
-}
 
 func (Unmanaged) Broadcast(context.Context, engine.Change) ([]byte, error) {
 	return nil, ErrNotBroadcast

@@ -31,8 +31,16 @@ func (s savedFiles) store() saverecord.Store { return saverecord.Store(s.Member.
 // recordLimit is how long a save waits for the coordination service.
 const recordLimit = 3 * time.Second
 
-// Save implements Protocol.
-func (s savedFiles) Save(ctx context.Context, id string, number uint64, write func() (string, error)) (string, error) {
+// Save calls write. If the protocol follows a manifest, it then records the file at the path that write returns.
+// number is as in saverecord.Call.
+func Save(ctx context.Context, p Protocol, id string, number uint64, write func() (string, error)) (path string, err error) {
+	if m, ok := p.(managed); ok {
+		return m.save(ctx, id, number, write)
+	}
+	return write()
+}
+
+func (s savedFiles) save(ctx context.Context, id string, number uint64, write func() (string, error)) (string, error) {
 	version := s.Replica.Current()
 	call := saverecord.Call{
 		Server: s.Member.Server().ID, Number: number, Epoch: version.Clears, Mixes: version.Mixes,
