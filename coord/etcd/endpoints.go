@@ -13,7 +13,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -49,6 +48,7 @@ type endpoints struct {
 	identity identity
 	history  history
 	login    login
+	outage   outage
 	logger   *zap.Logger
 	options  []grpc.DialOption
 
@@ -65,7 +65,7 @@ func dial(c Config, restored func()) (*endpoints, error) {
 	e := &endpoints{
 		logger: etcdlog.New(c.Logger), identity: identity{logger: c.Logger},
 		history: history{restored: restored}, login: login{user: c.User, password: c.Password},
-		options: DialOptions(c.TLS, c.Insecure),
+		outage: outage{sessionTimeout: c.SessionTimeout}, options: DialOptions(c.TLS, c.Insecure),
 	}
 	addrs := c.Endpoints
 	for _, addr := range addrs {
@@ -98,15 +98,7 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 		DialOptions: append([]grpc.DialOption{
 			grpc.WithChainUnaryInterceptor(e.history.intercept, e.identity.intercept),
 			grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
-			grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: backoff.Config{
-					BaseDelay:  firstPause,
-					Multiplier: 1.6,
-					Jitter:     0.2,
-					MaxDelay:   lastPause,
-				},
-				MinConnectTimeout: firstAttempt,
-			}),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: e.outage.reconnects(), MinConnectTimeout: firstAttempt}),
 		}, e.options...),
 	})
 	if err != nil {
@@ -244,6 +236,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 		}
 		if err == nil || !transient(err) {
 			e.answered(ep)
+			e.outage.end()
 			return err
 		}
 		last = fmt.Errorf("etcd at %s: %w", ep.addr, err)
@@ -251,8 +244,10 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 		if ctx.Err() != nil {
 			continue // the caller's context has ended, so the endpoint may be fine
 		}
+		e.outage.failed()
 		if count := e.failed(ep); attempt%count == 0 {
 			wait.Sleep(ctx, pause)
+			e.outage.delay(ctx, callDelay)
 			pause = min(2*pause, lastPause)
 			limit = min(limit*3/2, lastAttempt)
 		}

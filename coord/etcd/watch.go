@@ -37,6 +37,7 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 
 			restart := *c.restart.Load()
 			wait.Sleep(ctx, firstPause)
+			c.endpoints.outage.delay(ctx, watchDelay)
 			wait.Within(ctx, restart, rand.N(pause))
 		}
 	})
