@@ -37,6 +37,7 @@ type Agent struct {
 
 	coordinator atomic.Pointer[coord.Coordinator] // set while Run runs
 	histories   sync.Map                          // of *history, by id
+	turns       turns
 }
 
 // history is the state of one history on this machine.
@@ -205,12 +206,15 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 	}
 	owns := a.addsVersions(m)
 	if owns && m.Versions.Keeps() && w.untraced.Swap(false) {
-		if failed := trace(ctx, c, m); failed != nil {
+		if failed := a.turns.take(ctx, func() error { return trace(ctx, c, m) }); failed != nil {
 			w.untraced.Store(true)
 		}
 	} else if owns && !m.changing() && h.settled(m.Lineage.Latest()) && h.Due(m.Versions.Policy, m.Lineage.Latest(), time.Now()) {
 		worked = true
-		_, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
+		failed := a.turns.take(ctx, func() error {
+			_, err := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
+			return err
+		})
 		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {
 			err = fmt.Errorf("no version of %s was kept: %w", m.Name, failed)
 		}
