@@ -3,11 +3,11 @@ package proxy
 import (
 	"context"
 	"errors"
-	"runtime"
 	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
+	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -78,7 +78,8 @@ func (p *Proxy) hangUp(b *backend) {
 	}
 }
 
-func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, runtime.GOMAXPROCS(0)) }
+// connsPerServer returns how many calls of this proxy a server can execute at a time.
+func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
 // isLastResort reports whether a withdrawn server can answer this proxy's clients, as on a machine that is cut off.
 func (p *Proxy) isLastResort(r health.Report) bool {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
@@ -62,6 +63,7 @@ func (o *Options) command(s *server) []string {
 		}
 		if s.Wanted {
 			start.DataDir = o.Wanted.Saves.Dir(s.Type, s.Name)
+			start.Threads = daemon.Threads() // The stored number is a default that no user has chosen.
 		}
 	}
 	if o.FileMode != files.Private {

@@ -1,7 +1,9 @@
 package visor
 
 import (
+	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -22,5 +24,26 @@ func TestOptionsForAllServers(t *testing.T) {
 	s.Options.Mixer = "random_mixer" // which refuses --sync, and would lose its model in a restart
 	if got := strings.Join(o.command(s), " "); strings.Contains(got, "--sync") || !strings.Contains(got, "--memory") || o.outdated(s) {
 		t.Errorf("%s, outdated: %t", got, o.outdated(s))
+	}
+}
+
+type savesInRoot struct{ wanted.Saves }
+
+func (savesInRoot) Dir(_, _ string) string { return "/" }
+
+// The servers of "jubatus model" get their threads at each start. Those of jubactl keep the number of its command line.
+func TestThreadsOfServers(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	o := Options{FileMode: 0o600, Wanted: &wanted.Keeper{Saves: savesInRoot{}}}
+	start := DefaultStartOptions()
+
+	for processors, want := range map[int]int{1: 2, 2: 2, 3: 3, 16: 16} {
+		runtime.GOMAXPROCS(processors)
+		for isWanted, want := range map[bool]int{true: want, false: start.Threads} {
+			s := &server{Program: "jubastat", Type: "stat", Name: "m", Options: start.own(), Wanted: isWanted}
+			if got := strings.Join(o.command(s), " "); !strings.Contains(got, fmt.Sprintf(" -c %d ", want)) {
+				t.Errorf("%d processors, wanted: %t: %s", processors, isWanted, got)
+			}
+		}
 	}
 }

@@ -1,5 +1,4 @@
-// Package daemon has what servers, proxies and agents share when they open their
-// port and when they fail.
+// Package daemon has what servers, proxies and agents share when they start and when they fail.
 package daemon
 
 import (
@@ -7,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -39,6 +39,10 @@ func Fatal(log *slog.Logger, message string, err error) *ExitError {
 	log.Log(activity.Lines, LevelFatal, message)
 	return &ExitError{Code: 1, Message: message, Err: err}
 }
+
+// Threads returns how many calls a server or gateway of "jubatus serve" or "jubatus up" executes at a time: one for each
+// processor that this process may use. There are at least two, so that a call that waits for the disk delays no other.
+func Threads() int { return max(2, runtime.GOMAXPROCS(0)) }
 
 // Addresses to listen on: all of IPv4, and all of both versions.
 const AllIPv4, All = "0.0.0.0", "::"

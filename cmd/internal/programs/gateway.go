@@ -5,7 +5,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -131,7 +130,7 @@ func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, servi
 	return proxy.New(proxy.Options{
 		View: view, Coordinator: c, Program: "gateway", Version: version.Protocol,
 		Addr: r.addr, Bind: bind, Port: r.up.Gateway,
-		Threads: runtime.GOMAXPROCS(0), Timeout: gatewayIdle, PoolExpire: gatewayPoolIdle,
+		Threads: daemon.Threads(), Timeout: gatewayIdle, PoolExpire: gatewayPoolIdle,
 		InterconnectTimeout: time.Duration(r.InterconnectTimeout) * time.Second,
 		ZooKeeper:           r.location.String(), ZooKeeperTimeout: r.ZooKeeperTimeout,
 		Limits: r.limits, Access: r.access, HTTP: r.http(), Overview: overview,

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -86,7 +87,10 @@ func (q *quick) plan() (err error) {
 	if q.home, err = chooseHome(q.subject.name, q.Port, q.fresh && !q.configTest); err != nil {
 		return err
 	}
-	err = q.options.Default("state", q.home.state())
+	err = errors.Join(
+		q.options.Default("state", q.home.state()),
+		q.options.Default("thread", strconv.Itoa(daemon.Threads())),
+	)
 	if !has("listen_if") {
 		err = errors.Join(err, q.options.Default("listen_addr", "127.0.0.1"))
 	}

@@ -26,7 +26,8 @@ with what it has learned when it is started again:
 
 TYPE is one of ` + configs.Types() + `.
 
-It also takes the options of the original's servers: see jubatus jubaclassifier --help.`,
+It also takes the options of the original's servers: see jubatus jubaclassifier --help.
+The default of --thread is the number of processors, and at least 2.`,
 		Args:           "TYPE|MODEL",
 		Hint:           "for example: jubatus serve classifier. The types are " + configs.Types(),
 		IgnoresSurplus: true,
