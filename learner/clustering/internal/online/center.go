@@ -1,7 +1,6 @@
 package online
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 
 // maxWords is the largest number of words that describe a key of a center.
@@ -18,42 +18,70 @@ const maxWords = 10
 // Center sets v to the features of a center, in their original units and except for words. For each key
 // with words, it returns the most characteristic ones as a text, about as many as a point has.
 func (s *Stream) Center(cluster int, v *fv.Vector) (texts []datum.Pair) {
-	type scored struct {
-		name  string
-		score float64
-	}
-	v.Reset()
 	g, space := &s.groups[cluster], s.fit.space
-	words := make([][]scored, len(space.words))
-	for i, a := range space.axes {
-		name := space.names.Name(uint32(i))
-		switch x, ok := g.coordinate(&a); {
-		case !ok, a.kind == word && a.rows == 1 && g.n > maxWords: // such as an id
-		case a.kind == word && space.words[a.key] > 1:
-			words[a.key] = append(words[a.key], scored{name, x / math.Sqrt(a.unit)}) // favors rare words
-		case a.kind == word:
-			words[a.key] = append(words[a.key], scored{name, x})
-		case x >= 0.5 || !strings.Contains(name, "$"): // a string of a rule only if it is typical
+	words := space.newSelections()
+
+	v.Reset()
+	for i := range space.axes {
+		a := &space.axes[i]
+		if a.kind == word && a.rows == 1 && g.n > maxWords { // such as an id
+			continue
+		}
+		x, ok := g.coordinate(a)
+		if !ok {
+			continue
+		}
+		if a.kind == word {
+			words[a.key].Add(-space.score(a, x), uint32(i))
+			continue
+		}
+		if name := space.names.Name(uint32(i)); x >= 0.5 || !strings.Contains(name, "$") { // a string of a rule only if it is typical
 			v.AppendString(name, a.original(x))
 		}
 	}
 	v.SortMerge()
-	for number, list := range words {
-		slices.SortFunc(list, func(a, b scored) int { return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name)) })
-		key := space.keys.Name(uint32(number))
-		var text []string
-		for i, w := range list[:min(len(list), maxWords)] {
-			// Words with the same score probably belong together, as in "new york".
-			if i >= int(math.Round(space.words[number])) && w.score < list[i-1].score {
-				break
-			}
-			text = append(text, w.name[len(key)+1:])
-		}
-		if len(text) > 0 {
-			texts = append(texts, datum.Pair{Key: []byte(key), Value: []byte(strings.Join(withoutParts(text), " "))})
+
+	for key := range words {
+		if best := words[key].Sorted(); len(best) > 0 {
+			texts = append(texts, space.text(uint32(key), best))
 		}
 	}
 	return texts
+}
+
+// newSelections returns a selection of the best words for each key. Its items are negated scores and the numbers of features.
+func (s *space) newSelections() []topk.Smallest[float64] {
+	byName := func(a, b uint32) bool { return s.names.Name(a) < s.names.Name(b) }
+	all := make([]topk.Smallest[float64], len(s.words))
+	for key := range all {
+		all[key].Tie = byName
+		all[key].Reset(maxWords)
+	}
+	return all
+}
+
+// score returns how characteristic a word is of a center in which it has a coordinate.
+func (s *space) score(a *axis, x float64) float64 {
+	if s.words[a.key] > 1 {
+		return x / math.Sqrt(a.unit) // favors rare words
+	}
+	return x
+}
+
+// text joins the first of a key's best words, about as many as a point has.
+func (s *space) text(number uint32, best []topk.Item[float64]) datum.Pair {
+	key := s.keys.Name(number)
+	usual := int(math.Round(s.words[number]))
+
+	var words []string
+	for i, w := range best {
+		// Words with the same score probably belong together, as in "new york".
+		if i >= usual && w.X > best[i-1].X {
+			break
+		}
+		words = append(words, s.names.Name(w.Row)[len(key)+1:])
+	}
+	return datum.Pair{Key: []byte(key), Value: []byte(strings.Join(withoutParts(words), " "))}
 }
 
 // withoutParts returns words without those that are parts of others, as "york" is of "new-york".
