@@ -64,7 +64,7 @@ func TestFeaturesInTurnsBeyondTheLimit(t *testing.T) {
 		s.sample.Add(&Point{Features: AppendFeatures(nil, &v)})
 	}
 
-	s.fit.space = newSpace(s.sample.entries, limit)
+	s.fit.space, _ = newSpace(s.sample.entries, limit)
 	if kept := s.fit.space.sparse; kept != limit || s.IgnoredFeatures() != 4 {
 		t.Errorf("%d features count, and %d are ignored", kept, s.IgnoredFeatures())
 	}

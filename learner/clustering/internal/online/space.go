@@ -61,12 +61,12 @@ type coordinate struct {
 	value float64
 }
 
-// newSpace measures the features of points. At most limit features get coordinates, the most
-// frequent ones.
-func newSpace(entries []entry, limit int) *space {
+// newSpace measures the features of points, and also returns their rows. At most limit features get
+// coordinates, the most frequent ones.
+func newSpace(entries []entry, limit int) (*space, []row) {
 	n := float64(len(entries))
 	s := &space{names: numbering.New(), keys: numbering.New(), rare: rarity(1, n)}
-	values := s.count(entries)
+	axes, values := s.count(entries)
 	order := make([]int, len(s.axes))
 	for i := range order {
 		order[i] = i
@@ -91,7 +91,7 @@ func newSpace(entries []entry, limit int) *space {
 		}
 	}
 	s.shareUnit()
-	return s
+	return s, s.rows(entries, axes)
 }
 
 // rarity returns the inverse document frequency of a word that some of n points have. It is limited,
@@ -121,8 +121,9 @@ func (s *space) shareUnit() {
 	}
 }
 
-// count creates an axis for each feature of the points, and returns the values of the numbers by axis.
-func (s *space) count(entries []entry) (values [][]float64) {
+// count creates an axis for each feature of the points. It returns the axes of all features in the order
+// of the points, and the values of the amounts by axis.
+func (s *space) count(entries []entry) (axes []uint32, values [][]float64) {
 	var rows []float64 // by key
 	for _, e := range entries {
 		number, key := uint32(numbering.None), uint32(numbering.None)
@@ -132,6 +133,7 @@ func (s *space) count(entries []entry) (values [][]float64) {
 				number, values = s.names.Intern(name), append(values, nil)
 				s.axes = append(s.axes, s.newAxis(name))
 			}
+			axes = append(axes, number)
 			a := &s.axes[number]
 			a.rows++
 			switch a.kind {
@@ -151,7 +153,7 @@ func (s *space) count(entries []entry) (values [][]float64) {
 	for key := range rows {
 		s.words[key] /= rows[key]
 	}
-	return values
+	return axes, values
 }
 
 func (s *space) newAxis(name []byte) axis {
@@ -222,6 +224,7 @@ func extent(v []float64) (low, high float64) {
 type placer struct {
 	row   row
 	words []pendingWord // of one key
+	key   uint32        // its number
 }
 
 type pendingWord struct {
@@ -231,42 +234,56 @@ type pendingWord struct {
 
 // place returns the row of a point. It is valid until the next call.
 func (p *placer) place(s *space, f Features) *row {
-	r := &p.row
-	*r = row{dense: append(r.dense[:0], s.blank...), sparse: r.sparse[:0]}
-	number, key := uint32(numbering.None), uint32(numbering.None)
+	p.begin(s)
+	previous := uint32(numbering.None)
 	for name, x := range f.all {
-		var a *axis
-		next, ok := s.find(name, number+1)
-		if ok {
-			number, a = next, &s.axes[next]
-			r.known = true
-		}
-		switch {
-		case ok && a.kind != word:
-			r.set(a, (x-a.origin)/a.unit)
+		if number, ok := s.find(name, previous+1); ok {
+			previous = number
+			p.add(s, &s.axes[number], x)
 			continue
-		case ok:
-			next = a.key
-		default:
-			text, isWord := points.WordKey(name)
-			if next, ok = s.keys.Find(text); !isWord || !ok {
-				continue
-			}
-			r.known = true
 		}
-		if next != key {
-			p.flushWords()
-			key = next
-		}
-		if a == nil || a.at == none {
-			p.words = append(p.words, pendingWord{nil, x * s.rare})
-		} else {
-			p.words = append(p.words, pendingWord{a, x / a.unit})
+
+		text, isWord := points.WordKey(name)
+		if key, ok := s.keys.Find(text); isWord && ok {
+			p.addWord(key, pendingWord{nil, x * s.rare})
 		}
 	}
+	return p.finish()
+}
+
+// begin starts a row without features.
+func (p *placer) begin(s *space) {
+	p.row = row{dense: append(p.row.dense[:0], s.blank...), sparse: p.row.sparse[:0]}
+}
+
+// add adds the value of a feature that the space knows.
+func (p *placer) add(s *space, a *axis, x float64) {
+	switch {
+	case a.kind != word:
+		p.row.known = true
+		p.row.set(a, (x-a.origin)/a.unit)
+	case a.at == none:
+		p.addWord(a.key, pendingWord{nil, x * s.rare})
+	default:
+		p.addWord(a.key, pendingWord{a, x / a.unit})
+	}
+}
+
+// addWord adds a word of a key that the space knows.
+func (p *placer) addWord(key uint32, w pendingWord) {
+	if key != p.key {
+		p.flushWords()
+		p.key = key
+	}
+	p.row.known = true
+	p.words = append(p.words, w)
+}
+
+// finish returns the row.
+func (p *placer) finish() *row {
 	p.flushWords()
-	r.holes = slices.ContainsFunc(r.dense, math.IsNaN)
-	return r
+	p.row.holes = slices.ContainsFunc(p.row.dense, math.IsNaN)
+	return &p.row
 }
 
 // flushWords adds the words of a key to the row, scaled to wordsLength.
@@ -298,13 +315,19 @@ func (r *row) set(a *axis, x float64) {
 	}
 }
 
-// rows returns the rows of points.
-func (s *space) rows(entries []entry) []row {
+// rows returns the rows of the points for which count has found the axes, so that no name is looked up again.
+func (s *space) rows(entries []entry, axes []uint32) []row {
 	var p placer
 	rows, width := make([]row, len(entries)), len(s.blank)
 	dense := make([]float64, 0, len(entries)*width)
 	for i, e := range entries {
-		r := *p.place(s, e.Features)
+		p.begin(s)
+		for _, x := range e.Features.all {
+			p.add(s, &s.axes[axes[0]], x)
+			axes = axes[1:]
+		}
+
+		r := *p.finish()
 		dense = append(dense, r.dense...)
 		r.dense, r.sparse = dense[i*width:], append([]coordinate(nil), r.sparse...)
 		rows[i] = r

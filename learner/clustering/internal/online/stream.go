@@ -112,12 +112,12 @@ func (s *Stream) revise() {
 // problem returns the problem of clustering points, and their present labels.
 func (s *Stream) problem(entries []entry) (*problem, []int) {
 	const maxCoordinates, minFeatures = 1 << 20, 1 << 12 // of all centers, and of one
-	space := newSpace(entries, max(maxCoordinates/s.config.K, minFeatures))
+	space, rows := newSpace(entries, max(maxCoordinates/s.config.K, minFeatures))
 	labels := make([]int, len(entries))
 	for i, e := range entries {
 		labels[i] = e.label
 	}
-	return newProblem(space, space.rows(entries), s.config.K), labels
+	return newProblem(space, rows, s.config.K), labels
 }
 
 // adopt makes a solution for the first points of the sample the present one.
