@@ -47,10 +47,22 @@ func (all groups) clone() groups {
 	return all
 }
 
+// lanes is the number of coordinates that a kernel takes in one step.
+const lanes = 4
+
+// suitsKernels reports whether all dense coordinates of a row are known, and enough to repay the call of a kernel.
+func (r *row) suitsKernels() bool { return hasKernels && len(r.dense) >= 4*lanes && !r.holes }
+
 // add adds a row (1) or removes it (-1).
 func (g *group) add(r *row, sign float64) {
 	g.n += sign
-	for j, x := range r.dense {
+	done := 0
+	if sign == 1 && r.suitsKernels() {
+		done = len(r.dense) &^ (lanes - 1)
+		addKernel(r.dense[:done], g.mean[:done], g.count[:done])
+	}
+	for j := done; j < len(r.dense); j++ {
+		x := r.dense[j]
 		if math.IsNaN(x) {
 			continue
 		}
@@ -83,7 +95,11 @@ func (g *group) distance2(r *row) float64 {
 		d2 = 0
 	}
 	x, mean := r.dense, g.mean[:len(r.dense)]
-	if !r.holes { // four sums, because one would wait for each addition
+	if r.suitsKernels() {
+		done := len(x) &^ (lanes - 1)
+		d2 = squaresKernel(d2, x[:done], mean[:done])
+		x, mean = x[done:], mean[done:]
+	} else if !r.holes { // four sums, because one would wait for each addition
 		var a, b, c float64
 		for ; len(x) >= 4 && len(mean) >= 4; x, mean = x[4:], mean[4:] {
 			a, b, c, d2 = a+square(x[0]-mean[0]), b+square(x[1]-mean[1]), c+square(x[2]-mean[2]), d2+square(x[3]-mean[3])

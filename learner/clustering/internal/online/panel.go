@@ -77,15 +77,24 @@ func (p *panel) bound(dst []float64, first int, q *probe) {
 	var sums layers.Vec
 	terms, length2 := q.terms, q.length2
 	for at := 0; at < len(dst); at += layers.Width {
-		block := p.blockOf(first + at)[:len(terms)]
-		for j := range terms {
-			terms[j].Row = &block[j]
-		}
-		layers.Combine(&sums, terms)
+		combineBlock(&sums, p.blockOf(first + at)[:len(terms)], terms)
 
 		some := dst[at:min(at+layers.Width, len(dst))]
 		for i, sum := range sums[:len(some)] {
 			some[i] = length2 - 2*float64(sum)
 		}
 	}
+}
+
+// combineBlock is layers.Combine for terms whose rows are the vectors of a block. There is at least one.
+func combineBlock(sums *layers.Vec, block []layers.Vec, terms []layers.Term) {
+	if hasKernels {
+		combineKernel(sums, block, terms)
+		return
+	}
+
+	for j := range terms {
+		terms[j].Row = &block[j]
+	}
+	layers.Combine(sums, terms)
 }
