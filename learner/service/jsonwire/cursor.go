@@ -57,7 +57,7 @@ func (c *cursor) account() error {
 // newCursor returns a cursor at the start of a JSON value, which may only be
 // followed by white space.
 func newCursor(out, text []byte) (*cursor, error) {
-	if !plainlyValid(text) && !json.Valid(text) {
+	if !json.Valid(text) {
 		return nil, &Error{Reason: "not JSON: " + reason(text), Offset: offset(text), text: text}
 	}
 	if !utf8.Valid(text) {

@@ -135,10 +135,8 @@ func number(text []byte, start int) (x float64, end int) {
 	if whole+decimals < len(powersOfTen) && at(text, i)|0x20 != 'e' {
 		return sign * float64(int64(digits)) / powersOfTen[decimals], i
 	}
-	if end = endOfNumber(text, start); end < 0 {
-		return 0, -1
-	}
-	x, err := strconv.ParseFloat(string(text[start:end]), 64)
+	end = skipExponent(text, i)
+	x, err := strconv.ParseFloat(string(text[start:end]), 64) // which refuses an exponent without digits
 	if err != nil {
 		return 0, -1
 	}
@@ -147,3 +145,33 @@ func number(text []byte, start int) (x float64, end int) {
 
 // powersOfTen are exact, like numbers of up to 15 digits, so that their quotient is rounded correctly.
 var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+
+// skipExponent returns the position after the exponent that begins at i, or i if there is none.
+func skipExponent(text []byte, i int) int {
+	if at(text, i)|0x20 != 'e' {
+		return i
+	}
+	i++
+	if at(text, i) == '+' || at(text, i) == '-' {
+		i++
+	}
+	for at(text, i)-'0' <= 9 {
+		i++
+	}
+	return i
+}
+
+func skipBlanks(text []byte, i int) int {
+	for uint(i) < uint(len(text)) && text[i] <= ' ' && (text[i] == ' ' || text[i] == '\n' || text[i] == '\t' || text[i] == '\r') {
+		i++
+	}
+	return i
+}
+
+// at returns the byte at a position, or 0 at the end.
+func at(text []byte, i int) byte {
+	if uint(i) < uint(len(text)) {
+		return text[i]
+	}
+	return 0
+}
