@@ -20,11 +20,12 @@ func (t *Linear) Pack(b []byte) []byte {
 		return &f.weights
 	})
 	b = t.labels.pack(b)
+	unchanged := &weights{} // one for all features, since each would be allocated
 	b = t.packTable(b, func(n number, _ *feature) *weights {
 		if c := t.change(n); c != nil {
 			return &c.diff
 		}
-		return &weights{}
+		return unchanged
 	})
 	b = mpack.AppendArrayHeader(b, 1)
 	return mpack.AppendUint(b, t.version)
