@@ -62,6 +62,7 @@ func emulate(t *testing.T, program, command, addr string, args ...string) *harne
 func TestArm64Kernels(t *testing.T) {
 	t.Parallel()
 	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/internal/methods/layers", "./learner/internal/methods/stacked/linear")
+	forArm64(t, "test", "-exec", "qemu-aarch64", "-run", "^Test(Dot|Differ)", "./learner/internal/storage/points", "./learner/internal/storage/cells")
 }
 
 // A server on arm64 opens a model file and replays a journal from this machine, and then gives its answers.
