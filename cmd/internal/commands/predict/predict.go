@@ -120,7 +120,7 @@ func predict(c *cli.Context, args []string) error {
 	}
 	if choices.Type = m.Type; m.Type == "recommender" {
 		input.Encoding.Model = m.Vocabulary(c.Context, &examples.Knowledge{}, args[0])
-		return recommend(c, m.Recommender(c.String("name")), open, input)
+		return recommend(c, m, open, input)
 	}
 	known, err := knowledge(c.Context, c, m)
 	if err != nil {
@@ -215,9 +215,7 @@ func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name
 
 func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	done, bar := 0, progress.New(status, "predicting", p.rows.Estimate())
-	flow := p.model.Flow(p.model.Scoring.Learn)
-	flow.Values = true
-	err := p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
+	err := p.rows.Process(p.model.PredictionFlow(), func(batch []examples.Example) (examples.Task, error) {
 		warnings, err := p.calibrate(ctx)
 		p.warn(warnings...)
 		var answers []estimator.Answer

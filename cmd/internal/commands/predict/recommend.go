@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -30,7 +31,8 @@ func parseTop(c *cli.Context) (int, error) {
 }
 
 // recommend writes the rows of a file with the best items for their users.
-func recommend(c *cli.Context, model client.Recommender, open opener, input dataset.Options) error {
+func recommend(c *cli.Context, m *estimator.Model, open opener, input dataset.Options) error {
+	model := m.Recommender(c.String("name"))
 	name, answers, err := prepareItems(c.Context, c, model)
 	if err != nil {
 		return err
@@ -51,8 +53,9 @@ func recommend(c *cli.Context, model client.Recommender, open opener, input data
 	defer t.Close()
 
 	out := newOutput(c.App.Writer, c.String("format"), examples.Unused(t), answers)
-	warnings, err := writeItems(c, model, t, column, out)
-	display.Warn(c.App.ErrWriter, t.Name, append(warnings, append(t.Notes(), out.warnings()...)...)...)
+	r := &recommendation{model: model, out: out}
+	warnings, err := r.run(c.Context, m.PredictionFlow(), column)
+	display.Warn(c.App.ErrWriter, t.Name, slices.Concat(warnings, t.Notes(), out.warnings())...)
 	if err = cmp.Or(err, out.flush()); err == nil && !errors.Is(t.Stopped, table.ErrInterrupted) {
 		err = t.Stopped
 	}
@@ -102,28 +105,61 @@ func itemValues(items []client.RowScore, n int) []any {
 	return values
 }
 
-// writeItems writes all rows. A column has their users.
-func writeItems(c *cli.Context, model client.Recommender, t *table.Table, column int, out *output) (warnings []string, err error) {
-	strangers, first := 0, 0
-	for row, err := range t.All {
-		if err != nil {
-			return nil, err
+// recommendation is one execution of the command for a recommender.
+type recommendation struct {
+	model client.Recommender
+	out   *output
+
+	strangers, firstStranger int // the rows that get the most frequent items, and the line of the first
+}
+
+// run writes all rows. A column has their users.
+func (r *recommendation) run(ctx context.Context, flow examples.Flow, column int) (warnings []string, err error) {
+	rows := r.out.rows
+	user := func(row dataset.Row) string { return ratings.Name(row, column) }
+	err = rows.ProcessIDs(flow, user, func(batch []examples.Example) (examples.Task, error) {
+		var lists [][]client.RowScore
+		call := func() (err error) {
+			lists, err = r.ask(ctx, batch)
+			return err
 		}
-		items, err := model.RecommendFromID(c.Context, ratings.Name(row, column), len(out.answers))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", t.Where(row.Line), err)
-		}
-		if len(items) > 0 && items[0].Score == 0 {
-			strangers, first = strangers+1, cmp.Or(first, row.Line)
-		}
-		if out.write(row, itemValues(items, len(out.answers))); t.Waits() {
-			if err := out.flush(); err != nil {
-				return nil, err
+		finish := func(err error) error {
+			r.write(batch, lists)
+			if err != nil {
+				return fmt.Errorf("%s: %w", rows.Where(batch[len(lists)].Row.Line), err)
 			}
+			return r.out.flush()
 		}
+		return examples.Task{Call: call, Finish: finish}, nil
+	})
+	if err != nil || r.strangers == 0 {
+		return nil, err
 	}
-	if strangers > 0 {
-		warnings = []string{t.Where(first) + ": the user is unknown or like no other, and gets the most frequent items" + display.Likewise(strangers-1)}
+
+	const warning = ": the user is unknown or like no other, and gets the most frequent items"
+	return []string{rows.Where(r.firstStranger) + warning + display.Likewise(r.strangers-1)}, nil
+}
+
+// ask returns the items for some users, or for those before an error. It may be called concurrently.
+func (r *recommendation) ask(ctx context.Context, users []examples.Example) (lists [][]client.RowScore, err error) {
+	for i := range users {
+		items, err := r.model.RecommendFromID(ctx, users[i].ID, len(r.out.answers))
+		if err != nil {
+			return lists, err
+		}
+		lists = append(lists, items)
 	}
-	return warnings, nil
+	return lists, nil
+}
+
+// write writes the rows that have lists of items.
+func (r *recommendation) write(users []examples.Example, lists [][]client.RowScore) {
+	for i, items := range lists {
+		row := users[i].Row
+		if len(items) > 0 && items[0].Score == 0 {
+			r.strangers++
+			r.firstStranger = cmp.Or(r.firstStranger, row.Line)
+		}
+		r.out.write(row, itemValues(items, len(r.out.answers)))
+	}
 }

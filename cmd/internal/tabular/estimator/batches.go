@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"runtime"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -22,6 +23,30 @@ func (m *Model) Flow(ordered bool) examples.Flow {
 	f := examples.Flow{Batch: examples.MaxBatch, Tasks: 4, Ordered: ordered, AnyOrder: m.anyOrder}
 	if !ordered {
 		f.Tasks = max(f.Tasks, 2*min(m.servers, mostServers)+1)
+	}
+	return f
+}
+
+// PredictionFlow is like Flow for rows that are kept until they are written with their answers. A model in this process
+// answers on all processors, unless it learns the rows.
+func (m *Model) PredictionFlow() examples.Flow {
+	const (
+		maxBytes = 64 << 20
+		// Small batches spread even a short file over the processors.
+		localBatch = 64
+		// A list of items or neighbors takes long to find, and can be much larger than its row.
+		listBatch = 16
+	)
+	f := m.Flow(m.Scoring.Learn)
+	f.Values = true
+	f.Bytes = maxBytes
+
+	if !m.Remote && !f.Ordered {
+		f.Tasks = max(f.Tasks, 2*runtime.GOMAXPROCS(0)) // tasks finish in order, so some only wait for an earlier one
+		f.Batch = localBatch
+	}
+	if m.Type == "recommender" || m.Type == examples.NearestNeighbor {
+		f.Batch = listBatch
 	}
 	return f
 }

@@ -23,7 +23,7 @@ type Truth struct {
 // Example is a row to learn from, or to test with.
 type Example struct {
 	Truth
-	ID         string // of a row for a nearest neighbor model
+	ID         string // of a row for a nearest neighbor model, or of a recommender's user
 	Datum      []byte // in MessagePack
 	Row        dataset.Row
 	Labeled    bool

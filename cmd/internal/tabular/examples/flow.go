@@ -2,6 +2,7 @@ package examples
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
@@ -16,6 +17,7 @@ const (
 type Flow struct {
 	Batch    int  // the most rows in a task
 	Tasks    int  // how many may be unfinished
+	Bytes    int  // unless 0, no row is read while those of the unfinished tasks take this much memory
 	Ordered  bool // whether a task's call begins only when the previous one has succeeded
 	AnyOrder bool // whether the model ignores the order of a datum's keys
 	Values   bool // whether examples keep the values of their rows, unless these are plain
@@ -33,11 +35,23 @@ type Task struct {
 // a row has not arrived yet, it finishes all tasks before it waits. A batch is valid until its task has finished.
 // After an error, no further task is finished.
 func (c *Converter) Process(f Flow, begin func([]Example) (Task, error)) error {
+	return c.process(f, begin, func(b *batch, row dataset.Row) error { return b.addConverted(c, row, f) })
+}
+
+// ProcessIDs is like Process for a model that only needs an id from each row. The examples have no data.
+func (c *Converter) ProcessIDs(f Flow, id func(dataset.Row) string, begin func([]Example) (Task, error)) error {
+	return c.process(f, begin, func(b *batch, row dataset.Row) error {
+		b.add(Example{Row: row, ID: id(row)}, f)
+		return nil
+	})
+}
+
+func (c *Converter) process(f Flow, begin func([]Example) (Task, error), add func(*batch, dataset.Row) error) error {
 	q := queue{Flow: f, begin: begin, next: &batch{}}
 	defer q.wait()
 	for row, err := range c.All {
 		if err == nil {
-			err = q.next.add(c, row, f)
+			err = add(q.next, row)
 		}
 		if err != nil {
 			return cmp.Or(q.flush(0), err)
@@ -45,7 +59,7 @@ func (c *Converter) Process(f Flow, begin func([]Example) (Task, error)) error {
 		switch {
 		case c.Waits():
 			err = q.flush(0)
-		case len(q.next.examples) >= f.Batch || len(q.next.data) >= MaxBatchBytes:
+		case len(q.next.examples) >= f.Batch || q.next.bytes >= MaxBatchBytes:
 			err = q.flush(f.Tasks)
 		}
 		if err != nil {
@@ -60,10 +74,11 @@ type batch struct {
 	examples []Example
 	data     []byte
 	values   []dataset.Value
+	bytes    int // of the data, and with Flow.Bytes also of the rows
 }
 
-// add appends the example in a row, unless it has an error.
-func (b *batch) add(c *Converter, row dataset.Row, f Flow) error {
+// addConverted appends the example in a row, unless it has an error.
+func (b *batch) addConverted(c *Converter, row dataset.Row, f Flow) error {
 	x := Example{Row: row}
 	c.Encode(&x)
 	if x.Err != nil {
@@ -76,13 +91,37 @@ func (b *batch) add(c *Converter, row dataset.Row, f Flow) error {
 		b.data = c.appendSorted(b.data)
 	}
 	x.Datum = b.data[start:]
+	b.add(x, f)
+	return nil
+}
+
+// add appends an example.
+func (b *batch) add(x Example, f Flow) {
+	values := x.Row.Values
 	x.Row.Values = nil // the next row reuses them
-	if f.Values && row.Plain == "" {
-		b.values = append(b.values, row.Values...)
-		x.Row.Values = b.values[len(b.values)-len(row.Values):]
+	if f.Values && x.Row.Plain == "" {
+		b.values = append(b.values, values...)
+		x.Row.Values = b.values[len(b.values)-len(values):]
 	}
 	b.examples = append(b.examples, x)
-	return nil
+
+	b.bytes += len(x.Datum)
+	if f.Bytes > 0 {
+		b.bytes += rowBytes(x.Row)
+	}
+}
+
+// rowBytes returns about how much memory a row takes.
+func rowBytes(row dataset.Row) int {
+	const fieldSize, valueSize = 16, 32 // without their texts
+	bytes := len(row.Plain)
+	for _, field := range row.Fields {
+		bytes += fieldSize + len(field)
+	}
+	for i := range row.Values {
+		bytes += valueSize + len(row.Values[i].Text)
+	}
+	return bytes
 }
 
 // queue has the unfinished tasks of Process.
@@ -91,6 +130,7 @@ type queue struct {
 	begin   func([]Example) (Task, error)
 	next    *batch // is being filled
 	running []*call
+	bytes   int // of their batches
 	free    []*batch
 }
 
@@ -102,25 +142,43 @@ type call struct {
 	err   error
 }
 
-// flush starts the task for the next batch, and finishes tasks until fewer than a limit are left, or none.
+// flush starts the task for the next batch, and finishes tasks until fewer than a limit are left, or none. Those that
+// are left take less than Flow.Bytes.
 func (q *queue) flush(limit int) error {
 	failed := q.start()
-	for len(q.running) > 0 && (len(q.running) >= limit || failed != nil) {
-		c := q.running[0]
-		<-c.done
-		if err := c.Finish(c.err); err != nil {
+	for len(q.running) > 0 && (q.crowded(limit) || failed != nil) {
+		if err := q.finishFirst(); err != nil {
 			return err
 		}
-		q.running = q.running[1:]
-		q.free = append(q.free, c.batch)
 	}
 	q.next = &batch{}
 	if last := len(q.free) - 1; last >= 0 {
 		b := q.free[last]
 		q.free = q.free[:last]
-		*q.next = batch{b.examples[:0], b.data[:0], b.values[:0]}
+		*q.next = batch{examples: b.examples[:0], data: b.data[:0], values: b.values[:0]}
 	}
 	return failed
+}
+
+// crowded reports whether the unfinished tasks have reached a number, or the limit in bytes.
+func (q *queue) crowded(tasks int) bool {
+	return len(q.running) >= tasks || q.Bytes > 0 && q.bytes >= q.Bytes
+}
+
+// finishFirst waits for the oldest task, and finishes it.
+func (q *queue) finishFirst() error {
+	c := q.running[0]
+	<-c.done
+	if err := c.Finish(c.err); err != nil {
+		return err
+	}
+
+	q.running = slices.Delete(q.running, 0, 1)
+	q.bytes -= c.batch.bytes
+	if c.batch.bytes <= 2*MaxBatchBytes { // otherwise each batch could end up with the memory of a huge row
+		q.free = append(q.free, c.batch)
+	}
+	return nil
 }
 
 // start starts the call for the next batch, unless that is empty.
@@ -138,6 +196,7 @@ func (q *queue) start() error {
 		previous = q.running[len(q.running)-1]
 	}
 	q.running = append(q.running, c)
+	q.bytes += c.batch.bytes
 	go func() {
 		defer close(c.done)
 		if previous != nil {

@@ -95,6 +95,35 @@ func TestProcess(t *testing.T) {
 	}
 }
 
+// The rows of unfinished tasks count with all of their fields, although the model only gets a short id.
+func TestRowsInFlightAreLimitedInBytes(t *testing.T) {
+	const rows, limit = 12, 2 * MaxBatchBytes
+	for _, quote := range []string{"", `"`} { // rows without quotes are plain
+		for size, want := range map[int]int{1: rows, limit / 3: 4, limit / 2: 2, limit: 1} {
+			text := "id,unused\n" + strings.Repeat("a,"+quote+strings.Repeat("x", size)+quote+"\n", rows)
+			file, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: 1, Fields: true}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			var begun, finished, most int
+			id := func(row dataset.Row) string { return row.Values[0].Text }
+			err = Unused(file).ProcessIDs(Flow{Batch: 2, Tasks: 100, Bytes: limit}, id, func(batch []Example) (Task, error) {
+				begun += len(batch)
+				most = max(most, begun-finished)
+				finish := func(err error) error {
+					finished += len(batch)
+					return err
+				}
+				return Task{func() error { return nil }, finish}, nil
+			})
+			if err != nil || finished != rows || most != want {
+				t.Errorf("fields of %d bytes in %q: %d rows, %d at once, want %d: %v", size, quote, finished, most, want, err)
+			}
+		}
+	}
+}
+
 // Models of edition 1 get the keys as clients send them, whichever a row lacks.
 func TestKeysAreSorted(t *testing.T) {
 	c := converter(t, "z,b,y,m,a,k,c\n1,p,0,2,3,q,r\n,s,1,4,5,t,\n6,,2,,7,u,v\n8,w,3,9,,,x\n")
