@@ -25,7 +25,11 @@ const (
 	segmentShare = 16
 	// retryPause is how long entries stay in memory after the disk has refused one.
 	retryPause = time.Second
+	// maxBuffer is the size after which a write takes no further record, and up to which its memory is reused.
+	maxBuffer = 64 << 10
 )
+
+var errAlmostFull = errors.New("the disk is almost full")
 
 // disk keeps entries in a log of segments. They survive the end of the process, and a power loss once the
 // operating system has written them. The zero value has no directory, and refuses entries.
@@ -98,41 +102,78 @@ func (d *disk) measure() {
 	}
 }
 
-// add returns the key of a new record, or false if the entry must be kept elsewhere.
-func (d *disk) add(e Entry, secret uint64, now int64, timeout time.Duration) (key Key, ok bool) {
+// add stores the first n of some entries with one write, and sets their keys. n is 0 if the first must be kept elsewhere.
+func (d *disk) add(entries []entry, now int64, timeout time.Duration) (n int) {
 	if d.dir == "" || d.refused != 0 && now-d.refused < int64(retryPause) {
-		return key, false
+		return 0
 	}
-	record := appendRecord(d.buffer[:0], e, secret)
-	if cap(record) <= 64<<10 {
-		d.buffer = record
-	}
+
 	var err error
-	if s := d.active; s == nil || s.end-s.start >= min(maxSegment, d.limit/segmentShare) || now-s.first > int64(timeout)/segmentShare {
+	if s := d.active; s == nil || d.segmentRoom() <= 0 || now-s.first > int64(timeout)/segmentShare {
 		err = d.roll(now)
 	}
-	s, size := d.active, int64(len(record))
-	if err == nil && size > d.limit/2 {
-		err = errors.New("the disk is almost full")
-	} else if err == nil {
-		if _, err = s.file.WriteAt(record, s.end-s.start); err != nil {
-			d.seal() // a shorter record would leave a part of this one
-		}
+	if err == nil {
+		n, err = d.write(entries)
 	}
 	if err != nil {
 		if d.refused == 0 {
 			d.log.Warn("new predictions wait in memory, and a restart loses them: " + err.Error())
 		}
 		d.refused = now
-		return key, false
+		return 0
 	}
-	key = recordKey(s.end, secret)
+
+	d.refused = 0
+	for i := range entries[:n] {
+		d.enter(&entries[i])
+	}
+	return n
+}
+
+// segmentRoom returns within how many bytes a further record of the active segment must begin.
+func (d *disk) segmentRoom() int64 {
+	return min(maxSegment, d.limit/segmentShare) - (d.active.end - d.active.start)
+}
+
+// write writes the records of the first n of some entries after the end of the active segment.
+func (d *disk) write(entries []entry) (n int, err error) {
+	records, room := d.buffer[:0], min(d.segmentRoom(), maxBuffer)
+	for n < len(entries) && entries[n].recordSize() <= d.limit/2 {
+		records = appendRecord(records, entries[n].Entry, entries[n].key.secret())
+		n++
+		if int64(len(records)) >= room {
+			break
+		}
+	}
+	if n == 0 {
+		return 0, errAlmostFull
+	}
+	if cap(records) <= maxBuffer {
+		d.buffer = records
+	}
+
+	s := d.active
+	if _, err := s.file.WriteAt(records, s.end-s.start); err != nil {
+		// Some records may be complete. Their entries go to memory, so a restart must not find them here.
+		err = errors.Join(err, s.file.Truncate(s.end-s.start))
+		d.seal()
+		return 0, err
+	}
+	return n, nil
+}
+
+// enter extends the active segment by the record of an entry, which has been written, and sets the entry's key.
+func (d *disk) enter(e *entry) {
+	s, secret := d.active, e.key.secret()
+	e.key = recordKey(s.end, secret)
 	s.index(secret)
-	s.end += size
+	s.end += e.recordSize()
 	s.last = max(s.last, e.At)
 	s.waiting++
-	d.position, d.bytes, d.waiting, d.refused = s.end, d.bytes+size, d.waiting+1, 0
-	return key, true
+
+	d.position = s.end
+	d.bytes += e.recordSize()
+	d.waiting++
 }
 
 // seal ends the active segment, if there is one.

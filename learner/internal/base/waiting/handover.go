@@ -63,7 +63,7 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 func (c *cursor) next() (keys []Key, batch []byte) {
 	for key, e := range c.shelf.disk.from(c.position) {
 		keys, batch = append(keys, key), appendEntry(batch, key, e)
-		c.position = key.position() + headSize + int64(len(e.Data)+len(e.Answer))
+		c.position = key.position() + e.recordSize()
 		if len(batch) >= batchSize {
 			break
 		}

@@ -32,6 +32,9 @@ type head struct {
 
 func (h head) size() int64 { return headSize + int64(h.data) + int64(h.answer) }
 
+// recordSize returns the size of an entry's record.
+func (e Entry) recordSize() int64 { return headSize + int64(len(e.Data)) + int64(len(e.Answer)) }
+
 // readHead decodes the head of a record that may have some bytes.
 func readHead(b []byte, room int64) (h head, valid bool) {
 	le := binary.LittleEndian

@@ -8,20 +8,23 @@ type shelf struct {
 	disk   disk
 }
 
-// add keeps an entry with the secret of a key, and returns its own key.
-func (s *shelf) add(key Key, e Entry, now int64, timeout time.Duration) Key {
-	if stored, ok := s.disk.add(e, key.secret(), now, timeout); ok {
-		return stored
+// add keeps some entries. Those on disk get other keys, with the same secrets.
+func (s *shelf) add(entries []entry, now int64, timeout time.Duration) {
+	for len(entries) > 0 {
+		n := s.disk.add(entries, now, timeout)
+		if n == 0 {
+			s.memory.add(entries[0].key, entries[0].Entry)
+			n = 1
+		}
+		entries = entries[n:]
 	}
-	s.memory.add(key, e)
-	return key
 }
 
 // adopt adds an entry of another store to an indexed shelf, unless that has received it before.
 func (s *shelf) adopt(key Key, e Entry, now int64, timeout time.Duration) {
 	key = recordKey(0, key.secret())
 	if _, known := s.disk.locate(key.secret()); !known && s.memory.entries[key] == nil {
-		s.add(key, e, now, timeout)
+		s.add([]entry{{e, key}}, now, timeout)
 	}
 }
 

@@ -3,7 +3,6 @@
 package waiting
 
 import (
-	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -72,6 +70,8 @@ type Store struct {
 	now     func() time.Time
 	timeout time.Duration
 	keeps   bool // whether expired entries stay until Expired returns them
+
+	arrivals arrivals
 
 	moving sync.RWMutex // held while entries are on their way to another store, so that none is taken twice
 
@@ -172,26 +172,6 @@ func (s *Store) close() error {
 
 // oldest returns the time, in nanoseconds since 1970, up to which entries are overdue.
 func (s *Store) oldest() int64 { return s.now().UnixNano() - int64(s.timeout) }
-
-// Add keeps copies of a datum and its answer, and returns their id, which cannot be guessed.
-func (s *Store) Add(data, answer []byte) (id string) { return s.AddAttempt(0, data, answer) }
-
-// AddAttempt is like Add for an entry that Discard can find by the id of its attempt, unless that is 0.
-func (s *Store) AddAttempt(attempt attemptid.ID, data, answer []byte) (id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var random Key
-	rand.Read(random[:]) //nolint:errcheck // it never fails
-	if attempt != 0 && s.HasDefault() {
-		random = recordKey(random.position(), uint64(attempt))
-	}
-
-	now := s.now().UnixNano()
-	key := s.add(random, Entry{Data: data, Answer: answer, At: now}, now, s.timeout)
-	s.drop(now - int64(s.timeout))
-	wait.Wake(s.added)
-	return s.server.ID(hex.EncodeToString(key[:]))
-}
 
 // state is what has happened to an entry.
 type state byte
