@@ -21,7 +21,8 @@ func squaresKernel(d2 float64, x, mean []float64) float64
 //go:noescape
 func addKernel(x, mean, count []float64)
 
-// combineKernel implements combineBlock. It rounds less often than layers.Combine, so its sums only serve as bounds.
+// combineKernel implements panel.combine. It rounds less often than layers.Combine, so its sums only serve as bounds.
+// The lists have the same length, which is positive.
 //
 //go:noescape
-func combineKernel(sums *layers.Vec, block []layers.Vec, terms []layers.Term)
+func combineKernel(sums *layers.Vec, block []layers.Vec, factors []float32)

@@ -54,7 +54,7 @@ next:
 	VZEROUPPER
 	RET
 
-// The sums stay in Y0 to Y7. SI points to a term, of which CX are left, and AX to its vector. Y8 has its factor.
+// The sums stay in Y0 to Y7. SI points to a factor, of which CX are left, and AX to its vector. Y8 has that factor.
 
 #define EACH(OP) \
 	OP(0, Y0); OP(32, Y1); OP(64, Y2); OP(96, Y3); \
@@ -64,19 +64,19 @@ next:
 #define GATHER(offset, Y) VFMADD231PS offset(AX), Y8, Y
 #define STORE(offset, Y) VMOVUPS Y, offset(DI)
 
-// func combineKernel(sums *layers.Vec, block []layers.Vec, terms []layers.Term)
+// func combineKernel(sums *layers.Vec, block []layers.Vec, factors []float32)
 TEXT ·combineKernel(SB), NOSPLIT, $0-56
 	MOVQ sums+0(FP), DI
 	MOVQ block_base+8(FP), AX
-	MOVQ terms_base+32(FP), SI
-	MOVQ terms_len+40(FP), CX
+	MOVQ factors_base+32(FP), SI
+	MOVQ factors_len+40(FP), CX
 	EACH(ZERO)
 
 next:
-	VBROADCASTSS 8(SI), Y8
+	VBROADCASTSS (SI), Y8
 	EACH(GATHER)
 	ADDQ         $256, AX
-	ADDQ         $16, SI
+	ADDQ         $4, SI
 	DECQ         CX
 	JNZ          next
 

@@ -13,11 +13,12 @@ type panel struct {
 	origin []float64 // near the points, which keeps rounding errors small
 	// Each block of layers.Width points has a vector for each coordinate, and one with their squared lengths.
 	vectors []layers.Vec
+	terms   []layers.Term // memory of combine
 }
 
 func newPanel(origin []float64, points int) *panel {
 	blocks := (points + layers.Width - 1) / layers.Width
-	return &panel{origin, make([]layers.Vec, blocks*(len(origin)+1))}
+	return &panel{origin, make([]layers.Vec, blocks*(len(origin)+1)), make([]layers.Term, len(origin)+1)}
 }
 
 // blockOf returns the vectors that have a point.
@@ -28,8 +29,8 @@ func (p *panel) blockOf(point int) []layers.Vec {
 
 // probe is a point relative to the origin of a panel, with reusable memory.
 type probe struct {
-	terms   []layers.Term // its coordinates, and then the factor for the squared lengths
-	length2 float64       // reduced by the possible errors; -Inf if nothing can be said about the point
+	factors []float32 // its coordinates, and then the factor for the squared lengths
+	length2 float64   // reduced by the possible errors; -Inf if nothing can be said about the point
 }
 
 // set converts dense coordinates.
@@ -38,27 +39,27 @@ func (q *probe) set(dense, origin []float64) {
 		smallest = 1e-15 // products of smaller numbers underflow, which is slow
 		longest2 = 1e30  // longer points can overflow
 	)
-	if q.terms == nil {
-		q.terms = make([]layers.Term, len(origin)+1)
-		q.terms[len(origin)].X = -0.5
+	if q.factors == nil {
+		q.factors = make([]float32, len(origin)+1)
+		q.factors[len(origin)] = -0.5
 	}
 
-	terms, length2 := q.terms[:len(origin)], 0.0
-	for j := range terms {
+	coordinates, length2 := q.factors[:len(origin)], 0.0
+	for j := range coordinates {
 		x := dense[j] - origin[j]
 		length2 += x * x
 		if math.Abs(x) < smallest {
 			x = 0
 		}
-		terms[j].X = float32(x)
+		coordinates[j] = float32(x)
 	}
 
 	// Each term adds a relative error of up to 2⁻²³. Twice as much also covers those of the exact distances.
 	const absoluteError = 1e-20
-	relativeError := float64(len(terms)+8) * 0x1p-22
+	relativeError := float64(len(coordinates)+8) * 0x1p-22
 	q.length2 = length2*(1-relativeError) - absoluteError
 	if math.IsNaN(length2) || length2 > longest2 {
-		clear(terms)
+		clear(coordinates)
 		q.length2 = math.Inf(-1)
 	}
 }
@@ -67,7 +68,7 @@ func (q *probe) set(dense, origin []float64) {
 func (p *panel) set(point int, q *probe) {
 	block, lane := p.blockOf(point), point%layers.Width
 	for j := range p.origin {
-		block[j][lane] = q.terms[j].X
+		block[j][lane] = q.factors[j]
 	}
 	block[len(p.origin)][lane] = float32(q.length2)
 }
@@ -75,9 +76,9 @@ func (p *panel) set(point int, q *probe) {
 // bound sets dst to lower bounds for the squared distances of some points from a probe. first is a multiple of layers.Width.
 func (p *panel) bound(dst []float64, first int, q *probe) {
 	var sums layers.Vec
-	terms, length2 := q.terms, q.length2
+	length2 := q.length2
 	for at := 0; at < len(dst); at += layers.Width {
-		combineBlock(&sums, p.blockOf(first + at)[:len(terms)], terms)
+		p.combine(&sums, p.blockOf(first+at), q.factors)
 
 		some := dst[at:min(at+layers.Width, len(dst))]
 		for i, sum := range sums[:len(some)] {
@@ -86,15 +87,15 @@ func (p *panel) bound(dst []float64, first int, q *probe) {
 	}
 }
 
-// combineBlock is layers.Combine for terms whose rows are the vectors of a block. There is at least one.
-func combineBlock(sums *layers.Vec, block []layers.Vec, terms []layers.Term) {
+// combine sets sums to the sum of the vectors of a block, each multiplied by its factor.
+func (p *panel) combine(sums *layers.Vec, block []layers.Vec, factors []float32) {
 	if hasKernels {
-		combineKernel(sums, block, terms)
+		combineKernel(sums, block, factors[:len(block)])
 		return
 	}
 
-	for j := range terms {
-		terms[j].Row = &block[j]
+	for j := range block {
+		p.terms[j] = layers.Term{Row: &block[j], X: factors[j]}
 	}
-	layers.Combine(sums, terms)
+	layers.Combine(sums, p.terms)
 }

@@ -6,7 +6,8 @@ import "github.com/jubatus/jubatus-go/learner/internal/methods/layers"
 // it has none, and all bounds are 0.
 type screen struct {
 	rows, centers *panel
-	probe         probe
+	rowProbes     []probe // kept, because each pass over the rows needs them
+	centerProbe   probe
 	byCenter      []float64
 	byRow         [layers.Width]float64
 }
@@ -27,9 +28,10 @@ func screenPays(rows []row, k int) bool {
 func (s *screen) addPanels(rows []row, origin []float64) {
 	s.rows = newPanel(origin, len(rows))
 	s.centers = newPanel(origin, len(s.byCenter))
+	s.rowProbes = make([]probe, len(rows))
 	for i := range rows {
-		s.probe.set(rows[i].dense, origin)
-		s.rows.set(i, &s.probe)
+		s.rowProbes[i].set(rows[i].dense, origin)
+		s.rows.set(i, &s.rowProbes[i])
 	}
 }
 
@@ -43,16 +45,15 @@ func (s *screen) setCenters(all groups) {
 // setCenter must be called when one of these groups has changed.
 func (s *screen) setCenter(label int, g *group) {
 	if s.centers != nil {
-		s.aim(&s.probe, g)
-		s.centers.set(label, &s.probe)
+		s.aim(&s.centerProbe, g)
+		s.centers.set(label, &s.centerProbe)
 	}
 }
 
 // boundCenters returns the bounds for a row by label. They are valid until the next call.
-func (s *screen) boundCenters(r *row) []float64 {
+func (s *screen) boundCenters(row int) []float64 {
 	if s.centers != nil {
-		s.probe.set(r.dense, s.centers.origin)
-		s.centers.bound(s.byCenter, 0, &s.probe)
+		s.centers.bound(s.byCenter, 0, &s.rowProbes[row])
 	}
 	return s.byCenter
 }

@@ -50,7 +50,7 @@ func TestBoundsAreTight(t *testing.T) {
 	p := newProblem(&space{blank: make([]float64, 2)}, rows, 1)
 	p.screen.addPanels(rows, p.mean)
 	p.screen.setCenter(0, &group{mean: rows[0].dense})
-	if got := p.screen.boundCenters(&rows[1])[0]; got < 24.99 || got > 25 {
+	if got := p.screen.boundCenters(1)[0]; got < 24.99 || got > 25 {
 		t.Errorf("got %v, want nearly 25", got)
 	}
 }

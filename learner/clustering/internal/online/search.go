@@ -151,7 +151,7 @@ func (p *problem) move(s *solution, i int) (gain float64) {
 		present = g.distance2(r) * g.n / (g.n - 1)
 	}
 	to, least := none, min(p.limit, present)
-	for j, bound := range p.screen.boundCenters(r) {
+	for j, bound := range p.screen.boundCenters(i) {
 		g, cost := &s.groups[j], 0.0
 		if j == from || bound*g.n > least*(g.n+1) {
 			continue
@@ -210,7 +210,7 @@ func (p *problem) swap(s *solution, random *rand.Rand) []int {
 // alternative returns the nearest group other than that of a row, and the row's cost there. It is none if all are beyond the limit.
 func (p *problem) alternative(s *solution, i int) (label int, cost float64) {
 	label, cost = none, p.limit
-	for j, bound := range p.screen.boundCenters(&p.rows[i]) {
+	for j, bound := range p.screen.boundCenters(i) {
 		if bound >= cost || j == s.labels[i] || s.groups[j].n == 0 {
 			continue
 		}
