@@ -31,7 +31,7 @@ func (m *Model) Flow(ordered bool) examples.Flow {
 // answers on all processors, unless it learns the rows.
 func (m *Model) PredictionFlow() examples.Flow {
 	const (
-		maxBytes = 64 << 20
+		maxBytes = 16 << 20
 		// Small batches spread even a short file over the processors.
 		localBatch = 64
 		// A list of items or neighbors takes long to find, and can be much larger than its row.
