@@ -218,7 +218,21 @@ func (p Plan) Check(failed func(id string) error) error {
 	if missing := p.lacking(usable); len(missing) > 0 {
 		return p.explain(missing, failed)
 	}
+
+	slices.SortFunc(usable, func(a, b Holder) int { return cmp.Compare(a.ID, b.ID) }) // so that all servers return the same error
+	if i := slices.IndexFunc(usable, p.ownsOtherKeys); i >= 0 {
+		return &MissingError{Address: usable[i].Identity.Addr(), Cause: errNoOwner}
+	}
 	return nil
+}
+
+// ownsOtherKeys reports whether a holder's place on a ring with one copy differs from that of the server which has written
+// its file. A clear gives keys to a server that had none during the save, for example.
+func (p Plan) ownsOtherKeys(h Holder) bool {
+	then, now := p.load.Save.Ring, p.load.Manifest.Ring
+	known := p.recorded && then.Copies == 1 && now.Copies == 1
+	ownsAll := len(now.Layout().Tokens) == 1
+	return known && !ownsAll && then.Layout().Tokens[p.parts[h.ID].Server] != now.Layout().Tokens[h.ID]
 }
 
 // lacking returns the ids of the servers whose files are needed besides those of some holders.

@@ -154,6 +154,7 @@ func (c *cluster) load(on string, relayed bool) string {
 const (
 	otherSave = ":1 it has no file of the latest save with this id"
 	away      = ":1 it is away"
+	otherKeys = ":1 it would own keys that are in the files of others"
 )
 
 // Each case begins with "day Mon". whole, rows and single are the results of a proxy's call for a model that each server
@@ -171,10 +172,12 @@ func TestPlan(t *testing.T) {
 		"a delayed call":       {"all ab, day Tue, all ab, day Wed, late c", "aTue bTue", "aTue bTue", "c" + otherSave},
 		"concurrent saves":     {"all a, all abc, late bc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"a late, unknown file": {"all ab, day Tue, unrecorded c", "aMon bMon", "aMon bMon", "c" + otherSave},
-		"files have moved":     {"all abc, swap", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
+		"files have moved":     {"all abc, swap", "aMon bMon cMon", "aMon bMon cMon", "a" + otherKeys},
 		"files were deleted":   {"all abc, day Tue, all ab, delete ab", "b:1 no such file", "a:1 no such file", "a:1 no such file"},
 		"servers have left":    {"all abc, leave b, leave c", "aMon", "b" + away, "b" + away},
-		"one has joined":       {"all abc, join d", "aMon bMon cMon", "aMon bMon cMon", "d:1 " + errNoOwner.Error()},
+		"one has joined":       {"all abc, join d", "aMon bMon cMon", "aMon bMon cMon", "d" + otherKeys},
+		"it owned none then":   {"join d, all abcd, own d", "aMon bMon cMon dMon", "aMon bMon cMon dMon", "d" + otherKeys},
+		"a sole one has moved": {"leave b, leave c, all a, join d, own d, leave a, share d", "dMon", "dMon", "dMon"},
 		"and owns keys":        {"all abc, join d, own d", "aMon bMon cMon", "aMon bMon cMon", "d:1 no such file"},
 
 		"a slow script":            {"direct a, wait 60, direct b, wait 60, direct c", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
