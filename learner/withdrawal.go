@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/watchdog"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -74,6 +75,9 @@ func (c *cluster) fenced(ctx context.Context, req *rpc.Request, kind lifecycle.C
 	check := func() { refusal = fence.Check(ctx, c.coordinator.Client().Session(), kind >= lifecycle.Update) }
 	if err := req.Pause(check); err != nil {
 		return err
+	}
+	if wait.Closed(c.stopped) { // It can no longer read the manifest, and a disk that hangs keeps it from ending.
+		return errLeaving
 	}
 	if refusal != nil {
 		return refusedError(fmt.Sprintf("%s: it has withdrawn, and %v; use the gateway of another machine", service.NotReady, refusal))

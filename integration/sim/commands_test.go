@@ -305,6 +305,26 @@ func TestASaveFailsOnOneServer(t *testing.T) {
 	})
 }
 
+// A server whose disk hangs cannot finish its stop, and still gets calls.
+func TestAStoppingServerRefusesAReplacedModel(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		c := s.machines[2]
+		s.change("c")
+		s.hangDisks("c")
+		s.awaitAbsence()
+		s.wantWithdrawn("c")
+
+		c.server.stopping = true
+		c.server.stop(nil)
+		time.Sleep(5 * time.Second)
+		s.must(s.gateways["a"], "clear")
+
+		if labels, _, err := s.counts(c.addr()); !refusal(err) {
+			s.t.Errorf("the server answers %v, %v", labels, err)
+		}
+	})
+}
+
 // A server ends its withdrawal if the coordination service does not answer. It must not forget what it has read there.
 func TestAReplacedModelStaysRefused(t *testing.T) {
 	withGateways(t, 0, "classifier", "abc", func(s site) {

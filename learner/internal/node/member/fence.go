@@ -54,9 +54,10 @@ func (f *Fence) Check(ctx context.Context, session coord.Session, update bool) e
 	return membership.Fenced(now, f.n.Member.Server(), f.n.Replica.Current(), update)
 }
 
-// read reads the manifest. Other calls use the result, so it does not end with the present one.
+// read reads the manifest. Other calls use the result, so it does not end with the present one. Nor does it end with the
+// mixer, since a server that is stopping still gets calls.
 func (f *Fence) read() {
-	ctx, cancel := context.WithTimeout(f.n.Context, fenceLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), fenceLimit)
 	defer cancel()
 
 	number := f.reads.Add(1)
