@@ -40,12 +40,16 @@ func (g generation) with(config string, now time.Time) generation {
 
 // followGenerations updates the generations after the record has been read. A machine that was frozen or cut off may have
 // missed an update and the end of its fallback, so it compares the configurations in each new session.
-func (r *round) followGenerations(ctx context.Context, record Record) error {
+//
+// version is that of the record's node. If it has not grown, an earlier snapshot was restored. Servers then keep running,
+// because they would lose their models with its configurations.
+func (r *round) followGenerations(ctx context.Context, record Record, version int64) error {
 	session := r.c.Session().ID
+	advanced := version > r.version
 	for name, m := range record.Models {
 		g := r.ids[name].after(m, time.Now())
 		r.ids[name] = g
-		known := g.config != "" && session == r.session
+		known := g.config != "" && session == r.session && version >= r.version
 		if known || m.Paused() {
 			continue
 		}
@@ -57,9 +61,13 @@ func (r *round) followGenerations(ctx context.Context, record Record) error {
 		if err != nil {
 			return err
 		}
+		if !advanced {
+			g.config = ""
+		}
 		r.ids[name] = g.with(string(config), time.Now())
 	}
 
 	r.session = session
+	r.version = version
 	return nil
 }

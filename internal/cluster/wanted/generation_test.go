@@ -41,13 +41,14 @@ func TestAMissedUpdateOutdatesServers(t *testing.T) {
 
 	for _, step := range []struct {
 		config   string
+		version  int64
 		outdated bool
-	}{{"first", false}, {"first", false}, {"second", true}} {
+	}{{"first", 5, false}, {"first", 6, false}, {"of a snapshot", 2, false}, {"of a snapshot", 3, false}, {"second", 4, true}} {
 		r.session = "an earlier one"
 		err := errors.Join(
 			coord.Prepare(t.Context(), c, "classifier", "mail"),
 			coord.WriteConfig(t.Context(), c, "classifier", "mail", []byte(step.config)),
-			r.followGenerations(t.Context(), record))
+			r.followGenerations(t.Context(), record, step.version))
 		if since := r.ids["mail"].since; err != nil || since.IsZero() == step.outdated {
 			t.Errorf("%s: servers are outdated since %v: %v", step.config, since, err)
 		}

@@ -187,6 +187,7 @@ type round struct {
 	current bool                  // whether the record and the machines have been read since they have changed
 	ids     map[string]generation // by the name of a model
 	session string                // in which they were last read
+	version int64                 // of the record's node then
 	starts  lateStarts
 
 	deleted map[activity.Cluster]bool // models that no longer exist, but have had servers here since
@@ -202,7 +203,11 @@ func (r *round) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, roundLimit)
 	defer cancel()
 	if !r.current || r.session != r.c.Session().ID {
-		record, err := Read(ctx, r.c)
+		node, err := readNode(ctx, r.c)
+		if err != nil {
+			return err
+		}
+		record, err := Parse(node.Data)
 		if err != nil {
 			return err
 		}
@@ -210,7 +215,7 @@ func (r *round) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := r.followGenerations(ctx, record); err != nil {
+		if err := r.followGenerations(ctx, record, node.Version); err != nil {
 			return err
 		}
 		r.current = true
