@@ -25,7 +25,7 @@ func TestThreadsFollowProcessors(t *testing.T) {
 			var status int
 			var text string
 			poll.Until(t, "the model answers", func() bool {
-				status, text = m.Request("/v1/m/"+method, "")
+				status, text = m.Request("/v1/m/"+method, "[]")
 				return status == http.StatusOK
 			})
 			if !strings.Contains(text, fmt.Sprintf(`"threadnum":"%d"`, want)) {
