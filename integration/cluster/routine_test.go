@@ -44,9 +44,13 @@ func levelsOff(t *testing.T, name string, step func(round int), folders ...strin
 		sizes = append(sizes, bytesBelow(folders))
 	}
 
-	if sizes[rounds-1]-sizes[rounds-3] >= leastModel {
-		t.Errorf("%s: the bytes on disk are %v", name, sizes)
-	}
+	// An agent deletes an uploaded file only after the command has seen that it is loaded.
+	harness.Until(t, func() string {
+		if now := bytesBelow(folders); now-sizes[rounds-3] >= leastModel {
+			return fmt.Sprintf("%s: the bytes on disk were %v, and are %d", name, sizes, now)
+		}
+		return ""
+	})
 }
 
 // bytesBelow adds up the files in some folders, apart from those with limits of their own. Each hard link counts.
