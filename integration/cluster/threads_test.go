@@ -2,14 +2,12 @@ package cluster
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // A machine that restarts with more processors uses them for its gateway and for an existing model.
@@ -21,15 +19,18 @@ func TestThreadsFollowProcessors(t *testing.T) {
 	harness.ExpectOutput(t, 0, "m answers", "model", "create", "m", "--type", "classifier")
 	expectThreads := func(want int) {
 		t.Helper()
-		for _, method := range []string{"get_status", "get_proxy_status"} {
-			var status int
-			var text string
-			poll.Until(t, "the model answers", func() bool {
-				status, text = m.Request("/v1/m/"+method, "[]")
-				return status == http.StatusOK
+		for _, call := range [][]string{{m.Gateway, "m", "get_status"}, {"--no-name", m.Gateway, "get_proxy_status"}} {
+			var status string
+			harness.Until(t, func() string {
+				code, stdout, stderr := harness.RunProgram(t, "", "jubatus", append([]string{"call"}, call...)...)
+				if code != 0 {
+					return fmt.Sprint(call, " fails: ", stderr)
+				}
+				status = stdout
+				return ""
 			})
-			if !strings.Contains(text, fmt.Sprintf(`"threadnum":"%d"`, want)) {
-				t.Errorf("%s does not have %d threads: %s", method, want, text)
+			if !strings.Contains(status, fmt.Sprintf(`"threadnum":"%d"`, want)) {
+				t.Errorf("%s does not show %d threads: %s", call, want, status)
 			}
 		}
 	}
