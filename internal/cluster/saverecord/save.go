@@ -2,18 +2,14 @@
 // save and no other. A server that was away during a save still has its file of an earlier one.
 //
 // The record is in the coordination service, because model files keep the original's format, and because only the servers
-// that are away may have a later file. Except for Store and Identify, the package consists of pure functions.
+// that are away may have a later file. Except for Store, the package consists of pure functions.
 package saverecord
 
 import (
-	"encoding/binary"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // File identifies a model file. The zero value is no file.
@@ -21,28 +17,6 @@ type File struct {
 	Name string `json:"name"`
 	Time int64  `json:"time"` // as in modelfile.System
 	Sum  uint32 `json:"sum"`  // the checksum in its header
-}
-
-// checksumOffset is the position of the checksum in a model file.
-const checksumOffset = 28
-
-// Identify reads the head of the model file at a path. The error is a *modelfile.Error.
-func Identify(path string) (File, error) {
-	system, err := modelfile.Describe(path)
-	if err != nil {
-		return File{}, err
-	}
-
-	var sum [4]byte
-	f, err := os.Open(path)
-	if err == nil {
-		defer f.Close()
-		_, err = f.ReadAt(sum[:], checksumOffset)
-	}
-	if err != nil {
-		return File{}, &modelfile.Error{Text: "cannot read input file", Cause: err}
-	}
-	return File{Name: filepath.Base(path), Time: system.Time, Sum: binary.BigEndian.Uint32(sum[:])}, nil
 }
 
 // sameContent reports whether two files are copies of each other.

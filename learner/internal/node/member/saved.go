@@ -70,7 +70,7 @@ func (s savedFiles) record(ctx context.Context, id, path string, call saverecord
 	defer s.recording.Unlock()
 
 	var err error
-	if call.File, err = saverecord.Identify(path); err != nil {
+	if call.File, err = identifyFile(path); err != nil {
 		return err
 	}
 	if call.Running, err = s.registered(ctx); err != nil {
@@ -204,7 +204,7 @@ func (s savedFiles) identify(id string) (saverecord.File, error) {
 	if err != nil {
 		return saverecord.File{}, err
 	}
-	return saverecord.Identify(path)
+	return identifyFile(path)
 }
 
 func askFile(ctx context.Context, call Caller, server manifest.Server, id string) (f saverecord.File, err error) {
@@ -263,7 +263,7 @@ func (s savedFiles) stage(ctx context.Context, r stageRequest, whole bool) error
 	if err != nil {
 		return err
 	}
-	if now, _ := saverecord.Identify(path); now != r.File {
+	if now, _ := identifyFile(path); now != r.File {
 		return errors.New("its file has changed during the load")
 	}
 	return s.follower.stage(ctx, r.Marker, file, path, whole)
