@@ -13,7 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// reportingTransfer is a Transfer that only reports its loads.
+// reportingTransfer is a Transfer whose servers have the hold "F". It only reports its loads.
 type reportingTransfer struct {
 	Transfer
 	loads chan struct{}
@@ -24,7 +24,7 @@ func (c reportingTransfer) Load(context.Context, manifest.Store, string, string)
 	return nil
 }
 
-func (reportingTransfer) Hold(context.Context, string, string) (string, error) { return "", nil }
+func (reportingTransfer) Hold(context.Context, string, string) (string, error) { return "F", nil }
 
 func (reportingTransfer) Close() {}
 
