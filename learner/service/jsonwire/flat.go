@@ -162,10 +162,18 @@ func skipExponent(text []byte, i int) int {
 }
 
 func skipBlanks(text []byte, i int) int {
-	for uint(i) < uint(len(text)) && text[i] <= ' ' && (text[i] == ' ' || text[i] == '\n' || text[i] == '\t' || text[i] == '\r') {
+	for isBlank(at(text, i)) {
 		i++
 	}
 	return i
+}
+
+// isBlank reports whether a byte is white space in JSON. The first comparison decides for most bytes.
+func isBlank(c byte) bool {
+	if c > ' ' {
+		return false
+	}
+	return c == ' ' || c == '\n' || c == '\t' || c == '\r'
 }
 
 // at returns the byte at a position, or 0 at the end.
