@@ -114,7 +114,11 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
 		m = all[0]
-		if !gone || m.faulty || m.revoked && time.Now().After(end) {
+
+		// With --gone, the rest of the loop waits for the machine's sessions to end. A faulty machine may keep them, and
+		// one whose certificate is revoked cannot return, so neither is a reason to refuse.
+		revokedLongEnough := m.revoked && time.Now().After(end)
+		if !gone || m.faulty || revokedLongEnough {
 			return s, m, nil
 		}
 		if m.agent == "" {
