@@ -339,7 +339,8 @@ func (c *cluster) drain(leave bool, size int64, bequeath func(context.Context) e
 // handOver is drain for a node whose data must move to other nodes before it can leave.
 func (c *cluster) handOver(ctx context.Context) {
 	obstacle := c.handover.Resign(ctx)
-	if c.mixer.Drain(ctx); obstacle == nil {
+	c.mixer.Drain(ctx)
+	if obstacle == nil {
 		obstacle = c.handover.AwaitReceipts(ctx)
 	}
 	c.membership.Protocol.Leave(ctx, obstacle)

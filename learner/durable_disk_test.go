@@ -35,7 +35,8 @@ func TestFullDisk(t *testing.T) {
 	for err == nil {
 		_, err = f.Write(make([]byte, 4096))
 	}
-	if f.Close(); !errors.Is(err, syscall.ENOSPC) {
+	f.Close()
+	if !errors.Is(err, syscall.ENOSPC) {
 		t.Fatal(err)
 	}
 	for err = nil; err == nil; err = train() { // until the last page is full

@@ -182,7 +182,8 @@ func TestLoadAfterTuning(t *testing.T) {
 	before.train(t, "a", "x", 1)
 	before.must(t, "save", "", "m")
 	tuned := classifier("AROW", "0.5")
-	if tuned.must(t, "load", "", "m"); tuned.labels(t) != "[{a 1}]" {
+	tuned.must(t, "load", "", "m")
+	if tuned.labels(t) != "[{a 1}]" {
 		t.Errorf("labels %s", tuned.labels(t))
 	}
 	other := classifier("CW", "1.0")

@@ -139,7 +139,8 @@ func (g *growth) check(read func() heap, collect func(), s sharing) {
 		return
 	}
 	mixed := s.rounds != g.rounds
-	if g.rounds = s.rounds; mixed && g.ahead.Load() {
+	g.rounds = s.rounds
+	if mixed && g.ahead.Load() {
 		g.shrunk.Store(true)
 	}
 	if g.expected(h.all, s) >= g.max && g.useful(h) {

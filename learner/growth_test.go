@@ -64,11 +64,13 @@ func TestGrowthCollections(t *testing.T) {
 		time.Sleep(collectionShare * g.last.took)
 		read := func() heap { return heap{live: 100, all: 100} }
 		collections = 0
-		if g.check(read, func() { collections++ }, sharing{}); collections != 0 {
+		g.check(read, func() { collections++ }, sharing{})
+		if collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
 		g.shrunk.Store(true)
-		if g.check(read, func() { collections++ }, sharing{}); collections != 1 {
+		g.check(read, func() { collections++ }, sharing{})
+		if collections != 1 {
 			t.Error("no collection after data were deleted")
 		}
 		if err := g.refuse(); err == nil || !strings.Contains(err.Error(), "--max_model") {

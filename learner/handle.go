@@ -148,7 +148,8 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 		if errors.Is(err, member.ErrNotBroadcast) {
 			return refusedError(service.NotReady + ": " + err.Error())
 		}
-		if c.Out = append(c.Out, result...); !mpack.IsCast(err) {
+		c.Out = append(c.Out, result...)
+		if !mpack.IsCast(err) {
 			n.updates.Add(1)
 			n.learned.Add(1)
 		}

@@ -56,7 +56,8 @@ func routing(m *service.Method, req *rpc.Request) handover.Call {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r) // the handler reports invalid arguments
 		d.Array()
-		if c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw()); m.Routing == service.Hashed {
+		c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw())
+		if m.Routing == service.Hashed {
 			c.Key = d.Raw()
 		}
 	}

@@ -123,7 +123,8 @@ func (n *Node) join(ctx context.Context) error {
 // assemble gives the engine its journal, its handlers and its mixer.
 func (n *Node) assemble() error {
 	n.bound()
-	if n.journal = replica.Memory(n.replica); n.opts.State != "" {
+	n.journal = replica.Memory(n.replica)
+	if n.opts.State != "" {
 		n.durable = n.newStore()
 		n.journal = n.durable
 	}

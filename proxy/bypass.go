@@ -85,7 +85,8 @@ func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
 
 // reportLater reports to an owner that it has missed an update, as soon as it answers.
 func (p *Proxy) reportLater(b *backend) {
-	if b.missed.Add(1); b.reporting.Swap(true) {
+	b.missed.Add(1)
+	if b.reporting.Swap(true) {
 		return
 	}
 	p.spawn(func() {

@@ -31,7 +31,8 @@ func TestUnreadyProxyEndsKeepAlive(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if answer.Body.Close(); answer.Close != leaving {
+			answer.Body.Close()
+			if answer.Close != leaving {
 				t.Errorf("leaving is %t, and the connection ends: %t", leaving, answer.Close)
 			}
 		}

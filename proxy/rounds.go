@@ -45,7 +45,8 @@ func (c *call) begin(ctx context.Context, b *rpc.Batch) {
 		}
 	}
 	if len(servers) == 0 || slices.ContainsFunc(servers, func(b *backend) bool { return b.state() != healthy || b.behind() }) {
-		if c.rounds = new(rounds); !c.p.spawn(c.next) {
+		c.rounds = new(rounds)
+		if !c.p.spawn(c.next) {
 			c.fail(rpc.ErrClosed)
 		}
 		return
@@ -113,7 +114,8 @@ func (c *call) carryOn() bool {
 		case rpc.NotSent(a.err), connectionFailed(a.err) && (c.reads() || c.m.Copies > 1): // which another copy makes up for
 			r.failed, r.failure = append(r.failed, a.server), a.err
 		default:
-			if decisive = append(decisive, a.err); c.placement != nil && c.m.Copies > 1 && !c.reads() && (!answered(a.err) || notLearning(a.err)) {
+			decisive = append(decisive, a.err)
+			if c.placement != nil && c.m.Copies > 1 && !c.reads() && (!answered(a.err) || notLearning(a.err)) {
 				c.passBy(a.server)
 			}
 		}
@@ -125,7 +127,8 @@ func (c *call) carryOn() bool {
 		return false
 	}
 	next := c.continuation()
-	if next.placement, next.rounds = c.placement, r; !c.p.spawn(next.next) {
+	next.placement, next.rounds = c.placement, r
+	if !c.p.spawn(next.next) {
 		next.fail(rpc.ErrClosed)
 	}
 	return true

@@ -84,7 +84,8 @@ const drainStep, drainSteps = time.Second, 3
 func (p *Proxy) drain() {
 	for range drainSteps {
 		before := p.requests.Load()
-		if time.Sleep(drainStep); p.requests.Load() == before {
+		time.Sleep(drainStep)
+		if p.requests.Load() == before {
 			return
 		}
 	}

@@ -51,7 +51,8 @@ func (p *Proxy) watch() {
 		now := time.Now()
 		clock.time.Add(int64(min(now.Sub(last), 2*interval)))
 		last = now
-		if idle++; w.examine() {
+		idle++
+		if w.examine() {
 			idle = 0
 		}
 		if idle < restAfter {

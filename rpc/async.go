@@ -228,7 +228,8 @@ func (r *Reply) append(out, result []byte, err error) []byte {
 	if err != nil {
 		return appendError(out, err)
 	}
-	if out = append(out, 0xc0); len(result) == 0 {
+	out = append(out, 0xc0)
+	if len(result) == 0 {
 		result = nilObject
 	}
 	return append(out, result...)
@@ -256,7 +257,8 @@ func (a *replies) write(buf []byte) {
 	for {
 		_, err := a.c.w.Write(buf)
 		a.mu.Lock()
-		if a.endWrite(buf, err); len(a.out) == 0 || a.closed {
+		a.endWrite(buf, err)
+		if len(a.out) == 0 || a.closed {
 			a.mu.Unlock()
 			return
 		}

@@ -134,7 +134,8 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 	if c.state == open && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
-		if c.endWrite(buf, n, err); c.written < c.queued {
+		c.endWrite(buf, n, err)
+		if c.written < c.queued {
 			c.wakeWriter()
 		}
 	} else {

@@ -62,7 +62,8 @@ func TestBodyDuringWrite(t *testing.T) {
 		calls.Go(func() { received, _ = io.Copy(io.Discard, far) })
 		synctest.Wait()
 		c.Close()
-		if calls.Wait(); received < int64(len(body)) {
+		calls.Wait()
+		if received < int64(len(body)) {
 			t.Errorf("only %d bytes were sent", received)
 		}
 	})

@@ -165,7 +165,8 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 		return err
 	}
 	for {
-		if c.nextID++; c.opt.Relay {
+		c.nextID++
+		if c.opt.Relay {
 			c.nextID |= relayBit
 		}
 		if c.pending[c.nextID] == nil {
@@ -267,7 +268,8 @@ func (c *Client) flushNow() {
 	for c.state == open && !c.writing && !c.blocked && len(c.ahead) == 0 && len(c.out) > 0 {
 		buf := c.beginWrite()
 		n, err := c.w.TryWrite(buf)
-		if c.endWrite(buf, n, err); c.blocked || len(c.ahead) > 0 {
+		c.endWrite(buf, n, err)
+		if c.blocked || len(c.ahead) > 0 {
 			c.wakeWriter()
 		}
 	}

@@ -309,7 +309,8 @@ func (c *conn) execute(m *method) {
 		c.report(&c.req, err)
 		c.out = appendError(c.out[:head], err)
 	case len(out) <= head+1:
-		if c.out = c.out[:head+1]; c.req.attached == nil {
+		c.out = c.out[:head+1]
+		if c.req.attached == nil {
 			c.out = mpack.AppendNil(c.out)
 		}
 	default:
@@ -401,7 +402,8 @@ func (c *conn) commit() {
 	}
 	c.s.log.Error("calls fail that have been executed: "+err.Error(), "peer", c.req.Remote)
 	failed, ok := replaceReplies(c.out, err)
-	if c.out = failed; !ok {
+	c.out = failed
+	if !ok {
 		c.abort()
 	}
 }
@@ -412,7 +414,8 @@ func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 	for r := mpack.NewReader(replies); r.Len() > 0; {
 		var id uint32
 		d := mpack.Decode(&r)
-		if d.Tuple(nil, &id, nil, nil); d.Err() != nil {
+		d.Tuple(nil, &id, nil, nil)
+		if d.Err() != nil {
 			return nil, false
 		}
 		failed = appendError(appendHead(failed, id), err)

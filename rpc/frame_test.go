@@ -206,8 +206,11 @@ func TestEagerInputFitsRaws(t *testing.T) {
 			if copied := &kept[len(kept)-1][0] != &msg[0]; copied != (len(msg) < busyBuffer) {
 				t.Errorf("a message of %d bytes: copied = %v", len(msg), copied)
 			}
-		} else if fills++; err == nil {
-			err = in.fill(stream)
+		} else {
+			fills++
+			if err == nil {
+				err = in.fill(stream)
+			}
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -157,7 +157,8 @@ func (q *queue) remove(client any, wake chan struct{}) bool {
 	if i < 0 {
 		return false
 	}
-	if q.n--; len(calls) > 1 {
+	q.n--
+	if len(calls) > 1 {
 		q.calls[client] = slices.Delete(calls, i, i+1)
 		return true
 	}

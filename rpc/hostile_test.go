@@ -119,7 +119,8 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 	}
 	var m runtime.MemStats
 	runtime.GC()
-	if runtime.ReadMemStats(&m); m.HeapAlloc > 64<<20 {
+	runtime.ReadMemStats(&m)
+	if m.HeapAlloc > 64<<20 {
 		t.Errorf("heap of %d MB", m.HeapAlloc>>20)
 	}
 	// What it did send is answered once it reads.

@@ -273,7 +273,8 @@ func TestQueue(t *testing.T) {
 	if got := pop(4); got != "abaa" || q.n != 95 {
 		t.Errorf("order: %s, then %d calls", got, q.n)
 	}
-	if pop(95); q.pop() != nil || len(q.calls)+len(q.next) > 0 {
+	pop(95)
+	if q.pop() != nil || len(q.calls)+len(q.next) > 0 {
 		t.Error("the queue is not empty")
 	}
 }

@@ -18,7 +18,8 @@ func TestOptionsForAllServers(t *testing.T) {
 	if s.Args = o.command(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.outdated(s) {
 		t.Errorf("%q, outdated: %t", s.Args, o.outdated(s))
 	}
-	if o.Wanted.Options[3] = "second"; !o.outdated(s) {
+	o.Wanted.Options[3] = "second"
+	if !o.outdated(s) {
 		t.Error("the server continues with another --sync")
 	}
 	s.Options.Mixer = "random_mixer" // which refuses --sync, and would lose its model in a restart

@@ -349,7 +349,8 @@ func (p *plan) remove(c *child, now time.Time) []action {
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
 		if actions[i].verb == terminate {
-			if actions[i].verb = retire; c.Wanted {
+			actions[i].verb = retire
+			if c.Wanted {
 				c.Deadline = now.Add(handoverGrace)
 			}
 		}

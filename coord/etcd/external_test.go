@@ -107,7 +107,8 @@ type changing struct {
 
 func (c changing) Get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
 	resp, err := c.KV.Get(ctx, key, options...)
-	if *c.added++; err == nil {
+	*c.added++
+	if err == nil {
 		_, err = c.Put(ctx, fmt.Sprint("/dir/z", *c.added), "")
 	}
 	return resp, err
@@ -147,11 +148,13 @@ func TestHistory(t *testing.T) {
 		{h.expect(true), 7, 1},
 		{other, 7, 1},
 	} {
-		if step.answered(step.revision); restores != step.restores {
+		step.answered(step.revision)
+		if restores != step.restores {
 			t.Fatalf("%d restores after the revision %d", restores, step.revision)
 		}
 	}
-	if h.expect(false)(8 + maxAdvance); restores != 2 {
+	h.expect(false)(8 + maxAdvance)
+	if restores != 2 {
 		t.Error("a restore that has increased the revision is not noticed")
 	}
 }

@@ -123,7 +123,8 @@ func (s *Survey) write(ctx context.Context, f func(ctx context.Context, c *chang
 		}
 		time.Sleep(pause)
 		late := slices.DeleteFunc(majority(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
-		if voters = append(voters, late...); len(late) > 0 {
+		voters = append(voters, late...)
+		if len(late) > 0 {
 			err = s.writeThrough(ctx, late, f)
 		}
 	}

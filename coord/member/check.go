@@ -151,7 +151,8 @@ func (s *Survey) checkLost() []Problem {
 		case a == nil:
 			silent = append(silent, address)
 		case a.Data:
-			if data++; a.Member == nil && a.Waits != "" {
+			data++
+			if a.Member == nil && a.Waits != "" {
 				stopped = append(stopped, Problem{address + " has no member: " + a.Waits, "remove the cause, and the member starts by itself"})
 			}
 		case a.Record != nil && a.Record.Ensemble == 0: // its machine may never have had a member

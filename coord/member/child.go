@@ -165,7 +165,8 @@ func (r *relay) log(line []byte) {
 	}
 	// Its errors become warnings, since the one that ends the member is logged
 	// as an error when it has ended.
-	if level = min(level, slog.LevelWarn); r.quiet.Load() || entry[reasonKey] != nil {
+	level = min(level, slog.LevelWarn)
+	if r.quiet.Load() || entry[reasonKey] != nil {
 		level = slog.LevelDebug
 	}
 	attrs := make([]slog.Attr, 0, len(entry))

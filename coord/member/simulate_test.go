@@ -171,7 +171,8 @@ func (w *world) run() {
 			w.busy = false
 			w.step(s)
 		}
-		if w.check(); w.over {
+		w.check()
+		if w.over {
 			return
 		}
 	}
@@ -191,7 +192,8 @@ func (w *world) settle() {
 	for i := range 2000 * len(w.slots) {
 		w.steps++
 		w.step(w.slots[w.random.IntN(len(w.slots))])
-		if w.check(); w.over || w.complete() {
+		w.check()
+		if w.over || w.complete() {
 			return
 		}
 		if i%50 == 0 {

@@ -158,9 +158,11 @@ func (h *slotHost) ended() {
 			h.failures = 0
 		}
 		level := slog.LevelError
-		if !h.folder.hasData() { // the ensemble changed while it joined
-			level = slog.LevelDebug
-		} else if h.failures++; c.err.Error() == h.logged {
+		interrupted := !h.folder.hasData() // the ensemble changed while the member joined
+		if !interrupted {
+			h.failures++
+		}
+		if interrupted || c.err.Error() == h.logged {
 			level = slog.LevelDebug
 		}
 		h.logged = c.err.Error()

@@ -83,7 +83,8 @@ func (d *dialer) dial(_, address string, timeout time.Duration) (net.Conn, error
 		d.current.Close() // which the library does not do when a session has expired
 	}
 	d.refused += min(time.Since(d.accepted), maxPause)
-	if d.accepted = time.Now(); d.current == nil || d.current.replied() {
+	d.accepted = time.Now()
+	if d.current == nil || d.current.replied() {
 		d.refused = 0
 	}
 	d.current = &connection{Conn: conn, replyTimeout: d.replyTimeout, expire: d.refused > d.sessionTimeout}
@@ -154,7 +155,8 @@ func (d *dialer) handshake() (session int64, timeout time.Duration, sent time.Ti
 func (c *connection) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	if c.sent.IsZero() {
-		if c.sent = time.Now(); c.expire && len(b) > passwordAt {
+		c.sent = time.Now()
+		if c.expire && len(b) > passwordAt {
 			b = slices.Clone(b)
 			clear(b[transactionAt : transactionAt+8])
 			b[passwordAt] ^= 0xff

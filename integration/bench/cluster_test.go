@@ -126,7 +126,8 @@ func makeCalls(b *testing.B, proxies []string, name, method string, rate float64
 		go func() {
 			var r result
 			out, err := cmd.Output()
-			if r.err = err; err == nil {
+			r.err = err
+			if err == nil {
 				r.err = json.Unmarshal(out, &r.figures)
 			}
 			results <- r

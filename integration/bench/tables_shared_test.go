@@ -47,7 +47,8 @@ func BenchmarkGoalTablesShared(b *testing.B) {
 				}
 				one, three := tableFigure(b, table, alone.Addr, "", func() {}), tableFigure(b, table, g.Proxy.Addr, g.Name, settle)
 				fmt.Printf("\n%s: one server %.4g, three servers %.4g\n", table.Name, one, three)
-				if tables++; table.Regression {
+				tables++
+				if table.Regression {
 					lost += three/one - 1
 				} else {
 					lost += one - three

@@ -66,7 +66,8 @@ func (x *tally) add(names []string, answered bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, name := range names {
-		if x.most[name]++; answered {
+		x.most[name]++
+		if answered {
 			x.least[name]++
 		}
 	}

@@ -177,7 +177,8 @@ func startPrometheus(t *testing.T, agent, other string) *harness.Server {
 	}()
 	t.Cleanup(func() {
 		_ = p.Process.Kill() // fails if the process has ended
-		if <-p.Done; t.Failed() {
+		<-p.Done
+		if t.Failed() {
 			t.Log(p.Out.String())
 		}
 	})

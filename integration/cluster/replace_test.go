@@ -245,7 +245,8 @@ func startMarking(t *testing.T, f *fleet, e markingEngine) *marking {
 			t.Errorf("update %d: %v", len(x.marks), err)
 			return
 		}
-		if x.marks = append(x.marks, mark); e.mixed {
+		x.marks = append(x.marks, mark)
+		if e.mixed {
 			return
 		}
 		for _, mark := range []goldentest.Value{mark, x.marks[rand.IntN(len(x.marks))]} {

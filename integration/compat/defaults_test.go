@@ -50,7 +50,8 @@ func (p program) predict(t testing.TB, dir string) json.RawMessage {
 	var predictions []json.RawMessage
 	for line := range strings.Lines(p.run(t, "predict", filepath.Join(dir, modelFile), filepath.Join(dir, rowsFile), "--format", "json")) {
 		var row struct{ Prediction json.RawMessage }
-		if check(t, json.Unmarshal([]byte(line), &row)); row.Prediction == nil {
+		check(t, json.Unmarshal([]byte(line), &row))
+		if row.Prediction == nil {
 			t.Fatalf("there is no prediction in %s", line)
 		}
 		predictions = append(predictions, row.Prediction)

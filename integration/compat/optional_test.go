@@ -50,7 +50,8 @@ func TestOptionalFields(t *testing.T) {
 		answer, err := http.Post("http://"+addr+"/v1/"+test[0], test[1], strings.NewReader(test[2]))
 		check(t, err)
 		body, err := io.ReadAll(answer.Body)
-		if answer.Body.Close(); err != nil || !strings.Contains(string(body), test[3]) {
+		answer.Body.Close()
+		if err != nil || !strings.Contains(string(body), test[3]) {
 			t.Errorf("%q: got %s, %v", test, body, err)
 		}
 	}

@@ -204,11 +204,13 @@ func startLoad(t *testing.T, proxies ...string) *load {
 				label := fmt.Sprintf("%d-%d", i, n)
 				l.calling[i].Lock()
 				err := train(context.WithoutCancel(ctx), addr, label)
-				if l.calling[i].Unlock(); err != nil {
+				l.calling[i].Unlock()
+				if err != nil {
 					t.Errorf("train through %s: %v", addr, err)
 				}
 				l.mu.Lock()
-				if l.acknowledged[label] = err == nil; err == nil {
+				l.acknowledged[label] = err == nil
+				if err == nil {
 					l.byProxy[i]++
 				}
 				l.mu.Unlock()

@@ -185,7 +185,8 @@ func (f *failure) write(b []byte, x *change) []byte {
 func (f *failure) last(s sector) int {
 	at, ok := f.written[s]
 	if !ok {
-		if at = f.at; !f.keeps() { // but earlier, or never if it keeps nothing
+		at = f.at
+		if !f.keeps() { // but earlier, or never if it keeps nothing
 			at = int(f.kept * f.random.Float64() * float64(at))
 		}
 		f.written[s] = at

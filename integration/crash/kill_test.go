@@ -35,7 +35,8 @@ func TestKill(t *testing.T) {
 			t.Parallel()
 			k := newKilling(t, s, sync, uint64(seed))
 			for life := range lives {
-				if k.live(t); t.Failed() {
+				k.live(t)
+				if t.Failed() {
 					t.Fatalf("after life %d", life)
 				}
 			}
@@ -148,7 +149,8 @@ func (k *killing) duration(most time.Duration) time.Duration {
 func (k *killing) some() []calltest.Call {
 	calls := make([]calltest.Call, 1+k.random.IntN(20))
 	for i := range calls {
-		if calls[i] = k.calls.Update(); k.Period != never && k.random.IntN(200) == 0 {
+		calls[i] = k.calls.Update()
+		if k.Period != never && k.random.IntN(200) == 0 {
 			calls[i] = k.file("load")
 		}
 	}

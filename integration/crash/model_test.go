@@ -80,7 +80,8 @@ func (s subject) build(t *testing.T, now func() time.Time) *model {
 // learn makes a call, which may fail as it does on a server.
 func (m *model) learn(c calltest.Call) {
 	m.call(c.Method.Name, c.Args()) //nolint:errcheck // the models are compared
-	if m.learned++; m.versions != nil {
+	m.learned++
+	if m.versions != nil {
 		m.versions[m.digest()] = m.learned
 	}
 }

@@ -42,7 +42,8 @@ func TestPowerFailure(t *testing.T) {
 				syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // as above
 			}
 			for life := range 2 {
-				if k.fail(t); t.Failed() {
+				k.fail(t)
+				if t.Failed() {
 					t.Fatalf("after life %d", life)
 				}
 			}
@@ -94,7 +95,8 @@ func (k *killing) record(t *testing.T) (d *disk, trace []*call, promised []promi
 		duration := k.duration(150 * time.Millisecond)
 		if k.Sync == journal.Second {
 			k.Period = never // checkpoints would sync too often
-			if k.pause = 100 * time.Millisecond; last {
+			k.pause = 100 * time.Millisecond
+			if last {
 				duration = 2 * time.Second
 			}
 		}

@@ -93,7 +93,8 @@ func settle(trace []*call, right func() bool) bool {
 	}
 	c := trace[i]
 	for _, c.result = range []int{0, -1} {
-		if c.end = c.begin; settle(trace[i+1:], right) {
+		c.end = c.begin
+		if settle(trace[i+1:], right) {
 			return true
 		}
 	}

@@ -121,7 +121,8 @@ func TestKafkaRebalanceUnderLoad(t *testing.T) {
 	first.Stop(t)
 	s.writeUntil(t, "it reads all", func() bool { return strings.Contains(second.Out.String(), "[0 1 2 3]") })
 	s.check(t)
-	if second.Stop(t); strings.Contains(first.Out.String()+second.Out.String(), "WARN") {
+	second.Stop(t)
+	if strings.Contains(first.Out.String()+second.Out.String(), "WARN") {
 		t.Error("a log has warnings")
 	}
 }
@@ -189,7 +190,8 @@ func TestKafkaServerIsFull(t *testing.T) {
 		}
 		return strings.Contains(consumer.Out.String(), "(--max_model)")
 	})
-	if consumer.Stop(t); c.Committed(t, topic.Name) == n || !strings.Contains(consumer.Out.String(), " 0 rejected, up to 0 repeated") {
+	consumer.Stop(t)
+	if c.Committed(t, topic.Name) == n || !strings.Contains(consumer.Out.String(), " 0 rejected, up to 0 repeated") {
 		t.Errorf("%d of %d records are committed", c.Committed(t, topic.Name), n)
 	}
 }
@@ -256,7 +258,8 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 			var values []string
 			for _, line := range kcat(t, c, nil, "-C", "-e", "-K", "|", "-t", scores.Name) {
 				key, value, _ := strings.Cut(line, "|")
-				if values = append(values, value); !strings.HasPrefix(value, `{"id": "`+key+`"`) {
+				values = append(values, value)
+				if !strings.HasPrefix(value, `{"id": "`+key+`"`) {
 					t.Errorf("the answer %s has another key than its input", line)
 				}
 			}
@@ -317,7 +320,8 @@ func TestKafkaRefusedRecordRepeatsNothing(t *testing.T) {
 	topic.Write(t, slices.Concat(vectors(100, 40), vectors(1, 33), vectors(100, 40))...)
 	consumer := harness.Consume(t, topic, "learn", "--label", "y", "--type", "classifier", "--server", s.Addr)
 	poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == 201 })
-	if consumer.Stop(t); labelsAt(t, s)["a"] != 200 || !strings.Contains(consumer.Out.String(), "200 processed, 1 rejected, up to 0 repeated") {
+	consumer.Stop(t)
+	if labelsAt(t, s)["a"] != 200 || !strings.Contains(consumer.Out.String(), "200 processed, 1 rejected, up to 0 repeated") {
 		t.Errorf("the labels are %v", labelsAt(t, s))
 	}
 }

@@ -107,7 +107,8 @@ func TestDuplicatesAndDeletedLabels(t *testing.T) {
 			t.Fatal(err)
 		}
 		odds := scores[0][1].Score - scores[0][0].Score
-		if claimed += 1e-3 / (1 + math.Exp(-math.Abs(odds))); fmt.Sprint(odds > 0) == row.label {
+		claimed += 1e-3 / (1 + math.Exp(-math.Abs(odds)))
+		if fmt.Sprint(odds > 0) == row.label {
 			right += 1e-3
 		}
 	}

@@ -48,7 +48,8 @@ func TestQualityOfRecommendations(t *testing.T) {
 			return bytes.Compare(x[:], y[:])
 		})
 		known := len(films) - len(films)/5
-		if rows[user] = (client.Datum{"films": films[:known]}); known < len(films) {
+		rows[user] = (client.Datum{"films": films[:known]})
+		if known < len(films) {
 			hidden[user] = films[known:]
 		}
 	}

@@ -305,7 +305,8 @@ func (o *oracle) expected(at *interval, settled bool) contents {
 // judge returns what is wrong with the counts that a call has returned.
 func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (faults []string) {
 	var cutOff bool
-	if o.locked(func() { cutOff = o.cutOff(at) }); cutOff && !settled {
+	o.locked(func() { cutOff = o.cutOff(at) })
+	if cutOff && !settled {
 		return nil
 	}
 	expected := o.expected(at, settled)
@@ -327,10 +328,12 @@ func (o *oracle) settle(shared bool) {
 	o.locked(func() {
 		o.faults = 0
 		for _, u := range o.updates {
-			if u.faulty = false; u.deletion != nil && u.deletion.end.IsZero() {
+			u.faulty = false
+			if u.deletion != nil && u.deletion.end.IsZero() {
 				u.deletion.end = time.Now()
 			}
-			if u.shared = u.shared || shared; u.end.IsZero() {
+			u.shared = u.shared || shared
+			if u.end.IsZero() {
 				u.end = time.Now()
 			}
 		}

@@ -62,7 +62,8 @@ func (p *process) disconnect() {
 func (p *process) adopt(c net.Conn) *link {
 	p.network.change(func() {
 		p.network.owners[c.LocalAddr().String()] = p
-		if p.conns = append(p.conns, c); p.dead {
+		p.conns = append(p.conns, c)
+		if p.dead {
 			c.Close()
 		}
 	})

@@ -63,7 +63,8 @@ func (s *schedule) reset(what string, loaded contents, replace func() error) {
 	s.calls.Go(func() {
 		err := replace()
 		s.note("%s: %s", what, outcome(err))
-		if s.oracle.endReset(r, err == nil); err == nil {
+		s.oracle.endReset(r, err == nil)
+		if err == nil {
 			time.Sleep(time.Millisecond)
 			s.probe(other)
 		}

@@ -124,7 +124,8 @@ func TestStandInsDoNotTruncateRows(t *testing.T) {
 		for _, m := range s.machines[1:3] {
 			both := []any{[]any{}, []any{[]any{"x", 1.0}, []any{"y", 1.0}}}
 			rows, err := s.at(m.addr()).get("similar_row_from_datum_and_score", both, 0.99)
-			if check(s.t, err); len(rows.(goldentest.List)) != 2*len(s.oracle.updates) {
+			check(s.t, err)
+			if len(rows.(goldentest.List)) != 2*len(s.oracle.updates) {
 				s.t.Errorf("%d of %d rows are complete on %d", len(rows.(goldentest.List)), 2*len(s.oracle.updates), m.port)
 			}
 			for _, u := range s.oracle.updates {
@@ -158,7 +159,8 @@ func TestTwoServersLeaveAtOnce(t *testing.T) {
 			leaving.Go(func() { s.end(m, nil) })
 		}
 		s.write(20)
-		if leaving.Wait(); len(s.manifest().Roster) != 1 {
+		leaving.Wait()
+		if len(s.manifest().Roster) != 1 {
 			s.t.Errorf("they have not left:\n%s", s.manifest().Text())
 		}
 		s.wantAll()
@@ -259,7 +261,8 @@ func TestStatWaitsForItsOwner(t *testing.T) {
 		s.calls.Wait()
 		s.start(from, s.service) // with an empty disk
 		time.Sleep(2 * time.Second)
-		if s.wantAll(); !from.server.log.has("owns no keys") {
+		s.wantAll()
+		if !from.server.log.has("owns no keys") {
 			s.t.Error("the new server does not say that it is idle")
 		}
 	})
@@ -346,7 +349,8 @@ func (s *schedule) changeRows(seed uint64) {
 			i, set := random.IntN(len(exists)), random.IntN(2) == 0
 			k := map[bool]kind{true: s.engine.updates[0], false: s.engine.deletion}[set]
 			err := k.do(s.at(proxyAddr), fmt.Sprint("row", i))
-			if exists[i] = &set; err != nil {
+			exists[i] = &set
+			if err != nil {
 				exists[i] = nil
 			}
 			s.note("row%d is set: %t: %s", i, set, outcome(err))

@@ -185,7 +185,8 @@ func (s *schedule) startOn(m *machine, change ...func(*learner.Options)) {
 	if m.server != nil {
 		s.oracle.endCut(m.server)
 	}
-	if s.start(m, s.service, change...); s.outage {
+	s.start(m, s.service, change...)
+	if s.outage {
 		s.oracle.beginCut(m.server, m.addr())
 	}
 	s.calls.Go(func() { s.probe(m.addr()) }) // which waits until the server answers
@@ -281,7 +282,8 @@ func (s *schedule) cutOff(m *machine) {
 	s.oracle.beginCut(m.server, m.addr())
 	session.Cut()
 	s.background.Go(func() {
-		if time.Sleep(coordtest.FakeTimeout); !session.Session().Valid {
+		time.Sleep(coordtest.FakeTimeout)
+		if !session.Session().Valid {
 			session.Expire()
 		}
 	})
@@ -315,7 +317,8 @@ func (s *schedule) heal() {
 	s.service.Start()
 	s.network.clearFilters()
 	for _, m := range s.machines {
-		if s.freeDisk(m); m.server != nil {
+		s.freeDisk(m)
+		if m.server != nil {
 			s.oracle.endCut(m.server)
 		}
 		if up(m) {

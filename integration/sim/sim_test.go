@@ -86,7 +86,8 @@ func run(t *testing.T, seed uint64) {
 		for range 7 {
 			s.advance()
 		}
-		if s.compare(); t.Failed() {
+		s.compare()
+		if t.Failed() {
 			return
 		}
 	}
@@ -150,7 +151,8 @@ func (s *schedule) agreement() (agreed map[string]int64, servers int) {
 		if last != nil && !errors.Is(last, errDiffer) && time.Since(began) > recovery {
 			break
 		}
-		if times++; last != nil || agreed == nil || !maps.Equal(counts, agreed) {
+		times++
+		if last != nil || agreed == nil || !maps.Equal(counts, agreed) {
 			agreed, times = counts, 0
 		}
 		if times == stable {

@@ -50,7 +50,8 @@ func TestOfflineOwnerAnswersNoOutdatedRow(t *testing.T) {
 				return connect(ctx)
 			}
 		})
-		if time.Sleep(10 * time.Second); !offline.log.has("serves the model on its disk") {
+		time.Sleep(10 * time.Second)
+		if !offline.log.has("serves the model on its disk") {
 			s.t.Fatal("the server has not started offline")
 		}
 		for n := range rows {

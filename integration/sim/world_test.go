@@ -271,7 +271,8 @@ func (w *world) close() {
 	}
 	w.service.Start()
 	for _, m := range w.machines {
-		if w.freeDisk(m); m.server != nil {
+		w.freeDisk(m)
+		if m.server != nil {
 			m.server.session.Cut()
 			m.server.disconnect()
 			m.server.stop(nil)

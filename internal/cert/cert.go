@@ -260,7 +260,8 @@ func (f *Folder) check() {
 			f.state = s // a mistake in the tokens must not delay a new certificate
 		}
 	}
-	if f.err = err; err == nil {
+	f.err = err
+	if err == nil {
 		f.state, f.stamps = s, stamps
 	}
 }

@@ -28,7 +28,8 @@ func TestEachUntilStop(t *testing.T) {
 			Each(ctx, ch, func() { time.Sleep(time.Second); calls++ })
 		})
 		synctest.Wait()
-		if stop(); calls != 1 || Closed(ch) {
+		stop()
+		if calls != 1 || Closed(ch) {
 			t.Errorf("%d calls", calls)
 		}
 	})

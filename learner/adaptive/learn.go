@@ -179,7 +179,8 @@ func exponentiate(odds, scores []float64, list []Label, y Label) (wrong, squares
 	}
 	for _, l := range list {
 		x := fastexp.Of(scores[l] - top)
-		if odds[l] = x; l != y {
+		odds[l] = x
+		if l != y {
 			wrong, squares = wrong+x, squares+x*x
 		}
 	}

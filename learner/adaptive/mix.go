@@ -117,7 +117,8 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 		}
 	}
 	for i, name := range d.labels {
-		if numbers[i] = NoLabel; t.unlearner == nil || t.unlearner.Has([]byte(name)) {
+		numbers[i] = NoLabel
+		if t.unlearner == nil || t.unlearner.Has([]byte(name)) {
 			numbers[i] = t.Register([]byte(name))
 		}
 	}

@@ -287,7 +287,8 @@ func unsupported(what string) error { return errors.New("unsupported method (" +
 func (a *Anomaly) State(s *engine.State) {
 	a.Engine.State(s)
 	next := a.nextID.Load()
-	if s.Uint64(&next); s.Reading() {
+	s.Uint64(&next)
+	if s.Reading() {
 		a.nextID.Store(next)
 	}
 }

@@ -35,7 +35,8 @@ func TestLatestAnomalies(t *testing.T) {
 		if got := c.anomalies(); !maps.Equal(got, before) || got[usual] != 0 {
 			t.Errorf("%s: the anomalies are %v, want %v", cfg, got, before)
 		}
-		if c.must("clear_row", odd); c.anomalies()[odd] != 0 {
+		c.must("clear_row", odd)
+		if c.anomalies()[odd] != 0 {
 			t.Errorf("%s: a deleted row is still shown", cfg)
 		}
 		goldentest.Load(t, e, e.Pack(nil), engine.FromFile)
@@ -43,7 +44,8 @@ func TestLatestAnomalies(t *testing.T) {
 			t.Errorf("%s: after load, the anomalies are %v", cfg, got)
 		}
 		c.add(1e9)
-		if c.must("clear"); len(c.anomalies()) > 0 {
+		c.must("clear")
+		if len(c.anomalies()) > 0 {
 			t.Errorf("%s: there are anomalies after clear", cfg)
 		}
 	}

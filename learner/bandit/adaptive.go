@@ -110,7 +110,8 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 func (a *adaptive) registerReward(c *engine.Call, s *scratch) error {
 	d := mpack.Decode(&c.Args)
 	player, name, reward := d.Raw(), d.Raw(), d.Float64()
-	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
+	d.Fail(finite.Check("the reward", reward))
+	if d.Err() != nil {
 		return d.Err()
 	}
 	c.Acquire()

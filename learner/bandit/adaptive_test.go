@@ -277,7 +277,8 @@ func TestMemoryFollowsChanges(t *testing.T) {
 		both := func(times int) (players, contexts float64) {
 			for range times {
 				id, arm, _ := n.choose("a")
-				if n.must("reward", id, reward(arm)); arm == "c" {
+				n.must("reward", id, reward(arm))
+				if arm == "c" {
 					contexts += 1 / float64(times)
 				}
 			}
@@ -302,7 +303,8 @@ func TestAgingIsAssociative(t *testing.T) {
 	for _, interval := range []int{7, 1000} {
 		c, nodes := adaptiveNodes(t, `, "memory": 10, "assume_unrewarded": false`, 1)
 		for i := range 30 {
-			if nodes[0].must("register_reward", "p", string(rune('a'+i%3)), float64(i)); i%interval == 6 {
+			nodes[0].must("register_reward", "p", string(rune('a'+i%3)), float64(i))
+			if i%interval == 6 {
 				c.Mix()
 			}
 		}

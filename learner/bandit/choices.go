@@ -84,7 +84,8 @@ func (c *choices) resume() {
 	c.store.Stored(func(key waiting.Key, e waiting.Entry) {
 		o, number := readChoice(e)
 		if len(c.queue) == 0 {
-			if c.first = number; o.presumed {
+			c.first = number
+			if o.presumed {
 				c.first++
 				return
 			}

@@ -148,7 +148,8 @@ func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 	d := mpack.Decode(&c.Args)
 	id, reward := d.String(), d.Float64()
-	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
+	d.Fail(finite.Check("the reward", reward))
+	if d.Err() != nil {
 		return d.Err()
 	}
 	o := feedback{reward: reward, presumed: true} // only corrections are replayed as this method
@@ -181,7 +182,8 @@ func (a *adaptive) conclude(c *engine.Call, o feedback, s *scratch) (learned boo
 			o.context, err = c.Bytes(func() ([]byte, error) { return o.context, nil })
 		}
 	}
-	if v.Call = nil; err == nil {
+	v.Call = nil
+	if err == nil {
 		err = a.convert(o.context, v, s)
 	}
 	if err != nil {

@@ -32,7 +32,8 @@ const (
 func (l *lateness) reward(choice uint64, reward float64) {
 	l.rewarded, l.reported = max(l.rewarded, choice), l.reported.plus(1, sums{1, reward, reward * reward})
 	late := float64(min(l.rewarded-choice, maxReordering))
-	if l.calm++; late > l.peak {
+	l.calm++
+	if late > l.peak {
 		l.peak, l.calm = late, 0
 	}
 	l.reordering = max(l.reordering*reorderingDecay, late)

@@ -74,7 +74,8 @@ func probabilities(dst []float64, all sums, pulls float64, estimates []estimate,
 		}
 	}
 	for i, score := range dst {
-		if dst[i] = rest / best; score != top {
+		dst[i] = rest / best
+		if score != top {
 			dst[i] = 1 / (arms + sharpness*(top-score))
 		}
 	}

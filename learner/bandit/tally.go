@@ -72,7 +72,8 @@ func (t tally) plus(o tally) tally {
 	for _, c := range o.cells {
 		i, ok := slices.BinarySearchFunc(left, c.arm, byArm)
 		sum.cells = append(sum.cells, left[:i]...)
-		if left = left[i:]; ok {
+		left = left[i:]
+		if ok {
 			c.armInfo = left[0].plus(c.armInfo)
 			left = left[1:]
 		}

@@ -46,7 +46,8 @@ func (b *baseline) put(all counts) {
 	b.closeBacklog()
 
 	for _, s := range b.series {
-		if s.oldest = s.since; !s.mixing {
+		s.oldest = s.since
+		if !s.mixing {
 			continue
 		}
 		for _, index := range slices.Sorted(maps.Keys(all[s.name])) {

@@ -31,7 +31,8 @@ func (b *baseline) Pack(out []byte) []byte {
 // Unpack implements engine.Engine. A server that joins continues from the counts of its peer.
 func (b *baseline) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	d := mpack.Decode(r)
-	if d.ArrayOf(4); d.Float64() != b.options.interval || d.Int64() != int64(b.options.stored) {
+	d.ArrayOf(4)
+	if d.Float64() != b.options.interval || d.Int64() != int64(b.options.stored) {
 		d.Fail(errOptions)
 	}
 	now := readIndex(d)
@@ -45,7 +46,8 @@ func (b *baseline) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 		return nil, err
 	}
 	for _, s := range all {
-		if s.settle(); from != engine.FromPeer {
+		s.settle()
+		if from != engine.FromPeer {
 			continue
 		}
 		s.oldest, s.since = none, none

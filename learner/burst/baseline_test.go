@@ -81,7 +81,8 @@ func TestTrendHasFewFalseAlarms(t *testing.T) {
 					}
 				}
 			}
-			if t.Logf("%d documents at %v: %d alarms in 20,000 batches", documents, rate, alarms); alarms > 4 {
+			t.Logf("%d documents at %v: %d alarms in 20,000 batches", documents, rate, alarms)
+			if alarms > 4 {
 				t.Fail()
 			}
 		}
@@ -138,7 +139,8 @@ func TestBaselineWindows(t *testing.T) {
 	w.answers(list{-20.0, list{batch(0, 0, 0), batch(1, 1, 0)}}, "get_result", "k")
 	for i := range 40 {
 		during := 10 <= i && i < 35 // longer than the history
-		if w.send(i, 50, map[bool]int{true: 20, false: 1}[during]); w.bursting() != during {
+		w.send(i, 50, map[bool]int{true: 20, false: 1}[during])
+		if w.bursting() != during {
 			t.Errorf("batch %d: bursting is %v", i, !during)
 		}
 	}
@@ -150,10 +152,12 @@ func TestBaselineWindows(t *testing.T) {
 	same(t, "too late", w.send(19, 1, 1), int64(0))
 
 	w.send(1e9, 1, 0)
-	if w.send(40, 50, 20); !w.bursting() {
+	w.send(40, 50, 20)
+	if !w.bursting() {
 		t.Error("a position in the future hides a burst")
 	}
-	if w.send(37, 1, 0); !w.bursting() {
+	w.send(37, 1, 0)
+	if !w.bursting() {
 		t.Error("a late document hides a burst")
 	}
 }
@@ -202,7 +206,8 @@ func TestBaselineInCluster(t *testing.T) {
 	want := a.ask("get_result", "k")
 	same(t, "documents", want.(list)[1].(list)[1].(list)[0], int64(50))
 	for _, w := range []watcher{b, c} {
-		if w.answers(want, "get_result", "k"); !w.bursting() {
+		w.answers(want, "get_result", "k")
+		if !w.bursting() {
 			t.Error("a server lacks the burst")
 		}
 	}
@@ -262,7 +267,8 @@ func FuzzBaseline(f *testing.F) {
 				}
 			}
 		}
-		if goldentest.Load(t, again, w.Pack(nil), engine.FromFile); !bytes.Equal(w.Pack(nil), again.Pack(nil)) {
+		goldentest.Load(t, again, w.Pack(nil), engine.FromFile)
+		if !bytes.Equal(w.Pack(nil), again.Pack(nil)) {
 			t.Error("loading changes the model")
 		}
 	})

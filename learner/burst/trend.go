@@ -107,7 +107,8 @@ func (t trend) next(index float64, batch share, scaling, gamma float64) (_ trend
 	}
 	// The run is normal if it outweighs the baseline, speaks against a burst, or is certainly higher, but
 	// not by enough.
-	if t.raised = run; t.normal.all < run.all || run.favors(high, usual) <= 0 || run.exceeds(t.normal) > threshold {
+	t.raised = run
+	if t.normal.all < run.all || run.favors(high, usual) <= 0 || run.exceeds(t.normal) > threshold {
 		t.normal, t.raised = t.normal.faded(normalDecay, normalDocuments).plus(run), share{}
 	}
 	return t, 0

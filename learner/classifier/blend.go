@@ -33,7 +33,8 @@ func (a *adaptiveMethod) score(v *fv.Vector, m *scratch, learns bool) []float64 
 	for _, l := range listing {
 		blend.Labels, blend.Values = append(blend.Labels, a.table.Name(l)), append(blend.Values, linear[l])
 	}
-	if a.network.Blend(v.Inputs, blend); blend.Share == 0 {
+	a.network.Blend(v.Inputs, blend)
+	if blend.Share == 0 {
 		return m.sums
 	}
 	// The scores keep their mean.

@@ -60,7 +60,8 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 			return u.Has
 		}
 	}
-	if e.model = stacked.New(options); evaluate {
+	e.model = stacked.New(options)
+	if evaluate {
 		e.quality = prequential.NewAnswers(env)
 		e.quality.CountsFrom(e.counts.AppendAll)
 		e.handlers.Evaluation = e.quality
@@ -282,7 +283,8 @@ func (e *stackedEngine) clear() (bool, error) {
 	e.model.Clear()
 	e.counts.Clear()
 	e.quality.Clear()
-	if e.handlers.Pending.Clear(); e.unlearner != nil {
+	e.handlers.Pending.Clear()
+	if e.unlearner != nil {
 		e.unlearner.Clear()
 	}
 	return true, nil
@@ -312,7 +314,8 @@ func (e *stackedEngine) Settle() { e.model.Settle() }
 
 // Status implements engine.Engine.
 func (e *stackedEngine) Status(set func(key, value string)) {
-	if e.model.Status(set); e.unlearner != nil {
+	e.model.Status(set)
+	if e.unlearner != nil {
 		e.unlearner.Status(set)
 	}
 }

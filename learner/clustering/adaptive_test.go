@@ -189,7 +189,8 @@ func TestAdaptiveWithFewPoints(t *testing.T) {
 		x    float64
 		want string
 	}{{0, "0"}, {0, "0 0"}, {10, "0 0, 10"}, {4, "0 0, 10, 4"}, {9, "0 0, 10 9, 4"}} {
-		if s.bare.push(t, fmt.Sprint(step.x), nums("x", step.x)); line(s.bare.members(t)) != step.want {
+		s.bare.push(t, fmt.Sprint(step.x), nums("x", step.x))
+		if line(s.bare.members(t)) != step.want {
 			t.Errorf("members %q, want %q", line(s.bare.members(t)), step.want)
 		}
 	}
@@ -321,7 +322,8 @@ func TestAdaptiveCountsPointsOnce(t *testing.T) {
 	if !put(t, a, diff) || !put(t, b, diff) || put(t, a, diff) || a.ids(t) != "013" || b.ids(t) != "012" {
 		t.Errorf("after a MIX: %s and %s", a.ids(t), b.ids(t))
 	}
-	if goldentest.Load(t, c.adaptive, a.Pack(nil), engine.FromPeer); c.ids(t) != "01" {
+	goldentest.Load(t, c.adaptive, a.Pack(nil), engine.FromPeer)
+	if c.ids(t) != "01" {
 		t.Errorf("a server that joins has %s", c.ids(t))
 	}
 	between := a.Pack(nil)
@@ -334,7 +336,8 @@ func TestAdaptiveCountsPointsOnce(t *testing.T) {
 	for _, model := range [][]byte{between, c.Pack(nil), early} {
 		goldentest.Load(t, combined.adaptive, model, engine.FromFile)
 	}
-	if goldentest.Load(t, whole.adaptive, combined.Pack(nil), engine.FromFile); whole.ids(t) != "01234" {
+	goldentest.Load(t, whole.adaptive, combined.Pack(nil), engine.FromFile)
+	if whole.ids(t) != "01234" {
 		t.Errorf("the combined model has %s", whole.ids(t))
 	}
 }

@@ -63,7 +63,8 @@ func (m *model) mixed(all encoded) {
 				points = append(points, x.point(d))
 			}
 		}
-		if m.others[id] = points; len(points) == 0 && lasting(id) {
+		m.others[id] = points
+		if len(points) == 0 && lasting(id) {
 			delete(m.others, id)
 		}
 	}

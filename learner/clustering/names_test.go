@@ -65,7 +65,8 @@ func (r roster) expect(want string, servers ...Clustering) {
 		for _, p := range e.Model.points() {
 			letters = append(letters, p.id[:1])
 		}
-		if slices.Sort(letters); strings.Join(letters, "") != want {
+		slices.Sort(letters)
+		if strings.Join(letters, "") != want {
 			r.Errorf("server %d has the points %v, want %s", i, letters, want)
 		}
 	}

@@ -90,7 +90,8 @@ func (x *pointReader) readFeatures(d *mpack.Decoder) {
 	for range d.Array() {
 		x.features = append(x.features, sparse.Feature{})
 		f := &x.features[len(x.features)-1]
-		if d.Tuple(&f.Name, &f.Value); d.Err() != nil {
+		d.Tuple(&f.Name, &f.Value)
+		if d.Err() != nil {
 			return
 		}
 	}

@@ -134,7 +134,8 @@ func TestReadLenient(t *testing.T) {
 	if key := rules[0].String("key"); method != "PA" || key != "a" || o.Err() != nil {
 		t.Errorf("read %q and %q, %v", method, key, o.Err())
 	}
-	if o.Int("missing"); o.Err() == nil {
+	o.Int("missing")
+	if o.Err() == nil {
 		t.Error("a missing member is no error")
 	}
 }

@@ -36,7 +36,8 @@ func BenchmarkDecode(b *testing.B) {
 				dec.ArrayOf(2)
 				d.Nums = append(d.Nums, Num{dec.Raw(), dec.Float64()})
 			}
-			if dec.Array(); dec.Err() != nil {
+			dec.Array()
+			if dec.Err() != nil {
 				b.Fatal(dec.Err())
 			}
 		}

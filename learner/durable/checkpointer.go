@@ -117,7 +117,8 @@ func (c *checkpointer) work(ctx context.Context) {
 			}
 			if err := c.next(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
 				c.Log.Error("no checkpoint was written: " + err.Error())
-				if retry = now.Add(retryPeriod); errors.Is(err, errMemory) {
+				retry = now.Add(retryPeriod)
+				if errors.Is(err, errMemory) {
 					retry = now.Add(memoryPeriod)
 				}
 			}

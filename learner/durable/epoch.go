@@ -18,7 +18,8 @@ const clearing = "clear"
 // recordClear records the beginning of the present epoch, so that earlier changes are never
 // replayed. reset reports whether the versions of the mixables were reset, too. The model is locked.
 func (r *recorder) recordClear(c engine.Change, reset bool) {
-	if c.Method, c.Outside = clearing, mpack.AppendUint(nil, r.Shared.Clears); reset {
+	c.Method, c.Outside = clearing, mpack.AppendUint(nil, r.Shared.Clears)
+	if reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
 	if r.declarations.Variable() { // the server may have another configuration when it replays the records after this one
@@ -41,7 +42,8 @@ func (r *recorder) repeatClear(number uint64, c engine.Change) error {
 
 	outside := mpack.NewReader(c.Outside)
 	epoch, err := outside.Uint64()
-	if r.replica.Cleared(epoch); outside.Len() > 0 {
+	r.replica.Cleared(epoch)
+	if outside.Len() > 0 {
 		r.replica.ResetVersions()
 	}
 	r.declarations.Use(learned)

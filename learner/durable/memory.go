@@ -84,7 +84,8 @@ func (c *checkpointed) repeatable(written int64, m memory) bool {
 
 // follow sets the growth since the checkpoint before.
 func (c *checkpointed) follow(last *checkpointed) {
-	if c.growth = last.growth; c.written > last.written {
+	c.growth = last.growth
+	if c.written > last.written {
 		c.growth = min(max(float64(c.size-last.size)/float64(c.written-last.written), 0), mostGrowth)
 	}
 }

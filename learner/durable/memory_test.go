@@ -30,7 +30,8 @@ func TestMemoryForCheckpoint(t *testing.T) {
 		if m.fits(size) != c.fits || m.fitsApart(size) != c.apart || last.pressing(c.journal*mb, m) != c.pressing {
 			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fits(size), m.fitsApart(size), last.pressing(c.journal*mb, m))
 		}
-		if m.limit = math.MaxInt64; !m.fits(size) || last.pressing(c.journal*mb, m) {
+		m.limit = math.MaxInt64
+		if !m.fits(size) || last.pressing(c.journal*mb, m) {
 			t.Errorf("%s: memory matters without a limit", c.name)
 		}
 	}

@@ -95,7 +95,8 @@ type result struct {
 func readResult(c engine.Change) (x result, err error) {
 	r := mpack.NewReader(c.Outside)
 	d := mpack.Decode(&r)
-	if d.Tuple(&x.with, x.before.Read, x.after.Read); r.Len() > 0 {
+	d.Tuple(&x.with, x.before.Read, x.after.Read)
+	if r.Len() > 0 {
 		x.calls = replica.ReadCalls(d)
 	}
 	return x, d.Err()

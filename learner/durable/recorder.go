@@ -203,7 +203,8 @@ func (r *recorder) Committed(result []byte, with bool, before changes.Model, cal
 		return
 	}
 	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), with)
-	if b = r.Shared.Append(before.Append(b)); len(calls) > 0 {
+	b = r.Shared.Append(before.Append(b))
+	if len(calls) > 0 {
 		b = replica.AppendCalls(b, calls)
 	}
 	r.record(engine.Change{Method: putDiff, Args: result, Outside: b})

@@ -230,7 +230,8 @@ func TestRowsFindThemselves(t *testing.T) {
 			for n := range list.Array() {
 				list.ArrayOf(2)
 				id := list.String()
-				if scores[id] = list.Float64(); n == 0 {
+				scores[id] = list.Float64()
+				if n == 0 {
 					best = scores[id]
 				}
 			}

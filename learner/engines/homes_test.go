@@ -59,7 +59,8 @@ func testHomes(t *testing.T, r *rapid.T, typ, config string) {
 			if want[id] == nil || method == "clear_row" || method == "overwrite" {
 				want[id] = map[string]float64{}
 			}
-			if n++; method != "clear_row" {
+			n++
+			if method != "clear_row" {
 				want[id][name+"@num"] = n
 			}
 			for _, i := range c.Homes(id)[:min(2, 3-len(away))] {

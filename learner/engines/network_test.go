@@ -39,7 +39,8 @@ func wantReasons(t *testing.T, features []client.Feature, total float64) {
 	t.Helper()
 	var columns []string
 	for _, f := range features {
-		if total -= f.Value; f.Key != "network" {
+		total -= f.Value
+		if f.Key != "network" {
 			columns = append(columns, f.Key)
 		}
 	}

@@ -190,7 +190,8 @@ func TestExtremeNumbersInThirdEdition(t *testing.T) {
 			if typ == "classifier" {
 				head = raw(fmt.Sprint(r.IntN(2 + int(seed%2))))
 			}
-			if trainOne(n, head, d); i%20 != 19 {
+			trainOne(n, head, d)
+			if i%20 != 19 {
 				continue
 			}
 			s := shown(n.ask(t, typ, d))

@@ -112,7 +112,8 @@ type recording []engine.Change
 
 func (r *recording) Between() {}
 func (r *recording) Changed(c engine.Change) {
-	if c.Args, c.Outside = bytes.Clone(c.Args), bytes.Clone(c.Outside); c.Method != "" {
+	c.Args, c.Outside = bytes.Clone(c.Args), bytes.Clone(c.Outside)
+	if c.Method != "" {
 		*r = append(*r, c)
 	}
 }
@@ -137,7 +138,8 @@ func TestReplayRepeatsEvictions(t *testing.T) {
 		for batch := range uint64(60) {
 			if batch == 30 {
 				goldentest.Load(t, restored, live.Pack(nil), engine.FromFile)
-				if journal = nil; engine.ReadState(new(mpack.NewReader(engine.AppendState(nil, live.Engine))), restored.Engine) != nil {
+				journal = nil
+				if engine.ReadState(new(mpack.NewReader(engine.AppendState(nil, live.Engine))), restored.Engine) != nil {
 					t.Fatal("the state is refused")
 				}
 			}
@@ -183,7 +185,8 @@ func TestNodesEvictAlike(t *testing.T) {
 		}
 		for round := range 20 {
 			learn()
-			if mixLate(t, nodes, r.IntN(6), learn); round%7 == 6 { // a restart
+			mixLate(t, nodes, r.IntN(6), learn)
+			if round%7 == 6 { // a restart
 				restarted := fresh(round % 3)
 				goldentest.Load(t, restarted, nodes[round%3].Pack(nil), engine.FromFile)
 				nodes[round%3] = restarted
@@ -237,7 +240,8 @@ func TestTooManyLabels(t *testing.T) {
 	if err := overflow(); err == nil || labels < 100 || !strings.Contains(err.Error(), fmt.Sprint(labels, " labels")) {
 		t.Errorf("after %d labels: %v", labels, err)
 	}
-	if n.must(t, "delete_label", raw("0")); overflow() != nil {
+	n.must(t, "delete_label", raw("0"))
+	if overflow() != nil {
 		t.Error(overflow())
 	}
 }
@@ -286,14 +290,16 @@ func BenchmarkGoalForever(b *testing.B) {
 			}
 			if row > million && row%(20*batch) == 0 {
 				for i, scores := range must(goldentest.Decode(must(n.call("classify", array(array(queries...)))))).(list) {
-					if asked++; scores.(list)[1].(list)[1].(float64) > 0 == labels[i] {
+					asked++
+					if scores.(list)[1].(list)[1].(float64) > 0 == labels[i] {
 						right++
 					}
 				}
 			}
 			params, began := array(array(examples...)), procinfo.CPU()
 			must(n.call("train", params))
-			if took += procinfo.CPU() - began; row%million == 0 {
+			took += procinfo.CPU() - began
+			if row%million == 0 {
 				var stats runtime.MemStats
 				runtime.GC()
 				runtime.ReadMemStats(&stats)

@@ -157,7 +157,8 @@ func FuzzThirdEdition(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if commit(); engine.ReadState(new(mpack.NewReader(given[1])), n.Engine) != nil {
+		commit()
+		if engine.ReadState(new(mpack.NewReader(given[1])), n.Engine) != nil {
 			return
 		}
 		if fold := n.Mixables()[0].NewFold(); fold.Add(new(mpack.NewReader(given[2]))) == nil {

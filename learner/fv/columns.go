@@ -73,7 +73,8 @@ func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (n 
 	}
 	for i, end := 0, 0; i < len(cells) && !s.tokens.full; i = end {
 		first := &cells[i]
-		if end = i + 1; !first.IsString() {
+		end = i + 1
+		if !first.IsString() {
 			continue
 		}
 		for end < len(cells) && cells[end].IsString() && string(cells[end].Key) == string(first.Key) {

@@ -40,7 +40,8 @@ func (p *products) add(v *Vector, factors []int32) {
 
 // product returns the value of the product of two standardized numbers.
 func product(x, y float64, square bool) float64 {
-	if x *= y; square {
+	x *= y
+	if square {
 		x-- // the mean of the squares is 1
 	}
 	return productWeight * clamp(x)

@@ -190,7 +190,8 @@ func (g *network) detach(id uint64) {
 	to.in[e.inAt], g.edges.rows[lastIn].inAt = lastIn, e.inAt
 	from.out, to.in = from.out[:len(from.out)-1], to.in[:len(to.in)-1]
 	g.edges.remove(id)
-	if g.prune(e.from); e.to != e.from {
+	g.prune(e.from)
+	if e.to != e.from {
 		g.prune(e.to)
 	}
 }

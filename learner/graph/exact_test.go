@@ -220,7 +220,8 @@ func TestExactAnswers(t *testing.T) {
 		e, c := newSingle(t)
 		g, r := &reference{nodes: map[string]string{}}, rand.New(rand.NewPCG(seed, 1))
 		for i := range 240 {
-			if g.mutate(r, c.do); i%12 == 0 {
+			g.mutate(r, c.do)
+			if i%12 == 0 {
 				g.check(t, c, all)
 				g.red().check(t, c, onlyRed)
 			}
@@ -250,7 +251,8 @@ func FuzzExactModel(f *testing.F) {
 			}
 			commit()
 			packed := e.Pack(nil)
-			if goldentest.Load(t, e, packed, engine.FromFile); !bytes.Equal(packed, e.Pack(nil)) {
+			goldentest.Load(t, e, packed, engine.FromFile)
+			if !bytes.Equal(packed, e.Pack(nil)) {
 				t.Error("what was packed is unpacked as something else")
 			}
 		}

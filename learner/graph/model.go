@@ -144,7 +144,8 @@ func (s *store) read(d *mpack.Decoder) {
 	}
 	for range d.Map() {
 		id := d.Uint64()
-		if d.Skip(); d.Err() != nil {
+		d.Skip()
+		if d.Err() != nil {
 			return
 		}
 		s.global[id] = struct{}{}

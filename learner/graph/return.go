@@ -45,7 +45,8 @@ func (g *Graph) Return(c *engine.Call) error {
 		return err
 	}
 	x := comparison{Graph: g, call: c, others: others}
-	if others.Each(x.readRemovals); len(others.List) == 0 {
+	others.Each(x.readRemovals)
+	if len(others.List) == 0 {
 		return others.Err()
 	}
 	releases := x.begin()
@@ -59,7 +60,8 @@ func (g *Graph) Return(c *engine.Call) error {
 	if releases {
 		strays = x.strays()
 	}
-	if others.Each(x.sendNodes); releases {
+	others.Each(x.sendNodes)
+	if releases {
 		others.Each(x.releaseThere)
 		x.releaseHere(strays)
 	}

@@ -232,7 +232,8 @@ func (m *master) Answering(ctx context.Context) (answering context.Context, stop
 		for {
 			limited, cancel := context.WithTimeout(ctx, serviceTimeout)
 			err := m.Coordinator.CheckSession(limited)
-			if cancel(); err != nil || !wait.Sleep(ctx, serviceTimeout) {
+			cancel()
+			if err != nil || !wait.Sleep(ctx, serviceTimeout) {
 				return
 			}
 		}

@@ -84,7 +84,8 @@ func (s *sink) answer(w io.Writer, r *bufio.Reader) bool {
 	case s.parts:
 		n := length(args[4])
 		s.received.Add(int64(n))
-		if reply = append(reply, 0xc0, 0xc0); args[3].(uint64)+uint64(n) == args[2].(uint64) {
+		reply = append(reply, 0xc0, 0xc0)
+		if args[3].(uint64)+uint64(n) == args[2].(uint64) {
 			reply = append(reply[:len(reply)-1], 0x92, 0, 0xa0)
 		}
 	case method == "get_diff":

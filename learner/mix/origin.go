@@ -49,7 +49,8 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
 		return origin{with: true}
 	}
 	r := new(changes.Result)
-	if r.Read(d); d.Err() == nil {
+	r.Read(d)
+	if d.Err() == nil {
 		from.result = r
 	}
 	if from.result != nil && args.Len() > 0 {

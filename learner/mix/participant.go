@@ -318,7 +318,8 @@ func (p *participant) syncModel(argument []byte, working func()) (payload, error
 	var want changes.Model
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
-	if want.Read(d); d.Err() != nil {
+	want.Read(d)
+	if d.Err() != nil {
 		return payload{}, d.Err()
 	}
 	if err := p.ready(); err != nil {

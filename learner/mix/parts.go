@@ -247,7 +247,8 @@ func (t *transfers) answer(req *rpc.Request, id uint64, x *transfer, size uint64
 		return nil, x.err
 	}
 	part := x.rest[:min(uint64(len(x.rest)), uint64(t.size), size)]
-	if x.rest = x.rest[len(part):]; x.result.mapped { // the transfer may expire while the part is being sent
+	x.rest = x.rest[len(part):]
+	if x.result.mapped { // the transfer may expire while the part is being sent
 		part = slices.Clone(part)
 	}
 	out = mpack.AppendUint(mpack.AppendArrayHeader(out, 2), uint64(len(x.result.bytes)))

@@ -100,7 +100,8 @@ func TestYoungModelsMixSooner(t *testing.T) {
 			for range 1000 {
 				c.updated(10)
 				began, due := time.Now(), c.due()
-				if time.Sleep(10 * time.Millisecond); due {
+				time.Sleep(10 * time.Millisecond)
+				if due {
 					c.send(began)
 					c.mixed(true)
 					c.led(began)
@@ -110,7 +111,8 @@ func TestYoungModelsMixSooner(t *testing.T) {
 			return n
 		}
 		young, old := rounds(), rounds()
-		if c.reset(); young < 20 || young > 30 || old != 10 || rounds() < 20 {
+		c.reset()
+		if young < 20 || young > 30 || old != 10 || rounds() < 20 {
 			t.Errorf("%d rounds at first and %d later, or a new model is not young", young, old)
 		}
 	})

@@ -174,7 +174,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
 	var as changes.Model
-	if as.Read(d); d.Err() != nil {
+	as.Read(d)
+	if d.Err() != nil {
 		return payload{}, d.Err()
 	}
 	working()

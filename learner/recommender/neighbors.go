@@ -22,7 +22,8 @@ func (n *neighbors) find(rows matrix, user *fv.Vector, self int) {
 	clear(n.first[:])
 	for i, m := range n.matches {
 		level := int(min(m.Score, 1)*levels + 0.5)
-		if n.next = append(n.next, n.first[level]); m.Row != self {
+		n.next = append(n.next, n.first[level])
+		if m.Row != self {
 			n.first[level] = int32(i + 1)
 		}
 	}

@@ -77,7 +77,8 @@ func (r Recommender) users() matrix {
 func (r Recommender) readUser(c *call) int {
 	c.vector.Call = c.Call
 	row, ok := r.Model.Rows.Find(c.id)
-	if r.Model.Original(c.id, &c.vector); !ok {
+	r.Model.Original(c.id, &c.vector)
+	if !ok {
 		return -1
 	}
 	if !r.Model.HasOriginal(c.id) || r.Model.StandsIn(c.id) { // another server owns the row

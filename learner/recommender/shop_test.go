@@ -166,7 +166,8 @@ func TestClearedUsersLeaveNoNames(t *testing.T) {
 				return s.ask("recommend_from_id", `"1-0", 3`) + s.ask("similar_row_from_id", `"1-0", 3`) + s.ask("decode_row", `"1-0"`)
 			}
 			before := answers()
-			if goldentest.Load(t, e, model, engine.FromFile); answers() != before {
+			goldentest.Load(t, e, model, engine.FromFile)
+			if answers() != before {
 				t.Errorf("beside %v, model %d answers %s after loading, and %s before", others, i, answers(), before)
 			}
 		}

@@ -75,7 +75,8 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	options.Inputs = neural.Wanted(options.Edition, cfg)
-	if options.Predicts = true; storesRows(cfg) {
+	options.Predicts = true
+	if storesRows(cfg) {
 		options.Numbers = fv.Raw
 	}
 	e, err := vectors.Build(cfg, options, env, func(name string, parameter *config.Value, env engine.Env) (method, error) {

@@ -57,7 +57,8 @@ func (s *spread) State(st *engine.State) {
 	}
 	known := int(min(s.n, recentTargets))
 	for i := range known {
-		if st.Float64(&s.recent[i]); s.recent[i] != s.recent[i] {
+		st.Float64(&s.recent[i])
+		if s.recent[i] != s.recent[i] {
 			st.Fail(errTarget)
 			return
 		}

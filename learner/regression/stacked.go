@@ -35,7 +35,8 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	}
 	options.Regression = true
 	e := &stackedEngine{model: stacked.New(options)}
-	if e.Parts, e.mixables = (engine.Parts{e.model}), e.model.Mixables(); evaluate {
+	e.Parts, e.mixables = (engine.Parts{e.model}), e.model.Mixables()
+	if evaluate {
 		e.quality = prequential.NewValues(env)
 		e.handlers.Evaluation = e.quality
 	}

@@ -172,7 +172,8 @@ func TestSharedFailure(t *testing.T) {
 	}
 	joined, first, _ := s.join(s.path(0)) // as another call does
 	close(release)
-	if <-joined.done; first || joined.err == nil {
+	<-joined.done
+	if first || joined.err == nil {
 		t.Errorf("first %v, %v", first, joined.err)
 	}
 }

@@ -41,7 +41,8 @@ func (t *Table[V]) Put(r *mpack.Reader) (ok bool, err error) {
 		if t.Accept == nil || t.Accept(e.id, e.value) {
 			t.add(&t.rows[t.Row(e.id)], common, e.value)
 		} else if i := t.Find(e.id); i >= 0 {
-			if t.rows[i].drop(common); !t.rows[i].inDiff() {
+			t.rows[i].drop(common)
+			if !t.rows[i].inDiff() {
 				t.Remove(i)
 			}
 		}
@@ -59,7 +60,8 @@ func (t *Table[V]) Put(r *mpack.Reader) (ok bool, err error) {
 func (t *Table[V]) contributed(result []entry[V]) bool {
 	missing := 0
 	for i := range t.diff {
-		if t.split(&t.rows[i]); t.rows[i].has[sent] {
+		t.split(&t.rows[i])
+		if t.rows[i].has[sent] {
 			missing++
 		}
 	}

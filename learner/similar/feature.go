@@ -21,7 +21,8 @@ func (p originalsPart) RemoveFeature(column points.Store, name string) (found bo
 		id := []byte(key)
 		row, _ := p.Row(id)
 		at := slices.IndexFunc(row, func(e sparse.Entry) bool { return p.Name(e.Feature) == name })
-		if v.Reset(); at < 0 || p.env.Peers != nil && row[at].Value == 0 {
+		v.Reset()
+		if at < 0 || p.env.Peers != nil && row[at].Value == 0 {
 			continue
 		}
 		if p.env.Peers != nil {
@@ -57,7 +58,8 @@ func without(v *fv.Vector, column points.Store, row int, name string) (has bool)
 	for f := range column.Values(row) {
 		has = has || column.Name(f) == name
 	}
-	if v.Reset(); has {
+	v.Reset()
+	if has {
 		for f, x := range column.Values(row) {
 			if column.Name(f) != name {
 				v.AppendString(column.Name(f), x)

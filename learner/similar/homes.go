@@ -31,7 +31,8 @@ func NewHomes(x *Index, update func(id []byte, v *fv.Vector) error, remove func(
 // an engine without original features.
 func (h *Homes) AddHandlers(to map[string]engine.Handler) map[string]engine.Handler {
 	for name, handler := range map[string]engine.Handler{listRows: h.list, getRows: h.get, putRows: h.put} {
-		if to[name] = handler; h == nil {
+		to[name] = handler
+		if h == nil {
 			to[name] = func(*engine.Call) error { return engine.ErrNotComparable }
 		}
 	}

@@ -60,7 +60,8 @@ func TestRankingsOfSignatures(t *testing.T) {
 			"remove": func(r *rapid.T) {
 				id := fmt.Append(nil, rapid.IntRange(0, next).Draw(r, "id"))
 				row, ok := x.Find(id)
-				if x.Remove(id); ok && rapid.IntRange(0, 3).Draw(r, "unnoticed") > 0 {
+				x.Remove(id)
+				if ok && rapid.IntRange(0, 3).Draw(r, "unnoticed") > 0 {
 					k.Removed(row)
 				}
 			},
@@ -112,7 +113,8 @@ func TestRankingsOfOriginals(t *testing.T) {
 			"remove": func(r *rapid.T) {
 				id := fmt.Append(nil, rapid.IntRange(0, next).Draw(r, "id"))
 				row, ok := x.Rows.Find(id)
-				if x.Remove(id); ok && rapid.IntRange(0, 3).Draw(r, "unnoticed") > 0 {
+				x.Remove(id)
+				if ok && rapid.IntRange(0, 3).Draw(r, "unnoticed") > 0 {
 					k.Removed(row)
 				}
 			},

@@ -205,7 +205,8 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 		return unlearner.Full("row", id)
 	}
 	standsIn := x.StandsIn(id)
-	if x.originals.Merge(id, v); standsIn {
+	x.originals.Merge(id, v)
+	if standsIn {
 		x.originals.MarkRemoved(id, stoodIn)
 	}
 	if !x.setMerges() {

@@ -138,7 +138,8 @@ func TestComplete(t *testing.T) {
 		t.Errorf("completed %q", got)
 	}
 	x.Clear()
-	if x.Complete(vector("f1", 1.0), &Search{}, &mean); mean.Len() != 0 {
+	x.Complete(vector("f1", 1.0), &Search{}, &mean)
+	if mean.Len() != 0 {
 		t.Errorf("completed %d features by nothing", mean.Len())
 	}
 }
@@ -150,7 +151,8 @@ func TestCompleteLimit(t *testing.T) {
 		update(t, x, fmt.Sprint(i), vector("x", float64(i+1)))
 	}
 	var mean fv.Vector
-	if x.Complete(vector("x", 1.0), &Search{}, &mean); mean.Value(0) != 64.5 {
+	x.Complete(vector("x", 1.0), &Search{}, &mean)
+	if mean.Value(0) != 64.5 {
 		t.Errorf("the mean is %v", mean.Value(0))
 	}
 }
@@ -305,7 +307,8 @@ func TestConfig(t *testing.T) {
 		got := ""
 		var mistake *config.Error
 		if errors.As(err, &mistake) {
-			if got = mistake.What; len(mistake.Messages) > 0 {
+			got = mistake.What
+			if len(mistake.Messages) > 0 {
 				got = mistake.Messages[0]
 			}
 		}

@@ -41,7 +41,8 @@ func (values sampler) quantile(c *engine.Call) error {
 	}
 	c.Acquire()
 	s, err := values(key)
-	if c.Unlock(); err != nil { // updates need not wait for the sorting
+	c.Unlock() // updates need not wait for the sorting
+	if err != nil {
 		return err
 	}
 	q, err := s.quantile(p)

@@ -170,7 +170,8 @@ func FuzzPerKeyModel(f *testing.F) {
 		}
 		commit()
 		packed := n.Pack(nil)
-		if goldentest.Load(t, n.Engine, packed, engine.FromFile); !bytes.Equal(packed, n.Pack(nil)) {
+		goldentest.Load(t, n.Engine, packed, engine.FromFile)
+		if !bytes.Equal(packed, n.Pack(nil)) {
 			t.Error("what was packed is unpacked as something else")
 		}
 		for key := range n.Engine.(*perKey).windows {

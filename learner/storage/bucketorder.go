@@ -36,7 +36,8 @@ func (o *bucketOrder) insert(hash uint64, value Label) {
 	}
 	head := o.bucket(hash)
 	e := bucketEntry{hash, value, *head}
-	if *head = o.free; o.free == none {
+	*head = o.free
+	if o.free == none {
 		*head = int32(len(o.entries))
 		o.entries = append(o.entries, e)
 		return

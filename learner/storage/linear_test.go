@@ -117,7 +117,8 @@ func step(rt *rapid.T, table *Linear, n *naive, confident bool) {
 		}
 		delete(n.labels, l)
 		for f, row := range n.weights {
-			if delete(row, l); len(row) == 0 {
+			delete(row, l)
+			if len(row) == 0 {
 				delete(n.weights, f)
 			}
 		}

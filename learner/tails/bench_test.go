@@ -19,7 +19,8 @@ func benchmark(b *testing.B, learn bool, next func(r *rand.Rand) *datum.Datum) {
 	i := 0
 	b.ReportAllocs()
 	for b.Loop() {
-		if i = (i + 1) % len(data); learn {
+		i = (i + 1) % len(data)
+		if learn {
 			m.Learn(data[i], minutes(i), s)
 		} else {
 			m.Score(data[i], minutes(i), s)

@@ -58,7 +58,8 @@ func readTail(d *mpack.Decoder) (t tail) {
 	})
 	sum := 0.0
 	for i, x := range t.bins {
-		if sum += float64(x.count); i > 0 && x.at <= t.bins[i-1].at {
+		sum += float64(x.count)
+		if i > 0 && x.at <= t.bins[i-1].at {
 			d.Fail(errInvalid)
 		}
 	}
@@ -136,7 +137,8 @@ func readLevels(d *mpack.Decoder) *levels {
 	list := l.numbers()
 	d.ArrayOf(len(list) + 1)
 	for i, x := range list {
-		if *x = d.Float64(); i < 4 {
+		*x = d.Float64()
+		if i < 4 {
 			check(d, 0, largest*largest, *x)
 		} else {
 			check(d, -largest, largest, *x)

@@ -30,7 +30,8 @@ func unitOf(mean, deviation float64) float64 {
 
 // record adds a datum to a tail.
 func (t *tail) record(odd oddness) {
-	if t.n++; odd.size > 0 {
+	t.n++
+	if odd.size > 0 {
 		at, i := int16(math.Floor(4*odd.log)), len(t.bins)
 		for i > 0 && t.bins[i-1].at >= at { // most data are in the last bins
 			i--

@@ -52,11 +52,13 @@ func (p *pace) learn(time float64) {
 	if interval < shortest {
 		return
 	}
-	if p.latest, p.late = time, 0; p.period == 0 {
+	p.latest, p.late = time, 0
+	if p.period == 0 {
 		p.period = interval
 	}
 	ratio := interval / p.period
-	if p.regular *= 1 - 1.0/warmUp; ratio < jitter && ratio > 1/jitter {
+	p.regular *= 1 - 1.0/warmUp
+	if ratio < jitter && ratio > 1/jitter {
 		p.regular += 1.0 / warmUp
 	}
 	p.period *= 1 + (min(ratio, jitter)-1)/short

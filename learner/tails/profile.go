@@ -49,7 +49,8 @@ var noProfile profile
 func sinceRestart(p *shared.Parts[profile]) (parts [3]*profile) {
 	last := restartsOf(p)
 	for i := range parts {
-		if parts[i] = &p[i]; p[i].restarts < last {
+		parts[i] = &p[i]
+		if p[i].restarts < last {
 			parts[i] = &noProfile
 		}
 	}

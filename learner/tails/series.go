@@ -96,7 +96,8 @@ func (l *levels) learn(x float64, hour int) (odd [views]float64) {
 		odd[outlier] = math.Abs(x - l.long)
 	}
 	odd[jump] = math.Abs(x - l.last)
-	if l.repeated++; x != l.last {
+	l.repeated++
+	if x != l.last {
 		l.repeated = 0
 	}
 	odd[stuck] = max(l.repeated-same, 0)

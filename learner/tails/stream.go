@@ -85,7 +85,8 @@ func (t *track) hasCalmed(odd oddness, jumps tail) bool {
 	if odd.size > 0 {
 		fourfold = odd.log + 2
 	}
-	if t.calm++; jumps.above(fourfold) < extreme*float64(jumps.n) {
+	t.calm++
+	if jumps.above(fourfold) < extreme*float64(jumps.n) {
 		t.calm = max(t.calm-1/extreme, 0)
 	}
 	return t.calm >= 2*long

@@ -30,7 +30,8 @@ const (
 
 // add adds a datum.
 func (t *tail) add(oddness float64) {
-	if t.n++; oddness > 0 {
+	t.n++
+	if oddness > 0 {
 		at := int16(math.Floor(4 * math.Log2(oddness)))
 		i, ok := slices.BinarySearchFunc(t.bins, at, func(b bin, at int16) int { return int(b.at) - int(at) })
 		if !ok {

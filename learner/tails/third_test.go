@@ -223,7 +223,8 @@ func TestExample(t *testing.T) {
 	if err := d.Decode(&encoded); err != nil || len(d.Strings) != 1 || len(d.Nums) != 1 || loaded.score(&d) > 2 {
 		t.Errorf("the example is %+v, %v", d, err)
 	}
-	if loaded.Clear(); len(loaded.columns.Example) > 0 {
+	loaded.Clear()
+	if len(loaded.columns.Example) > 0 {
 		t.Error("the example remains after Clear")
 	}
 }

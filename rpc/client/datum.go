@@ -63,14 +63,16 @@ func (f *flattener) text(v string) { datum.AddString(&f.values, f.name, v) }
 func (f *flattener) number(v float64) { f.values.AddNum(f.name, v) }
 
 func (f *flattener) integer(v int64) {
-	if f.digits = f.digits[:0]; v >= longid.Least || v <= -longid.Least {
+	f.digits = f.digits[:0]
+	if v >= longid.Least || v <= -longid.Least {
 		f.digits = strconv.AppendInt(f.digits, v, 10)
 	}
 	f.values.AddNumeral(f.name, float64(v), f.digits)
 }
 
 func (f *flattener) unsigned(v uint64) {
-	if f.digits = f.digits[:0]; v >= longid.Least {
+	f.digits = f.digits[:0]
+	if v >= longid.Least {
 		f.digits = strconv.AppendUint(f.digits, v, 10)
 	}
 	f.values.AddNumeral(f.name, float64(v), f.digits)

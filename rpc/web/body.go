@@ -41,7 +41,8 @@ type body struct {
 // been written.
 func (s *site) newBody(w http.ResponseWriter, r *http.Request, compressed bool) *body {
 	b := &body{input: newInput(w, r), length: r.ContentLength, ctx: r.Context()}
-	if b.content = b.input; compressed {
+	b.content = b.input
+	if compressed {
 		b.content, b.length = &gunzip{from: b.input}, -1
 	}
 	b.memory = s.server.Memory().Account(b.reading.Load, b.interrupt)

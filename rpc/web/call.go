@@ -188,7 +188,8 @@ func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 	next, params := newBuffer(min(len(b.text)+len(t.cluster)+16, maxPooled))
 	params, err := jsonwire.AppendArgsWithin(t.appendHead(params), t.Method, b.text, b.reserve)
 	params = t.appendTail(params)
-	if b.text = nil; err == nil { // an error refers to the text
+	b.text = nil
+	if err == nil { // an error refers to the text
 		b.replace(next)
 	}
 	b.hold(len(params))

@@ -53,7 +53,8 @@ func TestEncodingsAndExpansion(t *testing.T) {
 			t.Fatal(err)
 		}
 		text, _ := io.ReadAll(answer.Body)
-		if answer.Body.Close(); answer.StatusCode != test.status || !strings.Contains(string(text), test.want) {
+		answer.Body.Close()
+		if answer.StatusCode != test.status || !strings.Contains(string(text), test.want) {
 			t.Errorf("%s %s %.20q: %s, %.300s", test.encoding, test.contentType, test.body, answer.Status, text)
 		}
 	}

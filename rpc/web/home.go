@@ -80,7 +80,8 @@ func (s *site) overview(table *service.Service) *overview {
 		o.Models = append([]activity.Cluster{}, all...)
 	}
 	if table == nil {
-		if o.Kind = "agent"; s.Models != nil {
+		o.Kind = "agent"
+		if s.Models != nil {
 			o.Kind = activity.Gateway
 		}
 		return o

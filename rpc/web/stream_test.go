@@ -147,7 +147,8 @@ func TestStreamBackPressure(t *testing.T) {
 	last, still := int64(-1), 0
 	for deadline := time.Now().Add(waitLimit); still < 20; time.Sleep(10 * time.Millisecond) {
 		now := calls.Load()
-		if still++; now != last || now == 0 {
+		still++
+		if now != last || now == 0 {
 			last, still = now, 0
 		}
 		if time.Now().After(deadline) {

@@ -94,7 +94,8 @@ func ask(t testing.TB, addr, request string) (status int, header http.Header, bo
 	}
 	for _, line := range lines[:len(lines)-1] {
 		name, value, _ := strings.Cut(line, ": ")
-		if r.Header.Set(name, value); name == "Host" {
+		r.Header.Set(name, value)
+		if name == "Host" {
 			r.Host = value
 		}
 	}

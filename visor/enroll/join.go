@@ -128,8 +128,11 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	var members string
 	if i.shared == "" {
 		answer.Tuple(&certificate, &members)
-	} else if answer.Tuple(&certificate, &members, &secret); !hmac.Equal(secret, admissionProof(i.shared, certificate, members)) {
-		answer.Fail(outcome.WrongSecret.Mark(errors.New("the answer is not from a machine that knows the secret")))
+	} else {
+		answer.Tuple(&certificate, &members, &secret)
+		if !hmac.Equal(secret, admissionProof(i.shared, certificate, members)) {
+			answer.Fail(outcome.WrongSecret.Mark(errors.New("the answer is not from a machine that knows the secret")))
+		}
 	}
 	if err := answer.Err(); err != nil {
 		return refused(err)

@@ -34,7 +34,8 @@ func TestCertificateFromTheFutureIsRefused(t *testing.T) {
 		if err == nil {
 			err = os.CopyFS(dir+"-ahead", os.DirFS(dir))
 		}
-		if time.Sleep(9 * time.Hour); err == nil {
+		time.Sleep(9 * time.Hour)
+		if err == nil {
 			err = Reissue(dir+"-ahead", "10.0.0.1", 24*time.Hour)
 		}
 		if err == nil {
@@ -51,7 +52,8 @@ func TestCertificateFromTheFutureIsRefused(t *testing.T) {
 		if own, err := cert.Read(filepath.Join(dir, cert.CertFile)); err != nil || cert.CheckTime(own, time.Now()) != nil {
 			t.Errorf("the valid certificate is gone: %v", err)
 		}
-		if time.Sleep(9 * time.Hour); install(dir, future) != nil {
+		time.Sleep(9 * time.Hour)
+		if install(dir, future) != nil {
 			t.Error("it is refused in its time, too")
 		}
 	})

@@ -97,7 +97,8 @@ func TestTokensSurviveRestore(t *testing.T) {
 		if RemoveToken(ctx, restored, "removed") == nil {
 			t.Error("a token was removed twice")
 		}
-		if add(restored, "removed"); !slices.Equal(o.accepted(restored, secrets), append(want, 7)) {
+		add(restored, "removed")
+		if !slices.Equal(o.accepted(restored, secrets), append(want, 7)) {
 			t.Error("the name of a removed token cannot be used again")
 		}
 	}

@@ -63,7 +63,8 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 	var first sync.Once
 	report := func(err error) {
 		first.Do(func() {
-			if started <- err; err != nil {
+			started <- err
+			if err != nil {
 				r.logger.Error("there is no gateway yet: " + err.Error())
 			}
 		})
@@ -89,7 +90,8 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 			l.Close()
 			again, err = r.up.gate.Run(ctx, table, r.gateway(c, table, bind, func() { report(nil) }).Run)
 		}
-		if report(err); !again {
+		report(err)
+		if !again {
 			wait.Sleep(ctx, gatewayPause)
 		}
 	}

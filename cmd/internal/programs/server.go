@@ -257,7 +257,8 @@ func (r *server) node() (*learner.Node, error) {
 
 // started reports that the server answers calls.
 func (r *server) started() {
-	if r.starter.report(serving, ""); r.serving != nil {
+	r.starter.report(serving, "")
+	if r.serving != nil {
 		r.serving()
 	}
 }

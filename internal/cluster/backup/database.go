@@ -18,7 +18,8 @@ func EditKeys(ctx context.Context, database string, change func(get func(key str
 		var unreadable error
 		values, err := change(func(key string) []byte {
 			found, err := store.Range(ctx, []byte(key), nil, mvcc.RangeOptions{})
-			if unreadable = errors.Join(unreadable, err); err != nil || len(found.KVs) == 0 {
+			unreadable = errors.Join(unreadable, err)
+			if err != nil || len(found.KVs) == 0 {
 				return nil
 			}
 			return found.KVs[0].Value

@@ -96,7 +96,8 @@ func TestCompleteOwnersHaveTheLatestWrite(t *testing.T) {
 					has[owner] = latest
 				}
 			case 4:
-				if receipts[id] = m.Ring.Version; p.Owns(id, key, 2) {
+				receipts[id] = m.Ring.Version
+				if p.Owns(id, key, 2) {
 					for other := range m.Roster {
 						has[id] = max(has[id], has[other])
 					}

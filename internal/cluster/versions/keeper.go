@@ -114,7 +114,8 @@ func (k *Keeper) Begin(ctx context.Context, cause string) (_ context.Context, en
 	k.mu.Lock()
 	switch {
 	case cause != Scheduled:
-		if k.commands++; k.interrupt != nil {
+		k.commands++
+		if k.interrupt != nil {
 			k.interrupt()
 		}
 	case k.commands > 0:

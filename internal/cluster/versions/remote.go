@@ -103,7 +103,8 @@ func handle(s *rpc.Server, method string, do func(context.Context, Request) ([]b
 		var r Request
 		args := mpack.NewReader(req.Params)
 		d := mpack.Decode(&args)
-		if d.Tuple(&text); d.Err() != nil || json.Unmarshal(text, &r) != nil || r.ID != "" && checkID(r.ID) != nil {
+		d.Tuple(&text)
+		if d.Err() != nil || json.Unmarshal(text, &r) != nil || r.ID != "" && checkID(r.ID) != nil {
 			return out, rpc.ErrArgument
 		}
 		result, err := do(ctx, r)

@@ -198,7 +198,8 @@ func TestStore(t *testing.T) {
 	if got := numbers(s.Of("m")); !slices.Equal(got, []uint64{2, 10}) {
 		t.Errorf("the versions are %v", got)
 	}
-	if s.Sweep(); len(must(os.ReadDir(s.folder("m@B")))) != 4 {
+	s.Sweep()
+	if len(must(os.ReadDir(s.folder("m@B")))) != 4 {
 		t.Errorf("after a sweep, there are %v", must(os.ReadDir(s.folder("m@B"))))
 	}
 	if first, second := s.Reclaim(), s.Reclaim(); !first || !second || len(s.List("m@A")) > 0 || !slices.Equal(numbers(s.List("m@B")), []uint64{10}) {

@@ -187,7 +187,8 @@ func (p *planner) remove(ctx context.Context, r Record, name string, machines []
 	}
 	next := d
 	released, err := p.Ensemble.Release(ctx, p.c, d, staying)
-	if next.Released, next.Obstacle = released, ""; err != nil {
+	next.Released, next.Obstacle = released, ""
+	if err != nil {
 		next.Obstacle = err.Error()
 	}
 	// A command on the machine itself can read that it is released before it loses its access.
@@ -211,7 +212,8 @@ func (p *planner) remove(ctx context.Context, r Record, name string, machines []
 	}
 	return Update(ctx, p.c, func(now *Record) error {
 		if now.Leaving[name] == d {
-			if now.Leaving[name] = next; done {
+			now.Leaving[name] = next
+			if done {
 				delete(now.Leaving, name)
 			}
 		}

@@ -33,7 +33,8 @@ func TestClientsLeaveBeforeTheirMachine(t *testing.T) {
 		{"complete", false, true, true, false},
 	} {
 		must(Update(ctx, c, func(record *Record) error {
-			if clear(record.Leaving); step.leaves {
+			clear(record.Leaving)
+			if step.leaves {
 				record.Leaving["old"] = Departure{}
 			}
 			return nil

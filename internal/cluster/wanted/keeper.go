@@ -350,7 +350,8 @@ func (r *round) describe(ctx context.Context, s *Server) error {
 	}
 	actives, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
 	s.Registered, s.Active = slices.ContainsFunc(registered, self), slices.ContainsFunc(actives, self)
-	if s.Others = len(actives); s.Active {
+	s.Others = len(actives)
+	if s.Active {
 		s.Others--
 	}
 	since := r.ids[s.Name].since

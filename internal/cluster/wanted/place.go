@@ -46,7 +46,8 @@ func (c census) steady(n int) bool { return c.registered == n && c.active == n &
 // placed returns how many servers of a model belong on the connected machines, and on those that stay.
 func (f fleet) placed(m Model) (connected, staying int) {
 	for name := range f.load {
-		if connected += m.Machines[name]; !f.leaving[name] {
+		connected += m.Machines[name]
+		if !f.leaving[name] {
 			staying += m.Machines[name]
 		}
 	}

@@ -200,7 +200,8 @@ func TestFixedModelsMoveByExport(t *testing.T) {
 	}
 	own := []Server{{Type: "stat", Name: "m", ID: "1", Registered: true, Active: true, Others: 1}}
 	for source, retired := range map[*Source]int{nil: 0, {Export: true}: 0, {Replace: true}: 0, {}: 1} {
-		if m.Source = source; len(steps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
+		m.Source = source
+		if len(steps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
 			t.Errorf("with the source %v, the server is not retired %d times", source, retired)
 		}
 	}

@@ -103,7 +103,8 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 		replaceAfter: cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
 	}
 	for _, m := range machines {
-		if f.load[m.Name] = 0; now.Sub(m.Joined) < novice {
+		f.load[m.Name] = 0
+		if now.Sub(m.Joined) < novice {
 			f.novices[m.Name] = true
 		}
 		f.maxServers[m.Name] = m.MaxServers
@@ -121,7 +122,8 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 			}
 			f.gone[name] = r.Leaving[name].Gone
 			absent[name] = cmp.Or(p.absent[name], now)
-			if f.absent[name] = now.Sub(absent[name]); r.Authority != p.Authority || p.Removed(name) || f.gone[name] {
+			f.absent[name] = now.Sub(absent[name])
+			if r.Authority != p.Authority || p.Removed(name) || f.gone[name] {
 				f.absent[name] = removed
 			}
 		}
@@ -155,7 +157,8 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		})
 	case m.NextConfig != "":
 		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, store, m) })
-		if m.NextConfig = ""; m.Source != nil { // no server has data, so none is worth waiting for
+		m.NextConfig = ""
+		if m.Source != nil { // no server has data, so none is worth waiting for
 			m.Machines = maps.Clone(m.Machines)
 			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool {
 				return !connected(machine) || f.leaving[machine] || f.degraded[machine]

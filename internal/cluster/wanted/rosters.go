@@ -59,7 +59,8 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 		for _, id := range record.Away(servers) {
 			next.away[id] = cmp.Or(r.away[id], now)
 		}
-		if r = next; rs.known == nil {
+		r = next
+		if rs.known == nil {
 			rs.known = map[string]roster{}
 		}
 		rs.known[m.ID] = r

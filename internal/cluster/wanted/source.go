@@ -68,7 +68,8 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, view *coor
 			if m.Source == nil || m.Source.Machine != k.Machine.Name {
 				continue
 			}
-			if files = append(files, m.Source.File); m.Paused() || time.Since(failed[m.ID]) < sourcePause {
+			files = append(files, m.Source.File)
+			if m.Paused() || time.Since(failed[m.ID]) < sourcePause {
 				continue
 			}
 

@@ -237,7 +237,8 @@ func (o *Topic) Read(t testing.TB, n int) (all []*kgo.Record) {
 	defer cancel()
 	for len(all) < n {
 		fetches := client.PollFetches(ctx)
-		if all = append(all, fetches.Records()...); fetches.Err() != nil {
+		all = append(all, fetches.Records()...)
+		if fetches.Err() != nil {
 			t.Fatalf("after %d of %d records: %v", len(all), n, fetches.Err())
 		}
 	}

@@ -98,7 +98,8 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 	if c.timer != nil {
 		c.timer.Stop()
 	}
-	if c.deadline = t; !t.IsZero() {
+	c.deadline = t
+	if !t.IsZero() {
 		c.timer = time.AfterFunc(time.Until(t), func() {
 			c.changed.L.Lock()
 			defer c.changed.L.Unlock()

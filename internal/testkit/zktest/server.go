@@ -163,7 +163,8 @@ func (s *Server) Snapshot(t testing.TB) (restore func()) {
 	data, saved := filepath.Join(s.dir, "data"), t.TempDir()
 	s.Pause(t)
 	err := os.CopyFS(saved, os.DirFS(data))
-	if s.Continue(t); err != nil {
+	s.Continue(t)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return func() {

@@ -160,7 +160,8 @@ func (c *cursor) string() []byte {
 			end++
 		}
 	}
-	if c.pos = end + 1; !escaped {
+	c.pos = end + 1
+	if !escaped {
 		return c.text[start+1 : c.pos-1]
 	}
 	var s string

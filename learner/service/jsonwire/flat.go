@@ -77,11 +77,13 @@ func (c *cursor) flatDatum(i int) int {
 			nums = longid.Append(mpack.AppendRaw(mpack.AppendArrayHeader(nums, 2), key), x, text[i:end])
 			nNums++
 		}
-		if i = skipBlanks(text, end); len(strs)+len(nums) >= room {
+		i = skipBlanks(text, end)
+		if len(strs)+len(nums) >= room {
 			return -1
 		}
 	}
-	if c.strs, c.nums = strs, nums; at(text, i) != '}' {
+	c.strs, c.nums = strs, nums
+	if at(text, i) != '}' {
 		return -1
 	}
 	c.out = append(mpack.AppendArrayHeader(mpack.AppendArrayHeader(c.out, 3), nStrs), strs...)

@@ -40,7 +40,8 @@ func (c *Column) Unpack(d *mpack.Decoder) {
 		c.append(r.local())
 	}
 	c.Index.features = c.features.Len()
-	if c.cells.ReadCenters(d); d.Err() != nil {
+	c.cells.ReadCenters(d)
+	if d.Err() != nil {
 		return
 	}
 	if d.Array() != c.rows.n {

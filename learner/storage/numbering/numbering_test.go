@@ -43,12 +43,14 @@ func TestRenumbered(t *testing.T) {
 	if x := numbers.Read(d); n.Name(x) != "x" || x != 1 || d.Err() != nil {
 		t.Errorf("x is %d, %v", x, d.Err())
 	}
-	if numbers.Read(d); !errors.Is(d.Err(), errUnknown) {
+	numbers.Read(d)
+	if !errors.Is(d.Err(), errUnknown) {
 		t.Errorf("0 is known: %v", d.Err())
 	}
 	r = mpack.NewReader([]byte{0x91, 0x82, 0xa1, 'x', 0x01, 0xa1, 'y', 0x01})
 	d = mpack.Decode(&r)
-	if Read(d); d.Err() == nil {
+	Read(d)
+	if d.Err() == nil {
 		t.Error("two names have one number")
 	}
 }

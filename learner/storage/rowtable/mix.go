@@ -205,7 +205,8 @@ func check(r *mpack.Reader, f format) (int, error) {
 	d := mpack.Decode(r)
 	n := d.Array()
 	for i := range n {
-		if x.read(d, f); d.Err() != nil {
+		x.read(d, f)
+		if d.Err() != nil {
 			return 0, fmt.Errorf("row %d of %d: %w", i, n, d.Err())
 		}
 	}

@@ -142,7 +142,8 @@ func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 		t.content = c
 		t.changes++
 		t.marks, t.shared = nil, 0
-		if clear(t.removals); t.removals != nil && from == engine.FromFile {
+		clear(t.removals)
+		if t.removals != nil && from == engine.FromFile {
 			maps.Copy(t.removals, removals)
 		}
 		t.Requeue()

@@ -19,7 +19,8 @@ type Settings struct {
 func ReadSettings(o *config.Reader, projected bool) Settings {
 	s := Settings{Bits: int(o.Int("hash_num"))}
 	threads, _ := o.OptInt("threads")
-	if s.Threads = int(threads); threads < 0 {
+	s.Threads = int(threads)
+	if threads < 0 {
 		s.Threads = runtime.NumCPU()
 	}
 	if projected {

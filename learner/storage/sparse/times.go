@@ -70,7 +70,8 @@ func (s *Store) MarkRemoved(id []byte, at uint64) {
 	if at <= last {
 		return
 	}
-	if s.removed[string(id)] = at; !ok {
+	s.removed[string(id)] = at
+	if !ok {
 		s.removedBytes += len(id) + removalBytes
 	}
 	for s.removedBytes > maxRemovedBytes {
@@ -135,7 +136,8 @@ func (s *Store) State(state *engine.State) {
 	})
 	passIDs(state, s.removed, maxRemovedBytes/removalBytes, func(id string) {
 		at := s.removed[id]
-		if state.Uint64(&at); state.Reading() {
+		state.Uint64(&at)
+		if state.Reading() {
 			s.MarkRemoved([]byte(id), at)
 		}
 	})

@@ -73,7 +73,8 @@ func (t *TLS) Read(b []byte) (int, error) {
 	t.in.now = true
 	for n < len(b) && t.in.complete() {
 		more, err := t.tls.Read(b[n:])
-		if n += more; err != nil {
+		n += more
+		if err != nil {
 			break // it is returned again next time, unless the record had no data
 		}
 	}
@@ -249,7 +250,8 @@ func (in *records) fill(from io.Reader) error {
 	n, err := from.Read(in.buf[in.w:])
 	in.w += n
 	in.full = in.w == size
-	if in.small++; in.w > size/4 || size == minBuffer {
+	in.small++
+	if in.w > size/4 || size == minBuffer {
 		in.small = 0
 	}
 	if n > 0 {

@@ -57,7 +57,8 @@ func simulate(t *testing.T, method string, in func() io.Reader, during func(*cou
 		if exit := cli.ExitCoder(nil); errors.As(s.run(t.Context()), &exit) {
 			code = exit.ExitCode()
 		}
-		if acting.Wait(); c.Server != nil {
+		acting.Wait()
+		if c.Server != nil {
 			c.Close()
 		}
 		out, executed = strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n"), c.params

@@ -32,7 +32,8 @@ func open(dir string) (*state, error) {
 	}
 	s := &state{dir: dir, journal: view}
 	if err = s.findCheckpoints(); err != nil {
-		if view.Close(); errors.Is(err, errReplaced) {
+		view.Close()
+		if errors.Is(err, errReplaced) {
 			return open(dir)
 		}
 		return nil, err

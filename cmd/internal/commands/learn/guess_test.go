@@ -137,7 +137,8 @@ func TestStatedTypes(t *testing.T) {
 	book := excelize.NewFile()
 	for i := range 1201 {
 		cells := []any{strconv.Itoa(1000 + i%60), label(i)}
-		if rows = append(rows, row{cells[0].(string), label(i)}); i == 0 {
+		rows = append(rows, row{cells[0].(string), label(i)})
+		if i == 0 {
 			cells = []any{"store", "y"}
 		}
 		if err := book.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &cells); err != nil {

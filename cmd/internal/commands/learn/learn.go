@@ -195,7 +195,8 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	if r.topic != nil {
 		r.prefix = cmp.Or(r.prefix, r.topic.Name)
 	}
-	if r.prefix = cmp.Or(r.prefix, prefix(names[0])); format == "text" {
+	r.prefix = cmp.Or(r.prefix, prefix(names[0]))
+	if format == "text" {
 		r.out = c.App.Writer
 	}
 	var stop func()
@@ -316,7 +317,8 @@ func (r *run) checkZone() error {
 
 // adopt sets the type to that of an existing model, or fails if the user has chosen another one.
 func (r *run) adopt(m *estimator.Model) error {
-	if r.Server = m.Type; r.Type != "" && r.Type != m.Type && m.Remote {
+	r.Server = m.Type
+	if r.Type != "" && r.Type != m.Type && m.Remote {
 		return fmt.Errorf("%s is a server of type %s", r.addr, m.Type)
 	} else if r.Type != "" && r.Type != m.Type {
 		return fmt.Errorf("%s is a model of type %s", r.from, m.Type)
@@ -430,7 +432,8 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if p.Type == "anomaly" {
 		p.Warn(r.file, droppedPoints(ctx, best.Model)...)
 	}
-	if p.Conclude(candidates); r.addr == "" {
+	p.Conclude(candidates)
+	if r.addr == "" {
 		defer best.Model.Close()
 		err = r.keep(ctx, p, best)
 	}
@@ -466,7 +469,8 @@ func (r *run) openTests() error {
 	}
 	input := r.input
 	input.Label = "" // The test has the columns of the learned table.
-	if input.Learned = r.known.Learned(); r.known.Kinds && !r.compare {
+	input.Learned = r.known.Learned()
+	if r.known.Kinds && !r.compare {
 		maps.Copy(input.Learned, t.Learned())
 	}
 	if t.Named() {

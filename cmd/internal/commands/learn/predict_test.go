@@ -171,7 +171,8 @@ func TestWithoutLabels(t *testing.T) {
 	resultOf(t, "", "t.csv", "--type", "anomaly")
 	records, _ = predicted(t, "a*,b/c,noise,alarm\n0,0,0,0\n0,0,0,5\n", "t.jubatus", "-")
 	var usual, odd float64
-	if fmt.Sscan(records[1][4]+" "+records[2][4], &usual, &odd); usual >= 3 || odd < 3 {
+	fmt.Sscan(records[1][4]+" "+records[2][4], &usual, &odd)
+	if usual >= 3 || odd < 3 {
 		t.Errorf("%q", records)
 	}
 }

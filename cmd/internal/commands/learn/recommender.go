@@ -81,7 +81,8 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	if r.test != "" && !p.Interrupted {
 		bar := progress.New(r.diag, "testing users", 0)
 		score, err := held.Test(ctx, model, repeats, bar.Step)
-		if bar.Clear(); err != nil {
+		bar.Clear()
+		if err != nil {
 			return nil, fmt.Errorf("--test: %w", err)
 		}
 		p.ShowRanking(score)
@@ -148,7 +149,8 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.
 	limit, share := 1<<20, 0.0
 	if text, ok := strings.CutSuffix(r.test, "%"); ok {
 		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		if limit, share = 0, percent/100; err != nil || !(percent > 0 && percent < 100) {
+		limit, share = 0, percent/100
+		if err != nil || !(percent > 0 && percent < 100) {
 			return held, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
 		}
 	} else if r.test != "" {

@@ -156,7 +156,8 @@ func TestZerosOfManyFeatures(t *testing.T) {
 	for _, file := range []string{"b.svm", "b.csv"} {
 		accuracies = append(accuracies, resultOf(t, "", "a.svm", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy)
 		records, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes")
-		if answers = append(answers, lastColumn(records, 1)); strings.Contains(stderr, "never as 0") {
+		answers = append(answers, lastColumn(records, 1))
+		if strings.Contains(stderr, "never as 0") {
 			t.Errorf("%s: %s", file, stderr)
 		}
 	}

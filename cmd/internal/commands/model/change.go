@@ -121,7 +121,8 @@ func (r *run) scale(o *scaleOptions) error {
 			return err
 		})
 	}
-	if m.Servers = n; err != nil {
+	m.Servers = n
+	if err != nil {
 		return err
 	}
 	return r.awaitServers(m)

@@ -108,7 +108,8 @@ func (s *schedule) has(l *ledgertest.Ledger, n int) {
 	s.t.Helper()
 	all := s.lacks(l)
 	first, err := l.Wrong(s.call("main"), 0, n)
-	if s.check(err); len(first) > 0 || len(all) != l.Len()-n {
+	s.check(err)
+	if len(first) > 0 || len(all) != l.Len()-n {
 		s.t.Fatalf("of %d updates, main should have the first %d, but lacks %v", l.Len(), n, all)
 	}
 }
@@ -155,7 +156,8 @@ func TestRollback(t *testing.T) {
 				s.update(l, saved)
 				time.Sleep(12 * time.Second)
 				good := s.lastVersion()
-				if time.Sleep(12 * time.Second); s.lastVersion().Number != good.Number {
+				time.Sleep(12 * time.Second)
+				if s.lastVersion().Number != good.Number {
 					s.t.Errorf("a model that has not changed has the versions %v", s.versions())
 				}
 				s.update(l, 3)
@@ -283,11 +285,13 @@ func TestVersionsFollowTheModel(t *testing.T) {
 		last := s.lastVersion().Number
 		s.says("This deletes", "update", "main", "--keep_for", "0", "--dry_run")
 		s.says("keeps no versions", "update", "main", "--keep_for", "0")
-		if time.Sleep(2 * time.Second); s.stored(1) > 0 {
+		time.Sleep(2 * time.Second)
+		if s.stored(1) > 0 {
 			s.t.Error("--keep_for 0 has left a version")
 		}
 		s.says("for 1h", "update", "main", "--keep_for", "1h")
-		if time.Sleep(5 * time.Second); s.lastVersion().Number <= last {
+		time.Sleep(5 * time.Second)
+		if s.lastVersion().Number <= last {
 			s.t.Errorf("the number %d is used again", s.lastVersion().Number)
 		}
 		s.says("deleted", "delete", "main", "--yes")

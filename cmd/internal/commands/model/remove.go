@@ -293,7 +293,8 @@ func (r *run) awaitRemoval(m machine) error {
 			return "", errors.New("this machine has lost its access. On another one, jubatus machine list shows whether its removal is complete")
 		}
 		d, leaves := record.Leaving[m.Name]
-		if drained = drained || d.Drained; self && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
+		drained = drained || d.Drained
+		if self && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
 			return "", nil
 		}
 		if leaves {

@@ -35,7 +35,8 @@ func TestRemovedMachineHasNoMember(t *testing.T) {
 	if all := s.machines(); len(all) != 1 || all[0].Name != "new" || all[0].Member != "voter" {
 		t.Errorf("the machines are %v", all)
 	}
-	if s.certs = s.certs[:1]; len(s.machines()) != 1 {
+	s.certs = s.certs[:1]
+	if len(s.machines()) != 1 {
 		t.Error("a revoked machine that still has its member is not listed")
 	}
 }

@@ -307,7 +307,8 @@ func (s *schedule) restoreOn(ctx context.Context, h *simHost) error {
 	}
 	s.mu.Unlock()
 	for _, h := range s.hosts {
-		if err = errors.Join(err, h.enroll()); s.removed(h.name) {
+		err = errors.Join(err, h.enroll())
+		if s.removed(h.name) {
 			err = errors.Join(err, s.Revoke(s.ctx, s.admin, h.name))
 		}
 	}

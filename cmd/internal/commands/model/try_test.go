@@ -83,7 +83,8 @@ func TestChallengerAndOtherCommands(t *testing.T) {
 			s.t.Helper()
 			time.Sleep(3 * time.Second)
 			labels, err := call("get_labels")
-			if s.check(err); want > 0 != (labels.(goldentest.Map).Get("late") != nil) || want > 0 && fmt.Sprint(labels.(goldentest.Map).Get("late")) != fmt.Sprint(want) {
+			s.check(err)
+			if want > 0 != (labels.(goldentest.Map).Get("late") != nil) || want > 0 && fmt.Sprint(labels.(goldentest.Map).Get("late")) != fmt.Sprint(want) {
 				s.t.Fatalf("the labels are %v, want late %d times", labels, want)
 			}
 		}
@@ -122,7 +123,8 @@ func TestChallengerAndOtherCommands(t *testing.T) {
 		s.archive = filepath.Join(s.root, "backup")
 		s.check(s.save(s.ctx, "main", s.archive))
 		a, err := backup.Open(s.archive)
-		if s.check(err); !slices.Equal(a.Clusters(), []backup.Cluster{{Type: "classifier", Name: "main"}}) {
+		s.check(err)
+		if !slices.Equal(a.Clusters(), []backup.Cluster{{Type: "classifier", Name: "main"}}) {
 			s.t.Errorf("the backup has %v", a.Clusters())
 		}
 		a.Close()
@@ -157,7 +159,8 @@ func TestDeadChallenger(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		began := time.Now()
-		if s.update(l, 20); time.Since(began) > 20*10*time.Millisecond { // a connection takes up to 3 ms
+		s.update(l, 20)
+		if time.Since(began) > 20*10*time.Millisecond { // a connection takes up to 3 ms
 			s.t.Errorf("the updates have taken %v", time.Since(began))
 		}
 		time.Sleep(11 * time.Second)

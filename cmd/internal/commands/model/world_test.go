@@ -283,7 +283,8 @@ func (h *simHost) Do(ctx context.Context, step wanted.Step) error {
 	own := func(s *simServer) bool { return s.Name == step.Name }
 	h.servers = slices.DeleteFunc(h.servers, func(s *simServer) bool { return own(s) && s.Failed && (step.Verb == wanted.Start || s.ID == step.ID) })
 	for _, s := range h.servers {
-		if step.Count -= map[bool]int{true: 1}[own(s)]; s.ID == step.ID {
+		step.Count -= map[bool]int{true: 1}[own(s)]
+		if s.ID == step.ID {
 			s.Stopping = true
 			s.stop(map[bool]error{true: daemon.ErrPause}[step.Verb == wanted.Pause || rand.N(3) == 0])
 		}
@@ -316,7 +317,8 @@ func (h *simHost) start(typ, name string, fails bool) error {
 	ctx, stop := context.WithCancelCause(context.Background())
 	id := coord.Identity{Host: h.ip, Port: port}.String()
 	s := &simServer{wanted.Server{Type: typ, Name: name, ID: id, Wanted: true, Failed: fails}, port, time.Now(), stop}
-	if h.servers = append(h.servers, s); fails {
+	h.servers = append(h.servers, s)
+	if fails {
 		return nil
 	}
 	l, session := nettest.Listen(h.t, port), h.service.Open()

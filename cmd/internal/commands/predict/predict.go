@@ -118,7 +118,8 @@ func predict(c *cli.Context, args []string) error {
 	if err := checkScoring(c, m); err != nil {
 		return err
 	}
-	if choices.Type = m.Type; m.Type == "recommender" {
+	choices.Type = m.Type
+	if m.Type == "recommender" {
 		input.Encoding.Model = m.Vocabulary(c.Context, &examples.Knowledge{}, args[0])
 		return recommend(c, m, open, input)
 	}
@@ -127,7 +128,8 @@ func predict(c *cli.Context, args []string) error {
 		return err
 	}
 	input.Encoding.Model = m.Vocabulary(c.Context, known, args[0])
-	if input.Names = append(known.Names(), c.String("label")); input.Missing == nil {
+	input.Names = append(known.Names(), c.String("label"))
+	if input.Missing == nil {
 		input.Missing = known.Missing()
 	}
 	input.Record.Forms = known.Forms()

@@ -98,7 +98,8 @@ func userColumn(c *cli.Context, t *table.Table, name string) (int, error) {
 func itemValues(items []client.RowScore, n int) []any {
 	values := make([]any, n)
 	for i := range values {
-		if values[i] = ""; i < len(items) {
+		values[i] = ""
+		if i < len(items) {
 			values[i] = items[i].ID
 		}
 	}

@@ -76,7 +76,8 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if err := checkScoring(a.cli, a.model); err != nil {
 		return p, err
 	}
-	if p.Input = a.input; a.model.Type == "recommender" {
+	p.Input = a.input
+	if a.model.Type == "recommender" {
 		a.user, a.names, err = prepareItems(ctx, a.cli, a.model.Recommender(a.cli.String("name")))
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
@@ -85,7 +86,8 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 			a.scoring = append(a.scoring, a.summary)
 		}
 		a.names, p.Optional = a.answerNames(), slices.Concat(a.choices.Text, a.choices.Ignore, []string{a.choices.Label})
-		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
+		p.Follows = a.known.Kinds && a.model.Remote
+		if p.Input.Missing == nil {
 			p.Input.Missing = a.known.Missing()
 		}
 		p.Input.Record.Forms = a.known.Forms()
@@ -142,7 +144,8 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 		return objects, nil
 	}
 	warnings, err := a.calibrate(ctx)
-	if a.warnings = append(a.warnings, warnings...); err != nil {
+	a.warnings = append(a.warnings, warnings...)
+	if err != nil {
 		return nil, err
 	}
 	if err := a.model.Admit(ctx, batch); err != nil {

@@ -48,7 +48,8 @@ func (t *tool) checkRevoke(ctx context.Context, c coord.Coordinator, name string
 	voters, running := 0, []string{}
 	for _, m := range s.Ensemble.Members {
 		if a := s.Answers[m.Address]; !m.Learner {
-			if voters++; a != nil && a.Member != nil && a.Member.ID == m.ID {
+			voters++
+			if a != nil && a.Member != nil && a.Member.ID == m.ID {
 				running = append(running, m.Address)
 			}
 		}

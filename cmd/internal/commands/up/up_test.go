@@ -153,7 +153,8 @@ func TestCreate(t *testing.T) {
 			clusters = append(clusters, f.Cluster())
 		}
 	}
-	if slices.Sort(clusters); len(slices.Compact(clusters)) != 1 {
+	slices.Sort(clusters)
+	if len(slices.Compact(clusters)) != 1 {
 		t.Errorf("the machines are in the clusters %v", clusters)
 	}
 	for _, bad := range [][]string{{dir}, {dir, "../up"}, {dir, "."}, {"--days", "0", dir, "a"}} {

@@ -65,7 +65,8 @@ func (w Waiter) until(ctx context.Context, subject string, cluster *backup.Clust
 			state = activity.Visible(now, 1000)
 		}
 		if thorough && ctx.Err() == nil {
-			if report = time.Now().Add(reportPeriod); state != reported {
+			report = time.Now().Add(reportPeriod)
+			if state != reported {
 				reported = state
 				fmt.Fprintln(w.Progress, state)
 			}
@@ -191,7 +192,8 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 		if err := w.answers(ctx, o); err != nil {
 			return o.explain(err.Error()), nil
 		}
-		if ask(ctx, w.Network, all[:1], nil); o.State() != Ready {
+		ask(ctx, w.Network, all[:1], nil)
+		if o.State() != Ready {
 			fmt.Fprintln(w.Warnings, "warning: "+activity.Visible(o.State(), 1000))
 		}
 		for _, fault := range o.faults() {
@@ -212,7 +214,8 @@ func (w Waiter) answers(ctx context.Context, o Observation) error {
 	for _, id := range gateways {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		_, err := w.Network.Call(ctx, id.Addr(), "get_status", o.Cluster.Type+"/"+o.Name)
-		if cancel(); errors.As(err, new(*rpc.RemoteError)) {
+		cancel()
+		if errors.As(err, new(*rpc.RemoteError)) {
 			return fmt.Errorf("%s: %w", id.Addr(), err)
 		}
 	}

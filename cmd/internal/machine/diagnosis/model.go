@@ -154,7 +154,8 @@ func (o Observation) blocked() (what, do string) {
 // pendingSource is Pending for a model whose servers are on hold for a file.
 func (o Observation) pendingSource(wait string) (state, do string) {
 	s := o.Model.Source
-	if state = "loading its data"; s.Export {
+	state = "loading its data"
+	if s.Export {
 		state = "moving its data"
 	}
 	switch {

@@ -98,7 +98,8 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 			return nil, err
 		}
 		all[i].reports = reports.Of(cluster.Type, cluster.Name)
-		if all[i].Name = record.Name(cluster.Type, cluster.Name); record.Has(cluster.Type, cluster.Name) {
+		all[i].Name = record.Name(cluster.Type, cluster.Name)
+		if record.Has(cluster.Type, cluster.Name) {
 			all[i].Model, all[i].machines, all[i].leaving = record.Models[cluster.Name], machines, record.Leaving
 		}
 	}

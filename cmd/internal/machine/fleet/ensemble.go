@@ -154,7 +154,8 @@ func KeepsMajority(s *member.Survey, slot string) error {
 		if m.Learner || m.Address == slot {
 			continue
 		}
-		if stay = append(stay, m.Address); s.Answers[m.Address] == nil || s.Answers[m.Address].Member == nil {
+		stay = append(stay, m.Address)
+		if s.Answers[m.Address] == nil || s.Answers[m.Address].Member == nil {
 			down = append(down, m.Address)
 		}
 	}

@@ -56,7 +56,8 @@ func (c *cellTag) enter(d *xml.Decoder, e xml.StartElement) (err error) {
 		if err != nil || row > excelize.TotalRows {
 			return fmt.Errorf("the file is damaged: a row has the number %q", short(attribute(e, "r")))
 		}
-		if c.row, c.column = c.row+1, 0; row != 0 {
+		c.row, c.column = c.row+1, 0
+		if row != 0 {
 			c.row = row
 		}
 	case "c":

@@ -69,7 +69,8 @@ func hasKnownMember(all []member, known []string) bool {
 	plain, nested := map[string]bool{}, map[string]bool{}
 	for _, name := range known {
 		name = strings.ToLower(name)
-		if plain[name] = name != ""; strings.ContainsAny(name, "[/") {
+		plain[name] = name != ""
+		if strings.ContainsAny(name, "[/") {
 			nested[name[:strings.IndexAny(name, "[/")]] = true
 		}
 	}

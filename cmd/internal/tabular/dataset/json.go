@@ -124,7 +124,8 @@ func (o *objects) read() (err error) {
 	o.pending = []json.RawMessage{one}
 	if first && o.record.Path == "" {
 		if rows, among := tableRows(one, o.known); len(rows) > 0 && o.values.ended() {
-			if o.pending = rows; among != "" {
+			o.pending = rows
+			if among != "" {
 				o.general = append(o.general, fmt.Sprintf("the rows are the objects in %q; the members beside it were skipped", short(among)))
 			}
 		}
@@ -160,7 +161,8 @@ func (o *objects) valuesOf(object []byte) ([]Value, error) {
 			return nil, err
 		}
 		text := strings.TrimSpace(rest[:len(s.Value)])
-		if rest = rest[len(s.Value):]; !o.spelling.IsMissing(text) {
+		rest = rest[len(s.Value):]
+		if !o.spelling.IsMissing(text) {
 			row = o.set(row, Value{Text: text, Kind: String, Column: id})
 		}
 	}

@@ -92,7 +92,8 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if object, o.pending = o.pending[0], nil; !o.values.ended() {
+	object, o.pending = o.pending[0], nil
+	if !o.values.ended() {
 		return nil, errors.New("the record has more than one JSON object")
 	}
 	return object, o.decode(object)

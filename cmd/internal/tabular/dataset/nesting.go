@@ -40,7 +40,8 @@ func nestings(root *parquet.Column) iter.Seq2[*parquet.Column, nesting] {
 // field yields the leaves of a field whose name adds a suffix.
 func (n nesting) field(c *parquet.Column, suffix string, yield func(*parquet.Column, nesting) bool) bool {
 	n.parts, n.levels = slices.Clone(n.parts), slices.Clone(n.levels)
-	if n.parts[len(n.parts)-1] += suffix; c.Repeated() {
+	n.parts[len(n.parts)-1] += suffix
+	if c.Repeated() {
 		n = n.within(level{})
 	}
 	if c.Leaf() {

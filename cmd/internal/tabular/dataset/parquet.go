@@ -136,7 +136,8 @@ func (c *columnar) next() (row Row, err error) {
 	c.read++
 	row.Values = c.values[:0]
 	row.Line, c.lines.input.offset = c.read, int64(float64(c.size)*float64(c.read)/float64(max(c.all, 1)))+1
-	if clear(c.keys); c.fields > 0 {
+	clear(c.keys)
+	if c.fields > 0 {
 		row.Fields = make([]string, c.fields)
 	}
 
@@ -222,7 +223,8 @@ func (c *columnar) readLeaf(row *Row, l *leaf) error {
 // add adds some values of a leaf to a row.
 func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 	for _, stored := range values {
-		if l.advance(stored.RepetitionLevel()); stored.IsNull() {
+		l.advance(stored.RepetitionLevel())
+		if stored.IsNull() {
 			continue
 		}
 		if l.vector {

@@ -88,7 +88,8 @@ func (c *chain) openNext() (err error) {
 	if c.file, err = os.Open(part.Path); err != nil {
 		return err
 	}
-	if o.Name = part.Path; c.named {
+	o.Name = part.Path
+	if c.named {
 		o.Names = c.first
 	}
 	o.label = part.label

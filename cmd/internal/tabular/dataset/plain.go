@@ -20,7 +20,8 @@ func (d *Reader) Split(line string, spare []Value) []Value {
 		for ends := fieldEnds(line[at:], d.separatedBy); ends != 0; ends &= ends - 1 {
 			end := at + bits.TrailingZeros64(ends)
 			field := line[start:end]
-			if start, column = end+1, column+1; !usual || !isClean(field) {
+			start, column = end+1, column+1
+			if !usual || !isClean(field) {
 				if field = strings.TrimSpace(field); d.spelling.IsMissing(field) {
 					continue
 				}

@@ -83,7 +83,8 @@ func (r *records) unquote(x *record) error {
 			fields = other
 		}
 	}
-	if x.fields = fields; open < 0 {
+	x.fields = fields
+	if open < 0 {
 		return nil
 	}
 	if isComment(x.text) && len(fields)+1 != r.width {

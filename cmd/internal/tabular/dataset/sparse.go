@@ -183,7 +183,8 @@ func (r *sparseRow) namespace(part string) (err error) {
 	name, prefix, scale := "text", "", 1.0
 	if len(features) > 0 && part[0] != ' ' && part[0] != '\t' {
 		space, factor, scaled := strings.Cut(features[0], ":")
-		if features = features[1:]; space != "" {
+		features = features[1:]
+		if space != "" {
 			name, prefix = space, space+"/"
 		}
 		if scaled {

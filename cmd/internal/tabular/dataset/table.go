@@ -263,7 +263,8 @@ func (t *table) row(x record) Row {
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
 	}
-	if t.values = row.Values; t.bare {
+	t.values = row.Values
+	if t.bare {
 		row.Fields, t.spare = nil, x.fields
 	}
 	return row

@@ -62,7 +62,8 @@ const many = 20
 func newColumn(name, use string, s *stats, keep bool) Column {
 	c := Column{Name: name, Use: use, Example: s.example, spelling: s.spelling, forced: use != "", guessed: use == ""}
 	if c.Use == "" {
-		if c.Use = asText; s.isNumber() {
+		c.Use = asText
+		if s.isNumber() {
 			c.Use = AsNumber
 		}
 		switch why := s.useless(c.Use); {

@@ -80,8 +80,11 @@ func TestColumns(t *testing.T) {
 			text := c.Name + " " + c.Use
 			if c.Why != "" {
 				text += ": " + c.Why
-			} else if text += " " + c.Values; c.Other > 0 {
-				text += fmt.Sprint(" -", c.Other)
+			} else {
+				text += " " + c.Values
+				if c.Other > 0 {
+					text += fmt.Sprint(" -", c.Other)
+				}
 			}
 			all = append(all, text)
 		}

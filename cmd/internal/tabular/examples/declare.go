@@ -45,7 +45,8 @@ func (s *schema) arrays() map[string]cell.Kind {
 			continue
 		}
 		a := found[key]
-		if a.elements++; s.stats[i].isNumber() {
+		a.elements++
+		if s.stats[i].isNumber() {
 			a.numbers++
 		}
 		a.present = cmp.Or(a.present, s.stats[i].present)
@@ -99,7 +100,8 @@ func (s *schema) listKinds() {
 		} else if ok && !c.forced {
 			d = declared.Column{Key: array, Kind: kind}
 		}
-		if d.Guessed = c.guessed && !d.Target; d.Kind == cell.Number || d.Kind == cell.Weight {
+		d.Guessed = c.guessed && !d.Target
+		if d.Kind == cell.Number || d.Kind == cell.Weight {
 			d.Spelling = c.spelling
 		}
 		if d.Kind == cell.Time {
@@ -142,7 +144,8 @@ const manyColumns = 1000
 // Declare adapts the schema to a new model with a configuration, of which k is the knowledge. If k is
 // declarable, it returns the configuration with the kinds of the columns.
 func (s *schema) Declare(text []byte, k *Knowledge) []byte {
-	if s.guessing = k.Guessing; !k.Declarable {
+	s.guessing = k.Guessing
+	if !k.Declarable {
 		return text
 	}
 	end := bytes.LastIndexByte(text, '}')

@@ -107,7 +107,8 @@ func (c *Converter) HoldOut(share float64) *Converter {
 // Follow begins a test of a model that has learned some labels from the rows of another converter. If k has
 // the model's columns, the rows get the zeros that predict would send.
 func (c *Converter) Follow(learned *Converter, labels []string, k *Knowledge) {
-	if c.guessing = learned.guessing; k.Kinds {
+	c.guessing = learned.guessing
+	if k.Kinds {
 		own := *c.schema // which other tables may share
 		own.zeros, c.schema = k.zeros(), &own
 	}

@@ -278,7 +278,8 @@ func (k *Knowledge) continueWith(s *schema, separator byte) {
 		case i == s.Label || c.forced || kind == cell.Unknown || kind == cell.Ignored && own.declaration.Guessed:
 		default:
 			c.adopt(own, &s.stats[i], separator)
-			if c.Why = ""; c.Use == asItComes && s.stats[i].present > 0 {
+			c.Why = ""
+			if c.Use == asItComes && s.stats[i].present > 0 {
 				c.Use, c.forced = asText, false
 			}
 		}
@@ -330,7 +331,8 @@ func (k *Knowledge) apply(s *schema, t *table.Table, strict bool) ([]string, err
 	}
 	used := false
 	for _, c := range k.Columns {
-		if used = used || present[c.Key]; c.Count > 0 && !present[c.Key] && c.Kind != cell.Weight.String() {
+		used = used || present[c.Key]
+		if c.Count > 0 && !present[c.Key] && c.Kind != cell.Weight.String() {
 			lacking = append(lacking, c.Key)
 		}
 	}

@@ -34,7 +34,8 @@ func evidenceOf(s *stats) (e evidence) {
 		if !ok {
 			continue
 		}
-		if numbers += n; unit != "" {
+		numbers += n
+		if unit != "" {
 			units[unit] += n
 		}
 		if strings.ContainsAny(number, ".,") {

@@ -200,7 +200,8 @@ func (s *stats) add(v *dataset.Value) {
 		s.first, s.example, s.last = *v, Text(v), math.NaN()
 	}
 	s.varies = s.varies || v.Text != s.first.Text || v.Number != s.first.Number
-	if s.typed = s.typed || v.Kind == dataset.Number; v.Kind == dataset.Number && v.Text == "" && !s.counted {
+	s.typed = s.typed || v.Kind == dataset.Number
+	if v.Kind == dataset.Number && v.Text == "" && !s.counted {
 		return
 	}
 	key := Text(v)
@@ -296,7 +297,8 @@ func (s *stats) addNumber(v *dataset.Value, gap int) {
 	if !ok {
 		return
 	}
-	if s.numbers.add(x); v.Kind == dataset.String {
+	s.numbers.add(x)
+	if v.Kind == dataset.String {
 		s.strings++
 	}
 	if x-s.last == float64(gap) { // adding the gap to a long id would not change it

@@ -96,7 +96,8 @@ func (c *Converter) Mismatches() []string {
 	}
 	present, extra := map[int]bool{}, []string(nil)
 	for id, name := range c.Names() {
-		if present[c.index(int32(id))] = true; c.index(int32(id)) == unknown && cell.Base(name) == len(name) {
+		present[c.index(int32(id))] = true
+		if c.index(int32(id)) == unknown && cell.Base(name) == len(name) {
 			extra = append(extra, name)
 		}
 	}

@@ -225,7 +225,8 @@ func (s *scene) start(t *testing.T, set ...func(*Topic)) *running {
 		r.err = topic.Consume(ctx, &job{model: s.model, echo: topic.to != ""}, progress.NewLine(r))
 	}()
 	t.Cleanup(func() {
-		if <-r.done; t.Failed() {
+		<-r.done
+		if t.Failed() {
 			t.Logf("%serror: %v", &r.log, r.err)
 		}
 	})
@@ -319,7 +320,8 @@ func TestPause(t *testing.T) {
 	}
 	first.stop(t)
 	second.stop(t)
-	if s.check(t, 2010, 0); s.committed(t) != 2010 {
+	s.check(t, 2010, 0)
+	if s.committed(t) != 2010 {
 		t.Errorf("%d records are committed", s.committed(t))
 	}
 }
@@ -338,7 +340,8 @@ func TestUnknownOutcomeRepeatsOneBatch(t *testing.T) {
 	s.await(t, 1200)
 	_, repeats := s.count()
 	s.awaitMetric(t, r, "repeated_records_total", repeats)
-	if r.stop(t); repeats < 2 || repeats > maxBatch+1 || !r.logged("may be repeated") {
+	r.stop(t)
+	if repeats < 2 || repeats > maxBatch+1 || !r.logged("may be repeated") {
 		t.Errorf("%d repeats", repeats)
 	}
 }
@@ -392,7 +395,8 @@ func TestTransactions(t *testing.T) {
 	poll.Until(t, "the last marker is committed", func() bool { return s.committed(t) == 123 })
 	s.awaitMetric(t, r, "lag_records", 0)
 	r.stop(t)
-	if s.check(t, 20, 0); len(readAll(t, s.topic, "")) != 20 {
+	s.check(t, 20, 0)
+	if len(readAll(t, s.topic, "")) != 20 {
 		t.Errorf("the table has %v", readAll(t, s.topic, ""))
 	}
 }
@@ -424,7 +428,8 @@ func TestSinceMovesAGroupOnce(t *testing.T) {
 		r.awaitLog(t, "reading the partitions")
 		poll.Until(t, "all is committed", func() bool { return s.committed(t) == 30 })
 		r.stop(t)
-		if s.check(t, 30, step.repeats); r.logged("did not stop cleanly") {
+		s.check(t, 30, step.repeats)
+		if r.logged("did not stop cleanly") {
 			t.Error("the log reports a kill")
 		}
 	}
@@ -473,7 +478,8 @@ func TestOffsetDeletedWhileRunning(t *testing.T) {
 func TestMissingColumn(t *testing.T) {
 	s := begin(t, 1)
 	s.topic.Write(t, slices.Repeat([]string{`{"m": 1}`}, conclusive)...)
-	if s.start(t).ends(t, `there is no column "n"`); s.committed(t) != 0 {
+	s.start(t).ends(t, `there is no column "n"`)
+	if s.committed(t) != 0 {
 		t.Error("records are committed")
 	}
 }

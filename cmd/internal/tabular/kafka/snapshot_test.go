@@ -73,7 +73,8 @@ func TestTableEndsWhereTheTopicEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer rows.Close()
-	if s.topic.Write(t, numbered(0, 5)...); s.cluster.Fake != nil {
+	s.topic.Write(t, numbered(0, 5)...)
+	if s.cluster.Fake != nil {
 		s.cluster.Fake.ShufflePartitionLeaders()
 	}
 	var places []string

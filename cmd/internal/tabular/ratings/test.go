@@ -41,7 +41,8 @@ func (h Holdout) Test(ctx context.Context, model client.Recommender, repeats boo
 			clear(own)
 		}
 		gains := maps.Clone(h.Set[user])
-		if maps.DeleteFunc(gains, func(item string, gain float64) bool { return gain <= 0 || own[item] != nil }); len(gains) == 0 {
+		maps.DeleteFunc(gains, func(item string, gain float64) bool { return gain <= 0 || own[item] != nil })
+		if len(gains) == 0 {
 			continue
 		}
 		personal, err := model.RecommendFromID(ctx, user, top)
@@ -55,7 +56,8 @@ func (h Holdout) Test(ctx context.Context, model client.Recommender, repeats boo
 		score.Users++
 		score.NDCG += ndcg(personal, gains)
 		score.Popularity += ndcg(popular, gains)
-		if step(); score.Users == maxTested {
+		step()
+		if score.Users == maxTested {
 			break
 		}
 	}

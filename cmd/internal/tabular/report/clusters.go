@@ -103,7 +103,8 @@ func showWords(w io.Writer, key string, clusters []cluster) {
 		var frequent []string
 		weights, shown, all := c.values[key], 0.0, 0.0
 		for _, value := range byWeight(weights) {
-			if all += weights[value]; len(frequent) < 3 && weights[value] > c.weight/20 {
+			all += weights[value]
+			if len(frequent) < 3 && weights[value] > c.weight/20 {
 				frequent = append(frequent, fmt.Sprintf("%s (%.0f %%)", display.Cut(value, 24), 100*weights[value]/c.weight))
 				shown += weights[value]
 			}

@@ -89,7 +89,8 @@ func (s *Score) Add(x examples.Truth, a estimator.Answer) {
 		given = &answers{}
 		s.answers[a.Label] = given
 	}
-	if given.all++; a.Label == x.Label {
+	given.all++
+	if a.Label == x.Label {
 		given.right++
 		s.Count(x, 1, 0)
 		return

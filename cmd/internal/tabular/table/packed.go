@@ -41,7 +41,8 @@ func (p *packer) pack(row dataset.Row) packedRow {
 	b := p.buffer[:0]
 	for i := range row.Values {
 		v := &row.Values[i]
-		if b = binary.LittleEndian.AppendUint32(b, uint32(v.Column)<<kindBits|uint32(v.Kind)); v.Kind == dataset.Number {
+		b = binary.LittleEndian.AppendUint32(b, uint32(v.Column)<<kindBits|uint32(v.Kind))
+		if v.Kind == dataset.Number {
 			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(v.Number))
 		}
 		b = append(binary.AppendUvarint(b, uint64(len(v.Text))), v.Text...)
@@ -65,7 +66,8 @@ func (p *packedRow) unpack(spare []dataset.Value) dataset.Row {
 		values = append(values, dataset.Value{})
 		v := &values[len(values)-1]
 		v.Column, v.Kind = int32(head>>kindBits), dataset.Kind(head&(1<<kindBits-1))
-		if rest = rest[4:]; v.Kind == dataset.Number {
+		rest = rest[4:]
+		if v.Kind == dataset.Number {
 			v.Number, rest = math.Float64frombits(binary.LittleEndian.Uint64([]byte(rest[:8]))), rest[8:]
 		}
 		size, n := binary.Uvarint([]byte(rest[:min(len(rest), binary.MaxVarintLen32)]))

@@ -272,7 +272,8 @@ func (t *Table) All(yield func(dataset.Row, error) bool) {
 		if !t.Whole {
 			t.First[i] = packedRow{}
 		}
-		if t.left = len(t.First) - 1 - i; !yield(row, nil) {
+		t.left = len(t.First) - 1 - i
+		if !yield(row, nil) {
 			return
 		}
 	}

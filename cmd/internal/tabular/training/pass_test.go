@@ -44,10 +44,12 @@ func clicks(b *testing.B, rows int, format string) []byte {
 			x := math.Round(1000*r.NormFloat64()) / 1000
 			text, value := strconv.FormatFloat(x, 'f', -1, 64), parquet.DoubleValue(x)
 			if i >= 13 {
-				if text = fmt.Sprint("v", int(math.Mod(math.Pow(1-r.Float64(), -2), 10000))); i == 39 {
+				text = fmt.Sprint("v", int(math.Mod(math.Pow(1-r.Float64(), -2), 10000)))
+				if i == 39 {
 					text = []string{"no", "yes"}[r.IntN(2)]
 				}
-				if value = parquet.ByteArrayValue([]byte(text)); format == "json" || format == "quoted_csv" {
+				value = parquet.ByteArrayValue([]byte(text))
+				if format == "json" || format == "quoted_csv" {
 					text = strconv.Quote(text)
 				}
 			}

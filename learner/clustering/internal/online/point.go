@@ -85,7 +85,8 @@ func ReadPoint(d *mpack.Decoder) *Point {
 	p := new(Point)
 	var data datum.Datum
 	var features []byte
-	if d.Tuple(&p.ID, &p.Draw, data.Decode, &features); d.Err() != nil {
+	d.Tuple(&p.ID, &p.Draw, data.Decode, &features)
+	if d.Err() != nil {
 		return nil
 	}
 	if p.Datum, p.Features = data.Append(nil), append(Features(nil), features...); !p.Features.valid() {

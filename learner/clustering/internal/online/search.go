@@ -67,7 +67,8 @@ func newProblem(s *space, rows []row, k int) *problem {
 func (p *problem) evaluate(labels []int) *solution {
 	s := &solution{labels: labels, groups: grouped(p.space, p.k, p.rows, labels), costs: make([]float64, len(labels))}
 	for i, label := range labels {
-		if s.costs[i] = p.limit; label != none {
+		s.costs[i] = p.limit
+		if label != none {
 			s.costs[i] = min(s.groups[label].distance2(&p.rows[i]), p.limit)
 		}
 		s.cost += s.costs[i]
@@ -170,7 +171,8 @@ func (p *problem) move(s *solution, i int) (gain float64) {
 		s.groups[from].add(r, -1)
 		p.screen.setCenter(from, &s.groups[from])
 	}
-	if s.labels[i] = to; to != none {
+	s.labels[i] = to
+	if to != none {
 		s.groups[to].add(r, 1)
 		p.screen.setCenter(to, &s.groups[to])
 	}

@@ -143,7 +143,8 @@ func (s *space) count(entries []entry) (axes []uint32, values [][]float64) {
 				if int(a.key) == len(rows) {
 					rows, s.words = append(rows, 0), append(s.words, 0)
 				}
-				if s.words[a.key]++; a.key != key {
+				s.words[a.key]++
+				if a.key != key {
 					key = a.key
 					rows[key]++
 				}

@@ -61,7 +61,8 @@ func due(slots int) float64 { return float64(max(slots/8, (slots-2000)/4)) }
 
 // Add adds a point.
 func (s *Stream) Add(p *Point) {
-	if s.sample.Add(p); s.revision > 0 {
+	s.sample.Add(p)
+	if s.revision > 0 {
 		s.follow(&s.sample.entries[s.sample.Len()-1])
 	}
 	if s.novelty >= due(s.fit.slots) {

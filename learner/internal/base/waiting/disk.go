@@ -94,7 +94,8 @@ func (d *disk) close() (err error) {
 
 // measure adapts the limit to the free space, so that entries give way to the journal.
 func (d *disk) measure() {
-	if d.limit = maxDisk; d.dir == "" {
+	d.limit = maxDisk
+	if d.dir == "" {
 		return
 	}
 	if free, total, err := files.Space(filepath.Dir(d.dir)); err == nil && total > 0 {
@@ -219,7 +220,8 @@ func (d *disk) remove(s *segment) {
 		d.log.Warn("predictions that no longer wait stay on the disk: " + err.Error())
 	}
 	d.segments = slices.DeleteFunc(d.segments, func(other *segment) bool { return other == s })
-	if d.waiting, d.bytes, d.front = d.waiting-s.waiting, d.bytes-(s.end-s.next), (head{}); s == d.active {
+	d.waiting, d.bytes, d.front = d.waiting-s.waiting, d.bytes-(s.end-s.next), (head{})
+	if s == d.active {
 		d.active = nil
 	}
 }

@@ -49,7 +49,8 @@ func (m *memory) advance(key Key, oldest int64, to state) (Entry, bool) {
 	}
 	x := found.Value.(*entry)
 	e := x.Entry
-	if x.Settled = x.Settled || to == settled; to == taken {
+	x.Settled = x.Settled || to == settled
+	if to == taken {
 		m.remove(found)
 	}
 	return e, true

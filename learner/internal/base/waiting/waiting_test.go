@@ -113,14 +113,16 @@ func TestEachEntryEndsOnce(t *testing.T) {
 		}
 		stored := 0
 		b.Stored(func(key Key, e Entry) {
-			if stored++; key != KeyOf(check(e).id) {
+			stored++
+			if key != KeyOf(check(e).id) {
 				t.Errorf("seed %d: %+v is stored as %x", seed, e, key)
 			}
 		})
 		if stored != b.disk.waiting {
 			t.Errorf("seed %d: %d entries are stored, and %d counted", seed, stored, b.disk.waiting)
 		}
-		if b.at = b.at.Add(time.Hour); keeps {
+		b.at = b.at.Add(time.Hour)
+		if keeps {
 			b.Expired(len(all))
 		}
 		if got, want := counts(b.Store), [3]int{0, len(all) - taken - expired, 0}; got != want || len(b.files()) > 0 || b.disk.bytes != 0 {
@@ -152,7 +154,8 @@ func TestDiskIsBounded(t *testing.T) {
 			b.at = b.at.Add(5 * time.Second)
 			ids = append(ids, b.Add(make([]byte, 10_000), nil))
 		}
-		if b.disk.limit = limit; keeps { // as if others had filled the disk
+		b.disk.limit = limit // as if others had filled the disk
+		if keeps {
 			b.Expired(0)
 		}
 		_, first := b.Take(ids[0])
@@ -246,7 +249,8 @@ func FuzzDamage(f *testing.F) {
 		}
 		content, _ := os.ReadFile(b.files()[0])
 		at %= uint16(len(content))
-		if copy(content[at:], damage); cut {
+		copy(content[at:], damage)
+		if cut {
 			content = content[:at]
 		}
 		if len(content) >= len(magic) && content[len(magic)-1] > 1 {
@@ -290,7 +294,8 @@ func BenchmarkMillion(b *testing.B) {
 		b.ReportMetric(time.Since(began).Seconds(), "s/restart")
 		var memory runtime.MemStats
 		runtime.ReadMemStats(&memory)
-		if b.ReportMetric(float64(memory.Sys)/1e6, "MB"); counts(s.Store)[0] != 1_000_000 {
+		b.ReportMetric(float64(memory.Sys)/1e6, "MB")
+		if counts(s.Store)[0] != 1_000_000 {
 			b.Fatal(counts(s.Store))
 		}
 	}

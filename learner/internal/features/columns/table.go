@@ -194,7 +194,8 @@ func (t *Table) Learn(r *Row) {
 		}
 	}
 	for _, all := range [...]*tally{&t.summaries.Own(int(t.all)).tally, &t.views[t.all].tally} {
-		if all.data++; measured {
+		all.data++
+		if measured {
 			all.numbers++
 		}
 	}

@@ -218,7 +218,8 @@ func (w *Splitter) addChunk(chunk []byte) {
 		}
 		end := i + size
 		if class != stop {
-			if last = end; first < 0 {
+			last = end
+			if first < 0 {
 				first = i
 			}
 		}
@@ -237,7 +238,8 @@ func (w *Splitter) addChunk(chunk []byte) {
 		if class == ideograph && previous >= 0 {
 			w.emit(chunk[previous:end], false)
 		}
-		if previous = -1; class == ideograph {
+		previous = -1
+		if class == ideograph {
 			previous = i
 		}
 		word, i = end, end

@@ -74,7 +74,8 @@ func (r *Row) Read(d *mpack.Decoder) {
 	}
 	for i := range 2 * Width {
 		x := math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:]))
-		if r[i/Width][i%Width] = x; !(max(x, -x) <= largest) {
+		r[i/Width][i%Width] = x
+		if !(max(x, -x) <= largest) {
 			d.Fail(errRow)
 		}
 	}

@@ -91,14 +91,16 @@ func (n *Network) State(s *engine.State) {
 	}
 	n.ring.state(s)
 	for _, x := range []*float64{&n.target.Center, &n.target.Unit, &n.watch.rows, &n.watch.lately, &n.watch.usually} {
-		if s.Float64(x); math.IsNaN(*x) || math.IsInf(*x, 0) {
+		s.Float64(x)
+		if math.IsNaN(*x) || math.IsInf(*x, 0) {
 			s.Fail(errRing)
 		}
 	}
 	s.Uint64(&n.unsettled)
 	s.Uint64(&n.settling)
 	s.Uint64(&n.trained)
-	if s.Uint64(&n.mixed); n.trained > n.ring.added || n.mixed > n.trained || n.ring.added < uint64(len(n.ring.rows)) {
+	s.Uint64(&n.mixed)
+	if n.trained > n.ring.added || n.mixed > n.trained || n.ring.added < uint64(len(n.ring.rows)) {
 		s.Fail(errRing)
 	}
 }

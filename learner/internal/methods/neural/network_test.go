@@ -184,7 +184,8 @@ func TestMixCountsEachRowOnce(t *testing.T) {
 	}
 	large := 0
 	for range 60 {
-		if teach(nodes[0], r, 1); mix(t, nodes, 3, func() {}) > 100 {
+		teach(nodes[0], r, 1)
+		if mix(t, nodes, 3, func() {}) > 100 {
 			large++
 		}
 	}

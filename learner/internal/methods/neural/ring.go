@@ -55,7 +55,8 @@ func (r *ring) convert(inputs []Input, label string, target float64) example {
 	x := example{values: make([]value, len(inputs)), label: label, target: target}
 	for i := range inputs {
 		in := &inputs[i]
-		if x.values[i] = (value{in.Hash, category}); !in.IsNumber {
+		x.values[i] = (value{in.Hash, category})
+		if !in.IsNumber {
 			continue
 		}
 		index := r.column(in.Hash)
@@ -163,7 +164,8 @@ func (r *ring) state(s *engine.State) {
 		}
 		s.Uint64(&c.hash)
 		s.Float64(&c.scale.Center)
-		if s.Float64(&c.scale.Unit); s.Reading() {
+		s.Float64(&c.scale.Unit)
+		if s.Reading() {
 			r.columns[r.column(c.hash)] = c
 			s.Fail(finite.Check("a column's center", c.scale.Center/finite.Limit))
 		}
@@ -196,12 +198,14 @@ func (r *ring) passExample(s *engine.State, x example) example {
 	}
 	for range n {
 		v := value{column: int32(s.Len(0, len(r.columns))) - 1}
-		if s.Uint64(&v.bits); v.column != category && math.IsNaN(math.Float64frombits(v.bits)) || math.IsNaN(x.target) {
+		s.Uint64(&v.bits)
+		if v.column != category && math.IsNaN(math.Float64frombits(v.bits)) || math.IsNaN(x.target) {
 			s.Fail(errRing)
 		}
 		x.values = append(x.values, v)
 	}
-	if x.label = string(label); n > 0 {
+	x.label = string(label)
+	if n > 0 {
 		x.print = x.fingerprint()
 	}
 	return x

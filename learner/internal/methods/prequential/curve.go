@@ -58,7 +58,8 @@ func (c *curve) add(one sums, now func() time.Time) {
 		last = len(c.points) - 1
 	}
 	p := &c.points[last]
-	if p.sums.add(one); p.examples == c.span {
+	p.sums.add(one)
+	if p.examples == c.span {
 		p.until = now().UnixNano()
 	}
 }

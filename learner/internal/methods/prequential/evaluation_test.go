@@ -199,7 +199,8 @@ func TestHostileNumbers(t *testing.T) {
 			for _, y := range hostile {
 				v.Add(x, Estimate{Value: y})
 				best, loss := Judge([]float64{x, y, 0}, 1)
-				if a.Add([]byte("a"), Answer{Right: best == 1, Label: "a", Loss: loss}); !(loss >= 0 && loss <= maxLoss) {
+				a.Add([]byte("a"), Answer{Right: best == 1, Label: "a", Loss: loss})
+				if !(loss >= 0 && loss <= maxLoss) {
 					t.Fatalf("the loss of %v and %v is %v", x, y, loss)
 				}
 			}

@@ -136,7 +136,8 @@ func (b *batch[H, S]) ask(call *engine.Call, out []byte, n int, answer Answer[S]
 		for start := len(out); i < n && err == nil && len(out)-start < largeAnswer; i++ {
 			out, err = answer(out, &b.rows[i], &b.scratch)
 		}
-		if call.Unlock(); err == nil {
+		call.Unlock()
+		if err == nil {
 			err = call.CheckOut(out)
 		}
 	}

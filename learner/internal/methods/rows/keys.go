@@ -23,7 +23,8 @@ func Declare(cfg *config.Value) (Declarations, error) {
 	}
 	byKey, weight := make(Declarations, len(all)), -1
 	for i, c := range all {
-		if byKey[c.Key] = &all[i]; c.Kind != cell.Weight {
+		byKey[c.Key] = &all[i]
+		if c.Kind != cell.Weight {
 			continue
 		}
 		if weight >= 0 {
@@ -125,13 +126,15 @@ func (k *keys) named(name []byte) *Key {
 		key.ngrams = d.NGrams
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
-		if key.Array, key.spelling = a, a.spelling; a.kind == cell.Number || a.kind == cell.Time {
+		key.Array, key.spelling = a, a.spelling
+		if a.kind == cell.Number || a.kind == cell.Time {
 			key.kind, key.guessed = a.kind, a.guessed
 		}
 	} else if k.inIgnored(key.Name) {
 		key.kind = cell.Ignored
 	}
-	if key.prepare(); k.byName == nil {
+	key.prepare()
+	if k.byName == nil {
 		k.byName = map[string]*Key{}
 	}
 	k.byName[key.Name] = key

@@ -137,7 +137,8 @@ func (v *value) notInVector() error {
 
 func (r *Row) setWeight(v *value) {
 	x, ok := v.read()
-	if r.Weight = x; !ok {
+	r.Weight = x
+	if !ok {
 		r.badWeight = fmt.Errorf("the weight %.100q is %.100q, which is not a number", v.key.Name, v.text)
 	} else if x < 0 {
 		r.badWeight = fmt.Errorf("the weight %.100q is %v, but must not be negative", v.key.Name, x)

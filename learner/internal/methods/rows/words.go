@@ -48,7 +48,8 @@ func (s *splitter) start(seed uint64) {
 func (s *splitter) close(c *Cell) { c.From, c.To = s.first, len(s.row.Words) }
 
 func (s *splitter) split(text []byte) error {
-	if s.Split(text, s); len(s.row.Words) > maxSize {
+	s.Split(text, s)
+	if len(s.row.Words) > maxSize {
 		return cmp.Or(s.ended, errSize)
 	}
 	return s.ended
@@ -79,7 +80,8 @@ func (s *splitter) Word(word []byte, inText bool) {
 	if len(s.row.Words) > maxSize {
 		return
 	}
-	if word = word[:min(len(word), maxWord)]; !inText {
+	word = word[:min(len(word), maxWord)]
+	if !inText {
 		word = s.row.keep(word)
 	}
 	*slot = s.base + uint64(len(own)) + 1

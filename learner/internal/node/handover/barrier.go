@@ -49,7 +49,8 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 				r := mpack.NewReader(result)
 				d := mpack.Decode(&r)
 				d.Tuple(&a.ID, &a.empty)
-				if a.Identity, errs[i] = s.Identity, d.Err(); a.ID != s.ID {
+				a.Identity, errs[i] = s.Identity, d.Err()
+				if a.ID != s.ID {
 					errs[i] = errors.New("another server has its address")
 				}
 			}

@@ -82,7 +82,8 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 			err = errors.Join(err, failed)
 		}
 	}
-	if end(); moved(p, d.Member.Placement()) {
+	end()
+	if moved(p, d.Member.Placement()) {
 		return errMoved
 	}
 	if err != nil {
@@ -94,7 +95,8 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 			d.repeats = append(d.repeats, time.Now().Add(pause))
 		}
 	}
-	if d.attempted = version; x.releasing {
+	d.attempted = version
+	if x.releasing {
 		d.released = version
 	}
 	if !all && p.Covered(x.members.Has) {

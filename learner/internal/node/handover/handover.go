@@ -206,7 +206,8 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 		d.Ready() // for the calls that do not need these data
 		return 0, incomplete
 	}
-	if caughtUp(); err != nil {
+	caughtUp()
+	if err != nil {
 		return 0, err
 	}
 	pause, err := d.expire(ctx, registered)
@@ -239,7 +240,8 @@ var errForgotten = errors.New("this server is not in the roster")
 
 // registered returns the servers with a session. If that is not known, it returns all members.
 func (h *Handover) registered(ctx context.Context) (list manifest.Servers, err error) {
-	if err = coord.ErrNoSession; h.Member.Store.Coordinator.Session().Valid {
+	err = coord.ErrNoSession
+	if h.Member.Store.Coordinator.Session().Valid {
 		ctx, cancel := context.WithTimeout(ctx, requestLimit)
 		defer cancel()
 		list, err = h.Member.Store.Registered(ctx)

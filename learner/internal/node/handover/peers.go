@@ -82,7 +82,8 @@ func (h *Handover) Called(ctx context.Context, m *service.Method, result []byte,
 	lost := err != nil && m != nil && m.Lock != service.Analysis &&
 		(!errors.As(err, &remote) || outcome.Has(err, outcome.NotLearning))
 	if x := passOf(ctx); x != nil {
-		if h.received.Add(uint64(len(result))); lost && remote != nil && !x.releasing {
+		h.received.Add(uint64(len(result)))
+		if lost && remote != nil && !x.releasing {
 			return nil // that server collects for itself when its disk has space again
 		}
 	} else if lost && h.Placement() != nil { // a server that is not ready compares anyway

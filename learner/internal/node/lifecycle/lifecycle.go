@@ -133,7 +133,8 @@ func (l *Lifecycle) change(f func(State) State) {
 	defer l.mu.Unlock()
 	now := l.state.Load()
 	s := f(*now)
-	if s.next, s.Term = now.next, now.Term; s == *now {
+	s.next, s.Term = now.next, now.Term
+	if s == *now {
 		return
 	}
 	if s.Phase == Serving {

@@ -36,7 +36,8 @@ func TestEnd(t *testing.T) {
 		if from > Starting {
 			l.Set(State{Phase: Serving})
 		}
-		if l.End(Leaving); l.State().Phase != want {
+		l.End(Leaving)
+		if l.State().Phase != want {
 			t.Errorf("from %v: %v, want %v", from, l.State().Phase, want)
 		}
 	}
@@ -47,7 +48,8 @@ func TestModelIsLostWhileDraining(t *testing.T) {
 	l.Set(State{Phase: Serving})
 	l.End(Draining)
 	l.Set(State{Phase: Joining})
-	if l.Set(State{Phase: Serving}); l.State().Admits(Query) {
+	l.Set(State{Phase: Serving})
+	if l.State().Admits(Query) {
 		t.Errorf("%+v admits queries", l.State())
 	}
 }

@@ -71,7 +71,8 @@ func (f *follower) checkClones(ctx context.Context) error {
 		}
 		limited, cancel := context.WithTimeout(ctx, time.Second) // it may be this server before it moved
 		id, failed := call(limited, s.Identity.Addr(), "follow_manifest", mpack.AppendBool(nil, false))
-		if cancel(); failed == nil && string(id) == self.ID {
+		cancel()
+		if failed == nil && string(id) == self.ID {
 			return fmt.Errorf("the state directory %s is a copy of that of the server %s, which is running: start with an empty one", f.Member.Dir, s.Identity.Addr())
 		}
 	}

@@ -59,7 +59,8 @@ func readCard(dir string) (card, error) {
 }
 
 func (c card) text() []byte {
-	if c.Version, c.Manifest = cardVersion, nil; !c.cached.Legacy {
+	c.Version, c.Manifest = cardVersion, nil
+	if !c.cached.Legacy {
 		c.Manifest = c.cached.Text()
 	}
 	text, err := json.MarshalIndent(c, "", "  ")

@@ -273,7 +273,8 @@ func (r replacer) followManifest(argument []byte, working func()) ([]byte, error
 		return nil, nil
 	}
 	err = r.follower.pass(r.Context, membership.Enter)
-	if working(); err == nil && serving {
+	working()
+	if err == nil && serving {
 		life.Until(r.Context, func(s *lifecycle.State) bool { return s.Phase >= lifecycle.Serving })
 	}
 	if r.Status.State().Barred != nil { // it answers no calls

@@ -51,13 +51,15 @@ func (f *follower) Run() {
 		case <-f.Status.follow:
 		case <-retry:
 		}
-		if retry = nil; !f.coordinator.Session().Valid {
+		retry = nil
+		if !f.coordinator.Session().Valid {
 			continue
 		}
 		err := f.pass(f.Context, membership.Follow)
 		switch {
 		case err == nil:
-			if failure = ""; sweeping {
+			failure = ""
+			if sweeping {
 				sweeping = false
 				f.sweep()
 			}
@@ -67,7 +69,8 @@ func (f *follower) Run() {
 		case errors.Is(err, membership.ErrUnregistered), errors.Is(err, membership.ErrEpoch):
 			retry = time.After(othersPause)
 		default:
-			if retry = time.After(failurePause); err.Error() != failure && f.Context.Err() == nil {
+			retry = time.After(failurePause)
+			if err.Error() != failure && f.Context.Err() == nil {
 				failure = err.Error()
 				f.log.Warn("the cluster's manifest cannot be followed: " + failure)
 			}

@@ -46,7 +46,8 @@ func (s *Status) Step(e membership.Event) (t Transition) {
 	s.mu.Lock()
 	e.Session, t.Before = s.n.coordinator.Session(), s.machine.State()
 	t.Ready = s.machine.Step(e)
-	if t.After = s.machine.State(); t.Publish {
+	t.After = s.machine.State()
+	if t.Publish {
 		t.Listed = s.publish(t.After)
 	}
 	s.mu.Unlock()

@@ -191,7 +191,8 @@ func (m *Machine) follow(e Event) Ready {
 	case Searched:
 		return m.switchEpoch(e)
 	case Switched:
-		if s.Switching = false; e.Staged { // after a crash, the others may have mixed since the epoch began
+		s.Switching = false
+		if e.Staged { // after a crash, the others may have mixed since the epoch began
 			s.Joined, s.Current = true, !e.Resumed
 		} else if !p.manifest.Has(e.Self.ID) || !p.manifest.Admits(e.Own) {
 			s.Joined, s.Current = false, false

@@ -172,7 +172,8 @@ func (w *world) step(s *server, e Event) Ready {
 	r := s.machine.Step(e)
 	var effects []string
 	if was, now := describe(before), describe(s.machine.State()); was != now {
-		if effects = append(effects, "is "+now); !r.Publish && s.machine.started {
+		effects = append(effects, "is "+now)
+		if !r.Publish && s.machine.started {
 			w.t.Errorf("%s: %s is not published", e.Kind, now)
 		}
 	}
@@ -231,7 +232,8 @@ func (w *world) pass(s *server, begin Kind) (err error) {
 			e = Event{Kind: RegistryRead, Registered: w.registered()}
 		case ReadManifest:
 			next, behind, foreign := Reconcile(w.now, s.cached, service)
-			if e.Kind = Foreign; foreign != nil {
+			e.Kind = Foreign
+			if foreign != nil {
 				break
 			}
 			if behind {

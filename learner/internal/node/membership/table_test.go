@@ -84,7 +84,8 @@ func TestDocumentedStates(t *testing.T) {
 				entering[to][e.Kind] = true
 			}
 			// Only the machine's future matters, which keeps the search small.
-			if next.machine.state.Inherited = false; next.pending == Done {
+			next.machine.state.Inherited = false
+			if next.pending == Done {
 				next.machine.pass = Machine{}.pass
 			}
 			m := next.machine.pass

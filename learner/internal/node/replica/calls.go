@@ -26,7 +26,8 @@ func (r *Replica) Execute(calls []engine.Change) (outcomes []Outcome, made []eng
 		c := engine.Call{N: call.N, Args: mpack.NewReader(call.Args)}
 		c.Record(&recorded, call.Method, 0)
 		err := r.handle(call.Method, &c)
-		if c.Recorded(); err == nil {
+		c.Recorded()
+		if err == nil {
 			made = append(made, recorded...)
 		}
 		recorded = nil

@@ -67,7 +67,8 @@ func newFrame(points []folded) (f frame) {
 		}
 	}
 	f.unit = 1
-	if slices.Sort(values); len(values) > 0 {
+	slices.Sort(values)
+	if len(values) > 0 {
 		f.unit = values[len(values)/2]
 	}
 	return f

@@ -14,7 +14,8 @@ func (c *Column) Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match {
 	s := c.newSearch()
 	defer c.searches.Put(s)
 	if x := c.index; x != nil && x.inverted {
-		if s.setQuery(v); s.query.factor == 0 {
+		s.setQuery(v)
+		if s.query.factor == 0 {
 			return dst
 		}
 		x.postings.multiply(&s.query, &s.products)

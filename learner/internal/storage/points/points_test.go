@@ -149,7 +149,8 @@ func share(t *testing.T, c *Column) *Column {
 	other, message := New(c.cosine), mpack.NewReader(b)
 	d, r := mpack.Decode(&message), other.Reader()
 	for row := range c.Len() {
-		if r.Read(d); d.Err() != nil {
+		r.Read(d)
+		if d.Err() != nil {
 			t.Fatal(d.Err())
 		}
 		r.Set(row)
@@ -160,7 +161,8 @@ func share(t *testing.T, c *Column) *Column {
 func reload(t testing.TB, c *Column) *Column {
 	other, r := New(c.cosine), mpack.NewReader(c.Pack(nil))
 	d := mpack.Decode(&r)
-	if other.Unpack(d); d.Err() != nil {
+	other.Unpack(d)
+	if d.Err() != nil {
 		t.Fatal(d.Err())
 	}
 	return other
@@ -179,7 +181,8 @@ func TestRowsFindThemselves(t *testing.T) {
 		return func(t *testing.T, g generator) {
 			c, data := New(cosine), generate(g, 1400)
 			for i, d := range data {
-				if c.Set(i, d.vector()); i < 10 || i%40 == 0 {
+				c.Set(i, d.vector())
+				if i < 10 || i%40 == 0 {
 					check(t, c, d, i)
 					check(t, c, data[0], 0)
 				}
@@ -502,7 +505,8 @@ func FuzzRead(f *testing.F) {
 		d := mpack.Decode(&r)
 		if message {
 			reader := c.Reader()
-			if reader.Read(d); d.Err() == nil {
+			reader.Read(d)
+			if d.Err() == nil {
 				reader.Set(0)
 			}
 		} else {

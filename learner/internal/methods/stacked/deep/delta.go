@@ -156,7 +156,8 @@ type mean struct {
 }
 
 func (m *mean) add(d *delta, weight float64) {
-	if m.total += weight; m.places == nil {
+	m.total += weight
+	if m.places == nil {
 		m.places, m.rows = make(map[uint32]int, len(d.keys)), make([]layers.Row, 0, len(d.keys)+len(d.keys)/2)
 	}
 	for i, x := range d.decay {

@@ -117,12 +117,17 @@ func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
 		labels, right = p.sample(labels, right, layers.Scramble(r.added<<16+uint64(row))), 0
 	}
 	w.propagate(p, labels, layers.Current)
-	if answer := p.Answer; c.Target != nil {
+	answer := p.Answer
+	if c.Target != nil {
 		for i, y := range c.Target.Standardize(t.Target) {
 			answer[i] = clip(answer[i]-y, shape.LargestError)
 		}
 		p.Backward((answer[0]*answer[0] + answer[1]*answer[1]) / 2)
-	} else if Softmax(answer); answer[right] < sure {
+		return
+	}
+
+	Softmax(answer)
+	if answer[right] < sure {
 		loss := -math.Log(answer[right] + 1e-6)
 		answer[right]--
 		p.Backward(loss)
@@ -165,7 +170,8 @@ func (n *Network) Settle(c *Context) {
 	steps := passes * len(n.ring.examples)
 	var p Pass
 	for i := 1; i <= steps; i++ {
-		if n.step(&p, c, &n.ring, n.ring.draw(len(n.ring.examples), layers.Scramble(uint64(i)))); i%period == 0 {
+		n.step(&p, c, &n.ring, n.ring.draw(len(n.ring.examples), layers.Scramble(uint64(i))))
+		if i%period == 0 {
 			n.decay(1, 3*period/float64(steps))
 		}
 	}

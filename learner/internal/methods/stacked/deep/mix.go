@@ -101,7 +101,8 @@ type Fold struct {
 func (f *Fold) Add(d *Diff, numbers []int) {
 	f.before = max(f.before, d.rows-d.own.seen)
 	f.sum = progress{f.sum.seen + d.own.seen, f.sum.trained + d.own.trained}
-	if d.relabel(numbers); d.own.trained > 0 {
+	d.relabel(numbers)
+	if d.own.trained > 0 {
 		f.average.add(&d.delta, d.own.trained)
 	}
 	if d.own.trained > f.busiest.own.trained {
@@ -166,7 +167,8 @@ func (n *Network) Pack(b []byte) []byte {
 func Unpack(d *mpack.Decoder, labels int, shared, common bool) *Network {
 	n, parts := New(shared), d.Array()
 	n.rows, n.own = readCounts(d)
-	if n.weights = readWeights(d, labels); parts == 4 {
+	n.weights = readWeights(d, labels)
+	if parts == 4 {
 		n.decayed, n.base = readDecay(d), readWeights(d, labels)
 	} else if flat.Require(d, parts == 2) && shared {
 		n.base.set(&n.weights)

@@ -117,7 +117,8 @@ func (d *Diff) next(b []byte, c *change, labels int) (rest []byte, valid bool) {
 	for k := 0; k < d.tables && !d.wide; k++ {
 		c.rows[k][weightAt], c.rows[k][lagAt] = pair()
 	}
-	if n = 0; d.wide {
+	n = 0
+	if d.wide {
 		n, b = uvarint(b)
 	}
 	for ; n > 0; n-- {
@@ -162,7 +163,8 @@ func ReadDiff(d *mpack.Decoder, n, labels int) *Diff {
 	var c change
 	rest, valid := x.records, x.wide && n == 1 || !x.wide && labels <= 2
 	for i := 0; i < len(x.hashes) && valid; i++ {
-		if rest, valid = x.next(rest, &c, labels); fitsDense(len(c.cells)-1, labels) {
+		rest, valid = x.next(rest, &c, labels)
+		if fitsDense(len(c.cells)-1, labels) {
 			x.space += 2 * (labels + denseStep - 1)
 		} else {
 			x.space += 3 * len(c.cells)
@@ -190,7 +192,8 @@ func (w *weights) each(d *Diff, further int, yield func(id uint32, c *change)) {
 	var c change
 	records := d.records
 	for i, id := range ids {
-		if records, _ = d.next(records, &c, math.MaxInt); unknown > 0 {
+		records, _ = d.next(records, &c, math.MaxInt)
+		if unknown > 0 {
 			w.index.prefetchAt(d.hashes, i)
 		}
 		if i%ahead == 0 {
@@ -214,7 +217,8 @@ func (t *table) prefetch(ids []uint32) {
 	for i, id := range ids {
 		switch {
 		case i >= ahead:
-			if lines.Add(unsafe.Pointer(&t.rows[id])); t.wide {
+			lines.Add(unsafe.Pointer(&t.rows[id]))
+			if t.wide {
 				lines.Add(unsafe.Pointer(&t.spans[id]))
 			}
 		case t.wide && t.spans[id].n > 0:

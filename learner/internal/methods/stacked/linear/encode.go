@@ -20,7 +20,8 @@ func (t *table) append(b []byte) []byte {
 	}
 	lengths := make([]uint32, len(t.spans))
 	for id, s := range t.spans {
-		if lengths[id] = 2 * s.n; s.dense {
+		lengths[id] = 2 * s.n
+		if s.dense {
 			lengths[id]++
 		}
 	}

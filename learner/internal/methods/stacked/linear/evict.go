@@ -19,7 +19,8 @@ const rankShift = 17
 // rank returns that of a feature, and whether it can be evicted. The hash orders features of similar use.
 func (m *Models) rank(id uint32) (r Rank, ok bool) {
 	use := m.Count(id)
-	if ok = use > 0; int(id) < len(m.faded) {
+	ok = use > 0
+	if int(id) < len(m.faded) {
 		use = max(use-m.faded[id], 0)
 	}
 	tie := 1 + float32(uint8(m.index.hashes[id-1]>>8))/1024 // below 1/(1-fading), so it never outweighs an eviction's age
@@ -57,7 +58,8 @@ func (m *Models) Cutoff(bytes, nodes int) (cutoff Rank) {
 		}
 	}
 	for r := 0; r < len(sizes) && bytes > 0; r++ {
-		if bytes -= sizes[r]; sizes[r] > 0 {
+		bytes -= sizes[r]
+		if sizes[r] > 0 {
 			cutoff = Rank(r + 1)
 		}
 	}

@@ -100,7 +100,8 @@ func (x *Index) rehash(more int) (different bool) {
 	for size < 2*(len(x.hashes)+more) {
 		size *= 2
 	}
-	if different = true; len(x.slots) < size || len(x.slots) > 2*size {
+	different = true
+	if len(x.slots) < size || len(x.slots) > 2*size {
 		x.slots = make([]slot, size)
 	} else {
 		clear(x.slots)

@@ -60,7 +60,8 @@ func TestCells(t *testing.T) {
 			labels *= 20
 		}
 		id, label := r.IntN(1+r.IntN(features)), r.IntN(1+r.IntN(labels))
-		if tab.add(uint32(id), label, labels, 1, 2); step%500 != 0 {
+		tab.add(uint32(id), label, labels, 1, 2)
+		if step%500 != 0 {
 			want[[2]int{id, label}]++
 			continue
 		}
@@ -70,7 +71,8 @@ func TestCells(t *testing.T) {
 		}
 		encoded := mpack.NewReader(tab.append(nil))
 		d := mpack.Decode(&encoded)
-		if tab = readTable(d, features, labels); d.Err() != nil {
+		tab = readTable(d, features, labels)
+		if d.Err() != nil {
 			t.Fatal(d.Err())
 		}
 	}

@@ -65,7 +65,8 @@ func (m *Models) Diff() *Diff {
 	var x change
 	d := m.newDiff(len(c.ids))
 	for i, id := range c.ids {
-		if x.name = nil; c.own(id) {
+		x.name = nil
+		if c.own(id) {
 			x.name = m.index.Name(id)
 		}
 		x.set(m.tables, id, whole)

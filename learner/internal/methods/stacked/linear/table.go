@@ -43,7 +43,8 @@ func (t *table) reset() {
 
 // expect makes room for n more features with some numbers in their cells. further is as for spacious.
 func (t *table) expect(n, numbers, further int) {
-	if t.rows = spacious(t.rows, n, further); t.wide {
+	t.rows = spacious(t.rows, n, further)
+	if t.wide {
 		t.spans, t.cells = spacious(t.spans, n, further), spacious(t.cells, numbers+numbers/4, further)
 	}
 }
@@ -51,7 +52,8 @@ func (t *table) expect(n, numbers, further int) {
 // grow adds empty features until there are n.
 func (t *table) grow(n int) {
 	for len(t.rows) < n {
-		if t.rows = append(roomy(t.rows, 1), row{}); t.wide {
+		t.rows = append(roomy(t.rows, 1), row{})
+		if t.wide {
 			t.spans = append(roomy(t.spans, 1), span{})
 		}
 	}
@@ -227,12 +229,14 @@ func (t *table) relabel(from, to, labels int) {
 func (t *table) retain(ids []uint32) {
 	t.used, t.garbage = 0, len(t.cells)
 	for i, id := range ids {
-		if t.rows[i+1] = t.rows[id]; t.wide {
+		t.rows[i+1] = t.rows[id]
+		if t.wide {
 			s := t.spans[id]
 			t.spans[i+1], t.used, t.garbage = s, t.used+int(s.n), t.garbage-int(s.cap)
 		}
 	}
-	if t.rows = t.rows[:len(ids)+1]; t.wide {
+	t.rows = t.rows[:len(ids)+1]
+	if t.wide {
 		t.spans = t.spans[:len(ids)+1]
 		t.compact()
 	}
@@ -241,7 +245,8 @@ func (t *table) retain(ids []uint32) {
 // set makes a feature the same as one of another table, which is as wide.
 func (t *table) set(id uint32, other *table, from uint32) {
 	t.grow(int(id) + 1)
-	if t.rows[id] = other.rows[from]; t.wide {
+	t.rows[id] = other.rows[from]
+	if t.wide {
 		t.empty(id, other.spans[from].dense)
 		copy(t.resize(id, other.spans[from].n), other.of(from))
 	}

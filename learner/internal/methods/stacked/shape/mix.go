@@ -91,7 +91,8 @@ const limit = 1e110
 func appendEntries(b []byte, entries []entry) []byte {
 	values, priorities, unshared := make([]float64, len(entries)), make([]float32, len(entries)), []uint16{}
 	for i, e := range entries {
-		if values[i], priorities[i] = e.value, e.priority; e.unshared {
+		values[i], priorities[i] = e.value, e.priority
+		if e.unshared {
 			unshared = append(unshared, uint16(i))
 		}
 	}

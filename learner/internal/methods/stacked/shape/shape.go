@@ -171,7 +171,8 @@ func build(d *distribution, targets bool) (s Shape) {
 			sizes = append(sizes, math.Abs(x))
 		}
 	}
-	if s.bend = 1; len(sizes) > 0 {
+	s.bend = 1
+	if len(sizes) > 0 {
 		slices.Sort(sizes)
 		s.bend = max(4*sizes[(len(sizes)-1)/2], 1e-100)
 	}
@@ -186,7 +187,8 @@ func build(d *distribution, targets bool) (s Shape) {
 func (s *Shape) interpolate() {
 	for i := range cuts {
 		c := &s.cuts[i]
-		if s.keys[i] = keyOf(c.at); i >= s.used {
+		s.keys[i] = keyOf(c.at)
+		if i >= s.used {
 			s.keys[i] = keyOf(math.Inf(1))
 		} else if i+1 < s.used {
 			c.slope = (s.cuts[i+1].rank - c.rank) / max(s.cuts[i+1].at-c.at, 1e-300)

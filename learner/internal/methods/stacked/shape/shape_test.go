@@ -14,7 +14,8 @@ func feed(t *Tracker, r *rand.Rand, rows *float64, n int, o Feedback, number fun
 	before := t.generation
 	for range n {
 		x, bin := number(), 0
-		if *rows++; t.Cuts() > 0 {
+		*rows++
+		if t.Cuts() > 0 {
 			_, bin = t.Place(x)
 		}
 		t.Follow(x, Priority(*rows, r.Uint64()), bin, o)
@@ -43,7 +44,8 @@ func TestRareTargetsAreNoOutliers(t *testing.T) {
 	s := Tracker{Targets: true}
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
 	feed(&s, r, &rows, 5000, Feedback{}, func() float64 { return map[bool]float64{true: 1e4, false: 10 + r.Float64()}[r.IntN(30) == 0] })
-	if feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1e30 }); s.Most != 1e4 || s.High > 1e10 {
+	feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1e30 })
+	if s.Most != 1e4 || s.High > 1e10 {
 		t.Errorf("the largest target is %v, and the fence %v", s.Most, s.High)
 	}
 }
@@ -52,7 +54,8 @@ func TestConstantColumnVaries(t *testing.T) {
 	var s Tracker
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
 	feed(&s, r, &rows, 50000, Feedback{}, func() float64 { return 0 })
-	if feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1 }); s.Raw.Score(1) < 5 {
+	feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1 })
+	if s.Raw.Score(1) < 5 {
 		t.Errorf("the first 1 has the score %v", s.Raw.Score(1))
 	}
 }
@@ -119,7 +122,8 @@ func TestMix(t *testing.T) {
 			sum.Add(ReadDiff(mpack.Decode(&encoded)), false)
 		}
 		for i := range nodes {
-			if nodes[i].Put(sum, true); nodes[i].Shape != nodes[0].Shape || math.Abs(nodes[i].Raw.Mean/want-1) > 0.05 {
+			nodes[i].Put(sum, true)
+			if nodes[i].Shape != nodes[0].Shape || math.Abs(nodes[i].Raw.Mean/want-1) > 0.05 {
 				t.Fatalf("node %d has %+v, and the first %+v; want the mean %v", i, nodes[i].Raw, nodes[0].Raw, want)
 			}
 		}
