@@ -113,6 +113,10 @@ func Unpack(d *mpack.Decoder, n, labels int, shared, common bool) *Models {
 	c.ids, c.places = flat.Read[uint32](d), make([]uint32, m.index.Len()+1)
 	c.later, c.base = make([]bool, len(c.ids)), readTables(d, n, len(c.ids), labels)
 	flat.Require(d, c.base[0].wide == m.wide() && m.index.rehash(0))
+	if d.Err() != nil {
+		return m
+	}
+
 	for i, id := range c.ids {
 		if !flat.Require(d, id > 0 && int(id) < len(c.places) && c.places[id] == 0) {
 			return m
@@ -123,7 +127,11 @@ func Unpack(d *mpack.Decoder, n, labels int, shared, common bool) *Models {
 		}
 	}
 	if common {
+		provisional := c.provisional()
 		c = newChanges(n, m.wide())
+		if provisional {
+			c.markProvisional()
+		}
 	}
 	if shared {
 		m.changes = c

@@ -12,9 +12,6 @@ type Models struct {
 	labels  int       // the highest number that a label has had, plus 1
 	changes *changes  // nil unless the models take part in MIX
 	faded   []float32 // by feature, as far as the last eviction has had them: the part of the count that is too old to matter
-
-	// provisional is set from when a single label gets its second one until the next MIX; see agreeOnRival.
-	provisional bool
 }
 
 // weights are tables with their index. They are models, or differences between models.
@@ -94,8 +91,9 @@ func (m *Models) all(yield func(*table) bool) {
 
 // AddLabel makes room for a label.
 func (m *Models) AddLabel(label int) {
-	if label == 1 && m.labels == 1 && !m.wide() {
-		m.provisional = m.changes != nil
+	firstRival := label == 1 && m.labels == 1 && !m.wide()
+	if firstRival && m.changes != nil {
+		m.changes.markProvisional()
 	}
 	if label >= 2 {
 		m.widen()

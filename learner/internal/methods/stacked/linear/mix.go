@@ -17,6 +17,15 @@ func newChanges(tables int, wide bool) *changes {
 	return &changes{base: newWeights(tables, wide).tables, sent: newWeights(tables, wide).tables}
 }
 
+// markProvisional records that a single label has got its second one since the last MIX; see agreeOnRival.
+//
+// The mark is the count of place 0, which no feature has. So it is in checkpoints and copies, and the next MIX
+// removes it, also on a node of a release that does not know it.
+func (c *changes) markProvisional() { c.base[0].rows[0][countAt] = 1 }
+
+// provisional reports whether markProvisional was called since the last MIX.
+func (c *changes) provisional() bool { return c.base[0].rows[0][countAt] != 0 }
+
 // touch records that some features are about to change.
 func (c *changes) touch(w *weights, ids []uint32) {
 	if missing := w.index.Len() + 1 - len(c.places); missing > 0 {
@@ -85,8 +94,11 @@ func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) 
 	if result.wide {
 		m.widen()
 	}
+	provisional := m.changes.provisional() // revert removes the mark
 	rest := m.revert(included)
-	m.agreeOnRival(numbers)
+	if provisional {
+		m.agreeOnRival(numbers)
+	}
 	m.each(result, 0, func(id uint32, x *change) { m.merge(id, x, whole, numbers, m.labels) })
 	common()
 	m.each(rest, 0, func(id uint32, x *change) {
@@ -98,11 +110,6 @@ func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) 
 // agreeOnRival corrects the common weights of a model that was loaded with a single label. They are its odds against the
 // next label, but each node may have met another one first. The first further label of a result counts on all nodes.
 func (m *Models) agreeOnRival(numbers []int) {
-	if !m.provisional {
-		return
-	}
-	m.provisional = false
-
 	i := slices.IndexFunc(numbers, func(own int) bool { return own > 0 })
 	if i >= 0 && numbers[i] != 1 {
 		m.tables[0].relabel(1, numbers[i], m.labels)
