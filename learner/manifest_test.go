@@ -190,6 +190,25 @@ func TestLoadIsFinished(t *testing.T) {
 	})
 }
 
+// Without that checkpoint, the staged file is the only copy on disk. A further load that fails must not delete it.
+func TestFailedLoadKeepsAnUnfinishedOne(t *testing.T) {
+	simulateFleet(t, func(f *fleet) {
+		a := f.start(f.dir())
+		a.train(f.T, "saved", "x", 1)
+		a.must(f.T, "save", "", "one")
+		a.train(f.T, "later", "x", 1)
+		a.must(f.T, "save", "", "two")
+		defer disktest.Fill(filepath.Join(a.opts.State, "checkpoint-"))()
+		a.must(f.T, "load", "", "one")
+
+		defer disktest.Fill(filepath.Join(a.opts.State, "staged-"))()
+		if _, failure := a.call(f.T, "load", "", "two"); failure == "" {
+			f.Error("a load succeeds although its model cannot be staged")
+		}
+		f.expect("[{saved 1}]", f.start(a.kill(f.T)))
+	})
+}
+
 // A load that waits for the master's lock does not keep its server from stopping.
 func TestLoadEndsWithItsServer(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {

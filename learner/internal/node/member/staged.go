@@ -53,7 +53,7 @@ func (f *follower) stage(ctx context.Context, marker uint64, file *modelfile.Fil
 	if err := f.execute(ctx, membership.Enter); err != nil { // an epoch may need the other one
 		return err
 	}
-	f.unstage()
+	f.unstageExcept(f.onlyCopy(ctx))
 	f.Staging.Store(true)
 	defer func() { f.Staging.Store(f.staged != nil) }()
 	s := &staged{marker: marker, size: len(file.User), at: time.Now()}
@@ -72,6 +72,16 @@ func (f *follower) stage(ctx context.Context, marker uint64, file *modelfile.Fil
 	f.staged = s
 	_ = f.Journal.Flush(ctx) // so that setting the present model aside takes no checkpoint while updates wait
 	return nil
+}
+
+// onlyCopy returns the path of the present epoch's staged file if no checkpoint can replace that yet, and otherwise "".
+// That happens if the disk was full when the epoch began.
+func (f *follower) onlyCopy(ctx context.Context) string {
+	path, _ := f.stagedFile(f.Member.Cached().Epoch.Marker)
+	if path == "" || f.Journal.Flush(ctx) == nil {
+		return ""
+	}
+	return path
 }
 
 // settle returns a file with what Settle makes of another one's model, and whether it could do that before the epoch.
@@ -207,7 +217,10 @@ func (f *follower) sweep() {
 }
 
 // unstage drops all staged models. The caller holds the lock.
-func (f *follower) unstage() {
+func (f *follower) unstage() { f.unstageExcept("") }
+
+// unstageExcept is like unstage, but keeps the file with a path.
+func (f *follower) unstageExcept(kept string) {
 	f.staged = nil
 	f.Staging.Store(false)
 	dir := f.Member.Dir
@@ -216,6 +229,8 @@ func (f *follower) unstage() {
 	}
 	names, _ := fs.Glob(os.DirFS(dir), "*"+stagedPrefix+"*") //nolint:errcheck // the pattern is valid
 	for _, name := range names {
-		os.Remove(filepath.Join(dir, name)) //nolint:errcheck // the next attempt does it
+		if path := filepath.Join(dir, name); path != kept {
+			os.Remove(path) //nolint:errcheck // the next attempt does it
+		}
 	}
 }
