@@ -4,16 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
-	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
@@ -62,45 +58,17 @@ func (n *Node) registerMethods() {
 	}
 }
 
-// bindMethods sets the handlers. The engine must have one for each method of the service and no others.
-func (n *Node) bindMethods() error {
-	handlers := maps.Clone(n.engine.Handlers())
-	var missing []string
-	for i := range n.service.Methods {
-		m := &n.service.Methods[i]
-		h := handlers[m.Name]
-		delete(handlers, m.Name)
-		if h == nil {
-			missing = append(missing, m.Name)
-			continue
-		}
-		switch local := n.keep(m, h); {
-		case m.Name == "clear" && n.history != nil:
-			*n.handlers[m.Name] = n.history.beforeClear(local)
-		case m.Name == "clear":
-			*n.handlers[m.Name] = n.clearCluster(m, local)
-		case m.Commits && n.cluster != nil:
-			*n.handlers[m.Name] = n.broadcast(m, local)
-		default:
-			*n.handlers[m.Name] = n.owning(m, n.watchingCopies(m, local))
-		}
+// route is the layer that decides how a call is executed: by local, the handler of this node, or by the whole cluster.
+func (n *Node) route(m *service.Method, local rpc.Handler) rpc.Handler {
+	switch {
+	case m.Name == "clear" && n.history != nil:
+		return n.history.beforeClear(local)
+	case m.Name == "clear":
+		return n.clearCluster(m, local)
+	case m.Commits && n.cluster != nil:
+		return n.broadcast(m, local)
 	}
-	surplus := slices.Sorted(maps.Keys(handlers))
-	if len(missing)+len(surplus) > 0 {
-		return config.RuntimeError(fmt.Sprintf("engine %s does not fit its service (missing: %s; unknown: %s)",
-			n.service.Type, strings.Join(missing, ", "), strings.Join(surplus, ", ")))
-	}
-	for name, h := range n.ownMethods() {
-		m, _ := n.service.Method(name)
-		*n.handlers[name] = n.handler(m, h)
-	}
-	*n.handlers["load"] = member.MarkRelayed(*n.handlers["load"])
-	n.bindPositions()
-	n.bindLateLabels()
-	n.bindSkew()
-	n.explainUnanswered()
-	n.enterTrials()
-	return nil
+	return n.owning(m, local)
 }
 
 // protocol returns how the node takes part in changes of its whole cluster.

@@ -58,36 +58,32 @@ func (n *Node) discardPredictions(_ context.Context, req *rpc.Request, out []byt
 	return mpack.AppendNil(out), nil
 }
 
-// bindLateLabels replaces the handler of the method label.
-func (n *Node) bindLateLabels() {
-	m, ok := n.service.Method("label")
-	store := n.waiting()
-	if !ok {
-		return
-	}
-	learn := *n.handlers[m.Name]
+// lateLabels is the layer for the method label. With a default label, that method only marks its prediction.
+func (n *Node) lateLabels(m *service.Method, learn rpc.Handler) rpc.Handler {
 	n.late.learn = learn
-	switch {
-	case store == nil:
-	case store.HasDefault():
+	store := n.waiting()
+	if store == nil {
+		return learn
+	}
+
+	if store.HasDefault() {
 		unlocked := *m
 		unlocked.Lock, unlocked.Counts = service.None, false
-		*n.handlers[m.Name] = n.handler(&unlocked, func(c *engine.Call) error {
+		return n.handler(&unlocked, func(c *engine.Call) error {
 			id, label, err := readLabel(c.Args)
 			if err == nil {
 				c.Out, err = store.Mark(c.Out, id, label)
 			}
 			return err
 		})
-	default:
-		*n.handlers[m.Name] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-			out, err := learn(ctx, req, out)
-			if err == nil {
-				_, label, _ := readLabel(arguments(req)) // the engine has accepted them
-				store.Note(label)
-			}
-			return out, err
+	}
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		out, err := learn(ctx, req, out)
+		if err == nil {
+			_, label, _ := readLabel(arguments(req)) // the engine has accepted them
+			store.Note(label)
 		}
+		return out, err
 	}
 }
 
@@ -114,17 +110,14 @@ func (n *Node) watchLateLabels() (stop func()) {
 	})
 }
 
-// learnLateLabelsInCalls makes each call begin with learnExpired, for a node without goroutines of its own.
-func (n *Node) learnLateLabelsInCalls() {
+// learnLateLabelsInCalls is the layer that begins each call with learnExpired, for a node without goroutines of its own.
+func (n *Node) learnLateLabelsInCalls(_ *service.Method, next rpc.Handler) rpc.Handler {
 	if n.waiting() == nil || !n.waiting().HasDefault() {
-		return
+		return next
 	}
-	for _, handler := range n.handlers {
-		usual := *handler
-		*handler = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-			n.learnExpired(ctx)
-			return usual(ctx, req, out)
-		}
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		n.learnExpired(ctx)
+		return next(ctx, req, out)
 	}
 }
 

@@ -25,10 +25,9 @@ func (n *Node) Open(configuration string) error {
 		return detailed(err)
 	}
 	n.journal = replica.Memory(n.replica)
-	if err := n.bindMethods(); err != nil {
+	if err := n.bindMethods(inProcess); err != nil {
 		return err
 	}
-	n.learnLateLabelsInCalls()
 	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	return nil
 }

@@ -131,7 +131,7 @@ func (n *Node) metrics() metrics.Collector {
 			set(m, value)
 		}
 		n.journal.Metrics(set)
-		n.collectSkew(set)
+		n.skew.collect(set)
 		if n.cluster != nil {
 			collectMix(n.cluster.mixer.Stats(), set)
 			n.cluster.handover.Metrics(set)

@@ -24,7 +24,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/skew"
 	"github.com/jubatus/jubatus-go/learner/internal/node/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
@@ -59,7 +58,7 @@ type Node struct {
 	configPath  string // as get_status reports it
 	engine      engine.Engine
 	stored      *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
-	skew        *skew.Watcher      // nil if the model records no columns
+	skew        *skewWatcher       // nil if the model records no columns
 	started     time.Time
 	directoryID string // of a standalone node; set before it serves
 

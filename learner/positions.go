@@ -31,16 +31,10 @@ const maxSources = 1 << 18
 
 var errMoved = refusedError(outcome.Moved.Error())
 
-// bindPositions sets the handlers of positions.Methods.
-func (n *Node) bindPositions() {
-	if len(positions.Methods(n.service)) == 0 {
-		return
-	}
-	*n.handlers[positions.Get.Name] = n.handler(&positions.Get, n.getPositions)
-	*n.handlers[positions.Set.Name] = n.keep(&positions.Set, func(c *engine.Call) error {
-		c.Out = mpack.AppendBool(c.Out, true)
-		return nil
-	})
+// setPositions handles positions.Set, which only carries a request.
+func setPositions(c *engine.Call) error {
+	c.Out = mpack.AppendBool(c.Out, true)
+	return nil
 }
 
 // getPositions handles positions.Get.

@@ -128,10 +128,9 @@ func (n *Node) assemble() error {
 		n.durable = n.newStore()
 		n.journal = n.durable
 	}
-	if err := n.bindMethods(); err != nil {
+	if err := n.bindMethods(withPort); err != nil {
 		return err
 	}
-	n.recordQueries()
 	n.report() // so that there is one
 	if n.cluster == nil {
 		return nil

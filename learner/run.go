@@ -197,7 +197,7 @@ func (r *run) begin() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
-	r.stops = append(r.stops, r.growth.start(), r.watchLateLabels(), r.watchSkew())
+	r.stops = append(r.stops, r.growth.start(), r.watchLateLabels(), r.skew.start())
 }
 
 // wait waits until the node must stop.

@@ -19,7 +19,7 @@ type secondCopies struct {
 	partial chan struct{} // is woken when that proxy updates a row afterwards
 }
 
-// watchingCopies returns a handler that reports updates of rows to n.second.
+// watchingCopies is the layer that reports updates of rows to n.second.
 func (n *Node) watchingCopies(m *service.Method, h rpc.Handler) rpc.Handler {
 	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
 	if !updatesRow || !n.collectsRows() {

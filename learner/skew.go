@@ -2,6 +2,7 @@ package learner
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
@@ -28,12 +29,18 @@ var querySkew = metrics.Gauge("jubatus_query_skew",
 	"1 for each of up to 32 columns in which the latest queries differ from the examples, by cause: missing, kind, range, zone, unseen or constant.",
 	"column", "cause")
 
-// bindSkew creates the watcher if the model records its columns, and lets get_columns report its findings.
-func (n *Node) bindSkew() {
+// skewWatcher compares the queries of clients with the examples of the model. A nil one does nothing.
+type skewWatcher struct {
+	model   skew.Model
+	watcher *skew.Watcher
+}
+
+// newSkewWatcher returns nil unless the model records its columns.
+func (n *Node) newSkewWatcher() *skewWatcher {
 	getColumns := n.engine.Handlers()["get_columns"]
 	model, ok := skew.NewModel(n.config)
 	if getColumns == nil || !ok {
-		return
+		return nil
 	}
 
 	model.Config = func() *config.Value { return n.stored.Declarations.Present().Value }
@@ -52,12 +59,14 @@ func (n *Node) bindSkew() {
 		}
 	}
 
-	n.skew = skew.NewWatcher(model, n.log)
-	*n.handlers["get_columns"] = withSkew(*n.handlers["get_columns"], &model, n.skew)
+	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// withSkew returns the handler of get_columns that adds remarks on request.
-func withSkew(usual rpc.Handler, model *skew.Model, watcher *skew.Watcher) rpc.Handler {
+// addRemarks is the layer that adds the findings to the result of get_columns on request.
+func (w *skewWatcher) addRemarks(_ *service.Method, usual rpc.Handler) rpc.Handler {
+	if w == nil {
+		return usual
+	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		list, wanted := optional.WantsSkew(req.Params)
 		if !wanted {
@@ -70,9 +79,9 @@ func withSkew(usual rpc.Handler, model *skew.Model, watcher *skew.Watcher) rpc.H
 
 		var findings []skew.Finding
 		if len(list) == 0 {
-			watcher.Update()
-			findings = watcher.Findings()
-		} else if findings, err = model.Compare(list); err != nil {
+			w.watcher.Update()
+			findings = w.watcher.Findings()
+		} else if findings, err = w.model.Compare(list); err != nil {
 			return nil, err
 		}
 
@@ -84,16 +93,14 @@ func withSkew(usual rpc.Handler, model *skew.Model, watcher *skew.Watcher) rpc.H
 	}
 }
 
-// recordQueries passes the data of clients' successful queries to the watcher.
-func (n *Node) recordQueries() {
-	for _, name := range watchedMethods {
-		if m, ok := n.service.Method(name); ok && n.skew != nil {
-			*n.handlers[name] = recording(*n.handlers[name], m.Args[0].Type.Kind == service.List, n.skew)
-		}
+// recordQueries is the layer that passes the data of successful queries to the watcher.
+func (w *skewWatcher) recordQueries(m *service.Method, usual rpc.Handler) rpc.Handler {
+	if w == nil || !slices.Contains(watchedMethods, m.Name) {
+		return usual
 	}
-}
 
-func recording(usual rpc.Handler, takesList bool, watcher *skew.Watcher) rpc.Handler {
+	watcher := w.watcher
+	takesList := m.Args[0].Type.Kind == service.List
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		out, err := usual(ctx, req, out)
 		if err != nil {
@@ -113,22 +120,23 @@ func recording(usual rpc.Handler, takesList bool, watcher *skew.Watcher) rpc.Han
 	}
 }
 
-// watchSkew runs the watcher until stop is called.
-func (n *Node) watchSkew() (stop func()) {
-	if n.skew == nil {
+// start runs the watcher until stop is called.
+func (w *skewWatcher) start() (stop func()) {
+	if w == nil {
 		return func() {}
 	}
-	return wait.Go(context.Background(), n.skew.Run)
+	return wait.Go(context.Background(), w.watcher.Run)
 }
 
-func (n *Node) collectSkew(set metrics.Set) {
-	if n.skew == nil {
+// collect reports the findings as metrics.
+func (w *skewWatcher) collect(set metrics.Set) {
+	if w == nil {
 		return
 	}
 
 	// Prometheus rejects a whole scrape for one invalid or repeated label.
 	causes := map[string]skew.Cause{}
-	for _, f := range n.skew.Findings() {
+	for _, f := range w.watcher.Findings() {
 		causes[strings.ToValidUTF8(f.Key, "?")] = f.Cause
 	}
 	for column, cause := range causes {

@@ -48,9 +48,9 @@ func BenchmarkGoalSkew(b *testing.B) {
 
 	handler := n.handlers["classify"]
 	unwatched := *handler
-	n.recordQueries()
-	watched := *handler
-	defer n.watchSkew()()
+	classify, _ := n.service.Method("classify")
+	watched := n.skew.recordQueries(classify, unwatched)
+	defer n.skew.start()()
 
 	for _, rows := range []int{1, 100, 1000} {
 		queries := params(rows, false)

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
+	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -31,24 +32,41 @@ type contestant struct {
 	train, label, predict, query rpc.Handler // the usual ones
 }
 
-// enterTrials makes the handlers of the node understand a trial.Request.
-func (n *Node) enterTrials() {
+// trials returns the layer that makes the handlers understand a trial.Request.
+func (n *Node) trials() layer {
 	e, ok := n.engine.(scorer)
 	if !ok || n.cluster == nil {
-		return
+		return unchanged
 	}
-	query, _ := e.Measure()
-	c := &contestant{n: n, engine: e, query: *n.handlers[query]}
-	c.train = c.intercept("train", c.reportTrain)
-	c.label = c.intercept("label", c.reportLabel)
-	c.predict = c.intercept("predict", c.copyPrediction)
+	c := &contestant{n: n, engine: e}
+	return c.wrap
 }
 
-// intercept passes the calls of a method that have a request to another handler, and returns the usual one.
-func (c *contestant) intercept(method string, handle func(context.Context, *rpc.Request, trial.Request, []byte) ([]byte, error)) rpc.Handler {
-	m, _ := c.n.service.Method(method)
-	usual := *c.n.handlers[method]
-	*c.n.handlers[method] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// wrap is the layer that intercepts the calls with a trial.Request. It keeps the handlers that execute them.
+func (c *contestant) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
+	query, _ := c.engine.Measure()
+	switch m.Name {
+	case query:
+		c.query = usual
+	case "train":
+		c.train = usual
+		return intercept(m, usual, c.reportTrain)
+	case "label":
+		c.label = usual
+		return intercept(m, usual, c.reportLabel)
+	case "predict":
+		c.predict = usual
+		return intercept(m, usual, c.copyPrediction)
+	}
+	return usual
+}
+
+// trialHandler executes a call from whose arguments a trial.Request has been removed.
+type trialHandler func(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error)
+
+// intercept returns a handler that passes the calls with a trial.Request to handle, and all others to usual.
+func intercept(m *service.Method, usual rpc.Handler, handle trialHandler) rpc.Handler {
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r, params, found := trial.Cut(req.Params, len(m.Args))
 		if !found {
 			return usual(ctx, req, out)
@@ -56,7 +74,6 @@ func (c *contestant) intercept(method string, handle func(context.Context, *rpc.
 		req.Params = params
 		return handle(ctx, req, r, out)
 	}
-	return usual
 }
 
 // arguments returns a reader at the arguments of a call that follow the name.

@@ -9,19 +9,14 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// explainUnanswered lets predict say on request why it has no answer.
-func (n *Node) explainUnanswered() {
-	m, ok := n.service.Method("predict")
-	if !ok {
-		return
-	}
-
-	usual := *n.handlers[m.Name]
-	*n.handlers[m.Name] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// explainUnanswered is the layer that lets predict say on request why it has no answer.
+func (n *Node) explainUnanswered(m *service.Method, usual rpc.Handler) rpc.Handler {
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		start := len(out)
 		out, err := usual(ctx, req, out)
 		if err != nil || !isUnanswered(out[start:]) || !optional.WantsRemarks(arguments(req), 1) {

@@ -1,0 +1,142 @@
+package learner
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file builds the handler of each method: a core that executes the call, and layers around the core. Only the
+// admission of calls is outside of the layers, because it must also answer while the node has no engine.
+
+// layer wraps the handler of a method. It returns next if the method is not its concern, so that such calls pay nothing.
+type layer func(m *service.Method, next rpc.Handler) rpc.Handler
+
+// startMode says how a node was started.
+type startMode int
+
+const (
+	withPort  startMode = iota // by Run or Test
+	inProcess                  // by Open
+)
+
+// layers returns the layers, the innermost first. A call passes them in the opposite order. Some layers also make calls of
+// their own, which pass only the layers before them in this list.
+func (n *Node) layers(mode startMode) []layer {
+	outermost := n.skew.recordQueries
+	if mode == inProcess { // such a node has no goroutines, which could watch queries or the clock
+		outermost = n.learnLateLabelsInCalls
+	}
+
+	return []layer{
+		// Routing decides whether the core executes a call or the whole cluster does, so it is next to the core.
+		forEngine(n.service, n.watchingCopies),
+		forEngine(n.service, n.route),
+		forMethod("load", markRelayed),
+
+		// Late labels precede trials, so that a default label also delays the labels that a trial passes on.
+		forMethod("label", n.lateLabels),
+
+		// Remarks precede trials, because they read optional arguments, from which a trial first removes its request.
+		forMethod("get_columns", n.skew.addRemarks),
+		forMethod("predict", n.explainUnanswered),
+
+		// Trials precede the recording of queries. Otherwise, the queries that score a model would count as those of clients.
+		n.trials(),
+		outermost,
+	}
+}
+
+// bindMethods sets the handlers that registerMethods has announced.
+func (n *Node) bindMethods(mode startMode) error {
+	cores, err := n.cores()
+	if err != nil {
+		return err
+	}
+	n.skew = n.newSkewWatcher()
+
+	layers := n.layers(mode)
+	for m, h := range cores {
+		for _, wrap := range layers {
+			h = wrap(m, h)
+		}
+		*n.handlers[m.Name] = h
+	}
+	return nil
+}
+
+// cores returns the innermost handler of each method. The engine must have a handler for each method of the service, and
+// no others.
+func (n *Node) cores() (map[*service.Method]rpc.Handler, error) {
+	ofEngine := n.engine.Handlers()
+	if err := checkHandlers(n.service, ofEngine); err != nil {
+		return nil, err
+	}
+
+	cores := map[*service.Method]rpc.Handler{}
+	for i := range n.service.Methods {
+		m := &n.service.Methods[i]
+		cores[m] = n.keep(m, ofEngine[m.Name])
+	}
+	for name, h := range n.ownMethods() {
+		m, _ := n.service.Method(name) // every service has it
+		cores[m] = n.handler(m, h)
+	}
+	if len(positions.Methods(n.service)) > 0 {
+		cores[&positions.Get] = n.handler(&positions.Get, n.getPositions)
+		cores[&positions.Set] = n.keep(&positions.Set, setPositions)
+	}
+	return cores, nil
+}
+
+// checkHandlers returns an error unless the handlers of an engine are exactly those for the methods of a service.
+func checkHandlers(s *service.Service, handlers map[string]engine.Handler) error {
+	var missing []string
+	surplus := maps.Clone(handlers)
+	for _, m := range s.Methods {
+		if handlers[m.Name] == nil {
+			missing = append(missing, m.Name)
+		}
+		delete(surplus, m.Name)
+	}
+
+	if len(missing)+len(surplus) == 0 {
+		return nil
+	}
+	return config.RuntimeError(fmt.Sprintf("engine %s does not fit its service (missing: %s; unknown: %s)",
+		s.Type, strings.Join(missing, ", "), strings.Join(slices.Sorted(maps.Keys(surplus)), ", ")))
+}
+
+// forMethod restricts a layer to the method with a name.
+func forMethod(name string, wrap layer) layer {
+	return func(m *service.Method, next rpc.Handler) rpc.Handler {
+		if m.Name != name {
+			return next
+		}
+		return wrap(m, next)
+	}
+}
+
+// forEngine restricts a layer to the methods that the engine of a service implements.
+func forEngine(s *service.Service, wrap layer) layer {
+	return func(m *service.Method, next rpc.Handler) rpc.Handler {
+		if !slices.ContainsFunc(s.Methods, func(own service.Method) bool { return own.Name == m.Name }) {
+			return next
+		}
+		return wrap(m, next)
+	}
+}
+
+// unchanged is the layer that wraps no method.
+func unchanged(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
+
+// markRelayed is member.MarkRelayed as a layer.
+func markRelayed(_ *service.Method, next rpc.Handler) rpc.Handler { return member.MarkRelayed(next) }
