@@ -223,8 +223,8 @@ func (g *growth) refuse() error {
 
 // bound passes the limit to an engine that can stay within it by itself.
 func (n *Node) bound() {
-	e, ok := n.engine.(bounded.Engine)
-	if !ok || n.growth.max <= 0 {
+	e := n.can.Bounded
+	if e == nil || n.growth.max <= 0 {
 		return
 	}
 	// The model stays at its limit forever, so checkpoints must fit beside it.

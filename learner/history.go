@@ -115,7 +115,7 @@ func (h *history) importFirstModel(ctx context.Context) {
 
 	f := versions.ModelFile{Path: path, Config: h.n.modelConfig()}
 	h.n.model.RLock()
-	if e, ok := h.n.engine.(counted); ok {
+	if e := h.n.can.Counter; e != nil {
 		f.Examples = e.Examples()
 	}
 	h.n.model.RUnlock()

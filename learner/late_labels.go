@@ -52,7 +52,7 @@ func (n *Node) discardPredictions(_ context.Context, req *rpc.Request, out []byt
 	if err != nil {
 		return nil, err
 	}
-	if store := n.waiting(); store != nil {
+	if store := n.can.Waiting; store != nil {
 		store.Discard(attempts)
 	}
 	return mpack.AppendNil(out), nil
@@ -61,7 +61,7 @@ func (n *Node) discardPredictions(_ context.Context, req *rpc.Request, out []byt
 // lateLabels is the layer for the method label. With a default label, that method only marks its prediction.
 func (n *Node) lateLabels(m *service.Method, learn rpc.Handler) rpc.Handler {
 	n.late.learn = learn
-	store := n.waiting()
+	store := n.can.Waiting
 	if store == nil {
 		return learn
 	}
@@ -97,14 +97,14 @@ func readLabel(args mpack.Reader) (id string, label []byte, err error) {
 
 // watchLateLabels starts to call learnExpired periodically, while predictions wait.
 func (n *Node) watchLateLabels() (stop func()) {
-	if n.late.learn == nil || n.waiting() == nil {
+	if n.late.learn == nil || n.can.Waiting == nil {
 		return func() {}
 	}
 	return wait.Go(context.Background(), func(ctx context.Context) {
 		for wait.Sleep(ctx, expiryPeriod) {
 			n.learnExpired(ctx)
 			n.warnOfOneSided()
-			n.waiting().AwaitExpiring(ctx)
+			n.can.Waiting.AwaitExpiring(ctx)
 		}
 		n.warnOfOneSided()
 	})
@@ -112,7 +112,7 @@ func (n *Node) watchLateLabels() (stop func()) {
 
 // learnLateLabelsInCalls is the layer that begins each call with learnExpired, for a node without goroutines of its own.
 func (n *Node) learnLateLabelsInCalls(_ *service.Method, next rpc.Handler) rpc.Handler {
-	if n.waiting() == nil || !n.waiting().HasDefault() {
+	if n.can.Waiting == nil || !n.can.Waiting.HasDefault() {
 		return next
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -125,7 +125,7 @@ func (n *Node) learnLateLabelsInCalls(_ *service.Method, next rpc.Handler) rpc.H
 func (n *Node) learnExpired(ctx context.Context) {
 	n.late.running.Lock()
 	defer n.late.running.Unlock()
-	store := n.waiting()
+	store := n.can.Waiting
 	unsaved := false
 	for ctx.Err() == nil && n.life.State().Phase == lifecycle.Serving {
 		lesson, due := store.Due()
@@ -150,7 +150,7 @@ func (n *Node) learnExpired(ctx context.Context) {
 
 // warnOfOneSided logs once that clients report only one label.
 func (n *Node) warnOfOneSided() {
-	if warning := n.waiting().OneSided(); warning != "" && !n.late.warned {
+	if warning := n.can.Waiting.OneSided(); warning != "" && !n.late.warned {
 		n.late.warned = true
 		n.log.Warn(warning)
 	}

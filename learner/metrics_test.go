@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 )
 
 // sized is an engine with a status and a quality.
@@ -27,7 +28,7 @@ func (sized) Quality() []engine.Figure {
 
 // A model that is locked for long does not delay its figures for long.
 func TestModelFigures(t *testing.T) {
-	n := &Node{engine: sized{}}
+	n := &Node{engine: sized{}, can: capability.Of(sized{})}
 	check := func(when string, want map[*metrics.Metric]float64) {
 		t.Helper()
 		got := n.report().figures()

@@ -24,6 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
@@ -57,6 +58,7 @@ type Node struct {
 	configText  string
 	configPath  string // as get_status reports it
 	engine      engine.Engine
+	can         capability.Set     // what the engine can do beyond engine.Engine
 	stored      *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
 	skew        *skewWatcher       // nil if the model records no columns
 	started     time.Time

@@ -45,8 +45,7 @@ func (n *Node) collect(ctx context.Context) error {
 func (n *Node) empty() bool {
 	n.model.RLock()
 	defer n.model.RUnlock()
-	e, ok := n.engine.(interface{ Empty() bool })
-	return ok && e.Empty()
+	return n.can.Emptiness != nil && n.can.Emptiness.Empty()
 }
 
 // routing returns what decides whether a call has reached the right server.

@@ -204,7 +204,7 @@ func (n *Node) emptyForReplacement(empty func() error) error {
 	n.model.Lock()
 	clear(n.stored.Positions)
 	n.model.Unlock()
-	if store := n.waiting(); store != nil {
+	if store := n.can.Waiting; store != nil {
 		return store.Preserve(empty)
 	}
 	return empty()

@@ -66,17 +66,17 @@ func (n *Node) inherit(_ context.Context, req *rpc.Request, out []byte) ([]byte,
 		return nil, errLeaving
 	case cluster != n.opts.Name:
 		return nil, errMisrouted
-	case n.waiting() == nil:
+	case n.can.Waiting == nil:
 		return nil, errNoHeir
 	}
-	return mpack.AppendNil(out), n.waiting().Inherit(batch)
+	return mpack.AppendNil(out), n.can.Waiting.Inherit(batch)
 }
 
 var errNoHeir = errors.New("no active server can take over the predictions that wait for labels")
 
 // handOverPredictions moves all to one active server of a cluster, or to further ones if that refuses them.
 func (n *Node) handOverPredictions(ctx context.Context, cluster string) error {
-	if n.waiting() == nil || n.waiting().Size() == 0 {
+	if n.can.Waiting == nil || n.can.Waiting.Size() == 0 {
 		return nil
 	}
 	c := n.cluster
@@ -86,7 +86,7 @@ func (n *Node) handOverPredictions(ctx context.Context, cluster string) error {
 	}
 	heirs = slices.DeleteFunc(heirs, func(id coord.Identity) bool { return id == c.self })
 	rand.Shuffle(len(heirs), func(i, j int) { heirs[i], heirs[j] = heirs[j], heirs[i] })
-	return n.waiting().HandOver(func(batch []byte) error {
+	return n.can.Waiting.HandOver(func(batch []byte) error {
 		params := mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), cluster), batch)
 		refusal := errNoHeir
 		for ; len(heirs) > 0; heirs = heirs[1:] {
@@ -133,7 +133,7 @@ func (n *Node) claimPredictions(ctx context.Context) {
 	if rival := n.endedRival(ctx, folder); rival != "" {
 		abandoned = append(abandoned, waitingDirs(rival, func(string) bool { return true })...)
 	}
-	if err := n.waiting().Claim(abandoned); err != nil {
+	if err := n.can.Waiting.Claim(abandoned); err != nil {
 		n.log.Warn("some predictions of an earlier state directory take no labels: " + err.Error())
 	}
 }

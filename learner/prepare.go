@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -250,6 +251,7 @@ func (n *Node) build(text, source string, remote bool) error {
 	}
 	n.config, n.configText = v, text
 	n.engine, n.stored = e, positioned.Configured(e, text, v)
+	n.can = capability.Of(e)
 	n.replica = replica.New(n.stored, &n.model, &n.common)
 	return nil
 }

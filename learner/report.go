@@ -31,10 +31,10 @@ func (n *Node) report() *report {
 	r := &report{status: make(map[string]string)}
 	set := func(key, value string) { r.status[key] = value }
 	n.engine.Status(set)
-	if store := n.waiting(); store != nil {
+	if store := n.can.Waiting; store != nil {
 		store.Status(set)
 	}
-	if e, ok := n.engine.(engine.Evaluated); ok {
+	if e := n.can.Evaluated; e != nil {
 		r.quality = e.Quality()
 	}
 	n.reported.Store(r)

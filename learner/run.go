@@ -249,7 +249,7 @@ func (n *Node) shutdownCluster(leave bool) {
 		n.life.End(lifecycle.Draining)
 		if n.cluster.mixer != nil {
 			size := n.growth.size.Load()
-			if store := n.waiting(); store != nil {
+			if store := n.can.Waiting; store != nil {
 				size += store.Size()
 			}
 			n.cluster.stopMixing(leave, size, n.bequeathPredictions)

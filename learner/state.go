@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -42,7 +41,7 @@ func (n *Node) newStore() *durable.Store {
 			o.Writes = c.member.Writes
 		}
 	}
-	_, o.Arrays = n.engine.(interface{ PacksArrays() })
+	o.Arrays = n.can.PacksArrays
 	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Mixing != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
 	}
@@ -57,17 +56,17 @@ func (n *Node) restore(ctx context.Context) error {
 	if n.cluster == nil {
 		n.identifyDirectory()
 	}
-	if n.waiting() == nil {
+	if n.can.Waiting == nil {
 		return nil
 	}
 	if n.cluster != nil {
-		n.waiting().SetMember(n.cluster.member.Server().ID)
+		n.can.Waiting.SetMember(n.cluster.member.Server().ID)
 	}
-	err := n.waiting().Open(filepath.Join(n.opts.State, waitingDir), n.log)
+	err := n.can.Waiting.Open(filepath.Join(n.opts.State, waitingDir), n.log)
 	if err != nil {
 		return err
 	}
-	if e, ok := n.engine.(waiting.Resumer); ok {
+	if e := n.can.Resumer; e != nil {
 		e.Resume()
 	}
 	n.claimPredictions(ctx)
@@ -76,18 +75,10 @@ func (n *Node) restore(ctx context.Context) error {
 
 // closeState writes all that belongs into the state directory.
 func (n *Node) closeState() (err error) {
-	if store := n.waiting(); store != nil {
+	if store := n.can.Waiting; store != nil {
 		err = store.Close()
 	}
 	return errors.Join(n.journal.Close(), err)
-}
-
-// waiting returns the predictions that wait for labels, or nil if the engine makes none.
-func (n *Node) waiting() *waiting.Store {
-	if e, ok := n.engine.(waiting.Engine); ok {
-		return e.Waiting()
-	}
-	return nil
 }
 
 // floor returns what all models of the cluster must contain. A floor that is outdated only lets

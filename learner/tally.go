@@ -36,9 +36,6 @@ func (t *tally) counter(m *service.Method) func(examples int) {
 	}
 }
 
-// counted is an engine whose model knows from how many examples it has learned. The model is locked for reading.
-type counted interface{ Examples() uint64 }
-
 // qualityFigures are those of engine.Evaluated that a version records.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
@@ -62,7 +59,7 @@ func (n *Node) reportModel() (r versions.Report, err error) {
 	}
 	n.model.RLock()
 	defer n.model.RUnlock()
-	if e, ok := n.engine.(counted); ok {
+	if e := n.can.Counter; e != nil {
 		r.Examples = new(e.Examples())
 	}
 	r.Epoch = n.common.Clears

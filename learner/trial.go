@@ -10,23 +10,16 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// scorer is an engine that can be compared with a challenger.
-type scorer interface {
-	// Measure returns the name of its query for a list of data, and the kind of its losses.
-	Measure() (query string, m trial.Measure)
-	// Score judges an answer of that query, or a waiting one. The model is locked for reading.
-	Score(x trial.Example, answer []byte) trial.Score
-}
-
-// contestant executes the calls with a trial.Request for a node whose engine is a scorer.
+// contestant executes the calls with a trial.Request for a node whose engine is a capability.Scorer.
 type contestant struct {
 	n      *Node
-	engine scorer
+	engine capability.Scorer
 	budget scoringBudget
 
 	train, label, predict, query rpc.Handler // the usual ones
@@ -34,11 +27,10 @@ type contestant struct {
 
 // trials returns the layer that makes the handlers understand a trial.Request.
 func (n *Node) trials() layer {
-	e, ok := n.engine.(scorer)
-	if !ok || n.cluster == nil {
+	if n.can.Scorer == nil || n.cluster == nil {
 		return unchanged
 	}
-	c := &contestant{n: n, engine: e}
+	c := &contestant{n: n, engine: n.can.Scorer}
 	return c.wrap
 }
 
@@ -122,7 +114,7 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 	}
 	// The example is a late label. Without its own prediction, the model can only learn it.
 	id := waiting.CopyID(string(r.ID))
-	if _, predicted := c.n.waiting().Peek(id); predicted && len(sample) == 1 {
+	if _, predicted := c.n.can.Waiting.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
 		if !errors.Is(err, waiting.ErrUnknown) { // it has expired
 			return result, err
@@ -163,7 +155,7 @@ func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.
 	args := arguments(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
-	e, found := c.n.waiting().Peek(id)
+	e, found := c.n.can.Waiting.Peek(id)
 	report, epoch := c.report()
 	report.Datum = e.Data
 	if found && !e.Inherited && !time.Unix(0, e.At).Before(manifest.Epoch{Number: epoch}.Began()) {
@@ -181,8 +173,8 @@ func (c *contestant) copyPrediction(ctx context.Context, req *rpc.Request, r tri
 	prediction := mpack.NewReader(result)
 	d := mpack.Decode(&prediction)
 	d.Array()
-	if e, err := c.n.waiting().Take(d.String()); err == nil {
-		c.n.waiting().Copy(string(r.ID), e)
+	if e, err := c.n.can.Waiting.Take(d.String()); err == nil {
+		c.n.can.Waiting.Copy(string(r.ID), e)
 	}
 	return mpack.AppendNil(out), nil
 }

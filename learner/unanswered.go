@@ -48,10 +48,10 @@ func (n *Node) whyUnanswered(args mpack.Reader) string {
 
 	n.model.RLock()
 	defer n.model.RUnlock()
-	switch counter, counts := n.engine.(interface{ Examples() uint64 }); {
-	case n.skew == nil, counts && counter.Examples() == 0: // a model without columns takes no key for unknown
+	switch counter := n.can.Counter; {
+	case n.skew == nil, counter != nil && counter.Examples() == 0: // a model without columns takes no key for unknown
 		return untrained
-	case counts:
+	case counter != nil:
 		return unknown
 	}
 	return untrained + ", or " + unknown

@@ -245,11 +245,10 @@ func modelSize(path string) int64 {
 
 // warnOfPart warns a standalone node whose file is known to have only one server's part of a model.
 func (n *Node) warnOfPart(path string) {
-	e, ok := n.engine.(interface{ Coverage() (stored, total int) })
-	if !ok {
+	if n.can.Coverer == nil {
 		return
 	}
-	if stored, total := e.Coverage(); stored < total {
+	if stored, total := n.can.Coverer.Coverage(); stored < total {
 		n.log.Warn(fmt.Sprintf("%s is only a part of a cluster's model, with the data of %d of its %d entries. "+
 			"jubatus cluster backup and extract write all of it", path, stored, total))
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/unusable"
 )
 
 // maxDroppedNames is how many of the values that were left out of a model the log names.
@@ -15,7 +14,7 @@ const maxDroppedNames = 100
 // from path, and logs them. found is the first one in the file. The model is locked.
 func (n *Node) dropUnusable(path string, found error) {
 	var dropped []string
-	if e, ok := n.engine.(unusable.Dropper); ok {
+	if e := n.can.Dropper; e != nil {
 		dropped = e.DropUnusable()
 	}
 	if more := len(dropped) - maxDroppedNames; more > 0 {

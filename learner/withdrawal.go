@@ -35,7 +35,7 @@ func (n *Node) addWatchdog() {
 
 // contents returns what the watchdog reports of the node's data.
 func (n *Node) contents() (c watchdog.Contents) {
-	if store := n.waiting(); store != nil {
+	if store := n.can.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
 	}
 

@@ -137,7 +137,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string][]string{"learner/fv": {"learner/internal/methods/neural"}, "learner": {"learner/internal/methods/unusable", "learner/internal/methods/skew"}}
+	exceptions := map[string][]string{"learner/fv": {"learner/internal/methods/neural"}, "learner": {"learner/internal/methods/skew"}}
 	imports := ownPackages(t, "Imports")
 	for name, others := range imports {
 		if !within(name, "learner") {

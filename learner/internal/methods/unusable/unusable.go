@@ -12,13 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 )
 
-// Dropper is an engine that can remove such numbers from its model.
-type Dropper interface {
-	// DropUnusable removes the values that are not finite.Ok, and describes each of them.
-	// It is called with the exclusive lock.
-	DropUnusable() []string
-}
-
 // Values removes unusable values from the original features of rows. It removes each
 // affected row and stores the rest of it again, so that its hash and its norm are
 // computed again.
