@@ -77,23 +77,16 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			n.drain.updates.Add(1)
 			defer n.drain.updates.Add(-1)
 			if n.life.State().Phase >= lifecycle.Leaving {
-				return nil, errLeaving
+				return nil, lifecycle.ErrLeaving
 			}
 		}
 		return (*to)(ctx, req, out)
 	}
 }
 
-// refusedError is the error of a call that was not executed, and that another server can execute.
-type refusedError string
-
-func (e refusedError) Error() string { return string(e) }
-
 var (
-	errLeaving = refusedError(service.Leaving)
-	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
-
-	errReplacing = refusedError(outcome.Replacing.Error())
+	errHeld      = lifecycle.Refusal(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
+	errReplacing = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
 // held returns an error if the cluster's manifest keeps the node from executing a client's call.
@@ -113,24 +106,24 @@ func (n *Node) held(kind lifecycle.Call) error {
 // stopping returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stopping() error {
 	if n.opts.Connect != nil {
-		return errLeaving // after which proxies of all releases try another server
+		return lifecycle.ErrLeaving // after which proxies of all releases try another server
 	}
-	return refusedError(service.NotReady + ": it is stopping")
+	return lifecycle.Refusal(service.NotReady + ": it is stopping")
 }
 
 // refusal returns the error for a call that a state does not admit.
 func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
 	switch progress := n.replaying(s); {
 	case s.Phase >= lifecycle.Draining:
-		return errLeaving
+		return lifecycle.ErrLeaving
 	case progress == nil && s.Phase > lifecycle.Restoring && n.held(lifecycle.Update) == errReplacing:
 		return errReplacing
 	case progress != nil:
-		return refusedError(progress.Error())
+		return lifecycle.Refusal(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
-		return errLeaving // proxies of release e1f43a6 may send these calls, and retry no other error
+		return lifecycle.ErrLeaving // proxies of release e1f43a6 may send these calls, and retry no other error
 	}
-	return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
+	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }
 
 // replaying returns the progress of the journal's replay as an error, or nil. The replay can end at any time.
@@ -168,7 +161,7 @@ func (n *Node) ready() error {
 // mayMix returns an error while a MIX would share outdated data, or make the node active with them.
 func (n *Node) mayMix() error {
 	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
-		return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))
+		return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))
 	}
 	return n.journal.Ready()
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/base/bounded"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -217,7 +218,7 @@ func (g *growth) refuse() error {
 	if err := g.full(); err != nil || !g.ahead.Load() {
 		return err
 	}
-	return refusedError(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
+	return lifecycle.Refusal(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
 		service.NotReady, g.size.Load()>>20, g.max>>20))
 }
 

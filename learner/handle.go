@@ -114,7 +114,7 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 	commit := n.handler(&unlocked, func(c *engine.Call) error {
 		result, err := n.protocol().Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
 		if errors.Is(err, member.ErrNotBroadcast) {
-			return refusedError(service.NotReady + ": " + err.Error())
+			return lifecycle.Refusal(service.NotReady + ": " + err.Error())
 		}
 		c.Out = append(c.Out, result...)
 		if !mpack.IsCast(err) {
@@ -126,11 +126,11 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		switch c, legacy := routing(m, req), n.cluster.member.Placement().Legacy; {
 		case c.Relayed && c.Stamped == legacy:
-			return nil, refusedError(manifest.ErrOutdated.Error())
+			return nil, lifecycle.Refusal(manifest.ErrOutdated.Error())
 		case legacy:
 			return alone(ctx, req, out)
 		case n.life.State().Phase != lifecycle.Serving:
-			return nil, errLeaving
+			return nil, lifecycle.ErrLeaving
 		}
 		return commit(ctx, req, out)
 	}

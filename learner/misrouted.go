@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -18,10 +17,7 @@ import (
 
 // This file refuses the calls that are meant for another model of the cluster.
 
-var (
-	errMisrouted    = refusedError(outcome.Misrouted.Error())
-	errNamesUnknown = refusedError(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
-)
+var errNamesUnknown = lifecycle.Refusal(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
 
 // followNames keeps the names of the other models current, until the returned function is called.
 func (n *Node) followNames(ctx context.Context) (stop func()) {
@@ -53,7 +49,7 @@ func (n *Node) checkName(req *rpc.Request, kind lifecycle.Call) error {
 	}
 	switch other, known := n.others.Has(name); {
 	case req.Relayed() && (machine || other):
-		return errMisrouted // a server of that model has had this port before
+		return lifecycle.ErrMisrouted // a server of that model has had this port before
 	case other:
 		return fmt.Errorf("this port belongs to a server of another model than %q: call a gateway or proxy instead. "+
 			"jubatus up --gateway_port %d moves the gateway to this port", name, n.opts.Port)

@@ -33,7 +33,7 @@ func TestMisrouted(t *testing.T) {
 		params, _ := rpc.AppendArgs(nil, test.name)
 		n := &Node{opts: Options{Type: "classifier", Name: "mail"}}
 		err := n.checkName(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
-		if got := errors.Is(err, errMisrouted); got != test.want {
+		if got := errors.Is(err, lifecycle.ErrMisrouted); got != test.want {
 			t.Errorf("%q with the id %d from %v: %t", test.name, test.id, test.caller, got)
 		}
 	}

@@ -151,7 +151,7 @@ func (n *Node) newServer() *rpc.Server {
 // receive only the text.
 func (n *Node) failed(req *rpc.Request, err error) {
 	level := slog.LevelWarn
-	if refused := refusedError(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
+	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
 		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -81,7 +82,7 @@ func (n *Node) owning(m *service.Method, h rpc.Handler) rpc.Handler {
 // refused marks a refusal of the handover, which is no failure of this node.
 func refused(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
-		return refusedError(err.Error())
+		return lifecycle.Refusal(err.Error())
 	}
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -29,7 +30,7 @@ import (
 // maxSources limits the number of positions and notes in a model.
 const maxSources = 1 << 18
 
-var errMoved = refusedError(outcome.Moved.Error())
+var errMoved = lifecycle.Refusal(outcome.Moved.Error())
 
 // setPositions handles positions.Set, which only carries a request.
 func setPositions(c *engine.Call) error {
@@ -41,7 +42,7 @@ func setPositions(c *engine.Call) error {
 func (n *Node) getPositions(c *engine.Call) error {
 	id, err := n.identity(c.Context)
 	if err != nil {
-		return refusedError(service.NotReady + ": " + err.Error())
+		return lifecycle.Refusal(service.NotReady + ": " + err.Error())
 	}
 	c.Acquire()
 	s := positions.State{Epoch: n.consumersEpoch(), Shared: n.cluster != nil, Positions: n.stored.Positions}

@@ -41,7 +41,7 @@ func (n *Node) handlePredictions() {
 		case d.Err() != nil:
 			return nil, rpc.ErrArgument
 		case own != n.opts.Name:
-			return nil, errMisrouted
+			return nil, lifecycle.ErrMisrouted
 		}
 		if err := n.ready(); err != nil {
 			return nil, err
@@ -63,9 +63,9 @@ func (n *Node) inherit(_ context.Context, req *rpc.Request, out []byte) ([]byte,
 	case d.Err() != nil:
 		return nil, rpc.ErrArgument
 	case n.life.State().Phase != lifecycle.Serving:
-		return nil, errLeaving
+		return nil, lifecycle.ErrLeaving
 	case cluster != n.opts.Name:
-		return nil, errMisrouted
+		return nil, lifecycle.ErrMisrouted
 	case n.can.Waiting == nil:
 		return nil, errNoHeir
 	}

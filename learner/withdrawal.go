@@ -54,7 +54,7 @@ func (n *Node) withdrawn() error {
 		return nil
 	}
 	if cause := n.cluster.watchdog.Withdrawn(); cause != "" {
-		return refusedError(service.NotReady + ": it has withdrawn, because " + cause)
+		return lifecycle.Refusal(service.NotReady + ": it has withdrawn, because " + cause)
 	}
 	return nil
 }
@@ -77,10 +77,10 @@ func (c *cluster) fenced(ctx context.Context, req *rpc.Request, kind lifecycle.C
 		return err
 	}
 	if wait.Closed(c.stopped) { // It can no longer read the manifest, and a disk that hangs keeps it from ending.
-		return errLeaving
+		return lifecycle.ErrLeaving
 	}
 	if refusal != nil {
-		return refusedError(fmt.Sprintf("%s: it has withdrawn, and %v; use the gateway of another machine", service.NotReady, refusal))
+		return lifecycle.Refusal(fmt.Sprintf("%s: it has withdrawn, and %v; use the gateway of another machine", service.NotReady, refusal))
 	}
 	return nil
 }
