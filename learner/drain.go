@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 const (
@@ -43,6 +44,15 @@ type drain struct {
 func (d *drain) count() {
 	if d.counting.Load() {
 		d.calls.Add(1)
+	}
+}
+
+// asUpdate returns a handler that counts each call as an update before it calls h.
+func (d *drain) asUpdate(h rpc.Handler) rpc.Handler {
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		d.updates.Add(1)
+		defer d.updates.Add(-1)
+		return h(ctx, req, out)
 	}
 }
 

@@ -44,7 +44,7 @@ func (n *Node) registerMethods() {
 	for _, m := range positions.Methods(n.service) {
 		register(&m, m.Role == service.Read) // which may wait for the coordination service
 	}
-	n.registerLateLabels()
+	n.addLateLabels()
 	for name := range n.ownMethods() {
 		m, _ := n.service.Method(name) // every service has it
 		register(m, true)
@@ -53,7 +53,6 @@ func (n *Node) registerMethods() {
 		n.cluster.handover = n.newHandover()
 		n.addWatchdog()
 		n.registerRouting()
-		n.handlePredictions()
 		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
 	}
 }

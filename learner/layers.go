@@ -33,7 +33,7 @@ const (
 func (n *Node) layers(mode startMode) []layer {
 	outermost := n.skew.recordQueries
 	if mode == inProcess { // such a node has no goroutines, which could watch queries or the clock
-		outermost = n.learnLateLabelsInCalls
+		outermost = n.late.LearnBeforeCalls
 	}
 
 	return []layer{
@@ -43,7 +43,7 @@ func (n *Node) layers(mode startMode) []layer {
 		forMethod("load", markRelayed),
 
 		// Late labels precede trials, so that a default label also delays the labels that a trial passes on.
-		forMethod("label", n.lateLabels),
+		forMethod("label", n.late.WrapLabel),
 
 		// Remarks precede trials, because they read optional arguments, from which a trial first removes its request.
 		forMethod("get_columns", n.skew.addRemarks),
@@ -55,13 +55,15 @@ func (n *Node) layers(mode startMode) []layer {
 	}
 }
 
-// bindMethods sets the handlers that registerMethods has announced.
+// bindMethods sets the handlers that registerMethods has announced. The node must have its engine and its journal.
 func (n *Node) bindMethods(mode startMode) error {
+	n.late.Attach(n.can, n.journal)
+	n.skew = n.newSkewWatcher()
+
 	cores, err := n.cores()
 	if err != nil {
 		return err
 	}
-	n.skew = n.newSkewWatcher()
 
 	layers := n.layers(mode)
 	for m, h := range cores {

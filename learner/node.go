@@ -26,6 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/internal/node/footprint"
+	"github.com/jubatus/jubatus-go/learner/internal/node/latelabel"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
@@ -81,7 +82,7 @@ type Node struct {
 	claims     positioned.Claims
 	copied     positioned.Copies
 	second     secondCopies
-	late       lateLabels
+	late       *latelabel.Service
 	drain      drain
 	growth     growth
 	scratch    *footprint.Limit

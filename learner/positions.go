@@ -205,8 +205,5 @@ func (n *Node) emptyForReplacement(empty func() error) error {
 	n.model.Lock()
 	clear(n.stored.Positions)
 	n.model.Unlock()
-	if store := n.can.Waiting; store != nil {
-		return store.Preserve(empty)
-	}
-	return empty()
+	return n.late.Preserve(empty)
 }

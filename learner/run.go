@@ -197,7 +197,7 @@ func (r *run) begin() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
-	r.stops = append(r.stops, r.growth.start(), r.watchLateLabels(), r.skew.start())
+	r.stops = append(r.stops, r.growth.start(), r.late.Start(), r.skew.start())
 }
 
 // wait waits until the node must stop.
@@ -252,7 +252,7 @@ func (n *Node) shutdownCluster(leave bool) {
 			if store := n.can.Waiting; store != nil {
 				size += store.Size()
 			}
-			n.cluster.stopMixing(leave, size, n.bequeathPredictions)
+			n.cluster.stopMixing(leave, size, n.late.Bequeath)
 		}
 		if joined {
 			n.reportUnshared()

@@ -3,7 +3,6 @@ package learner
 import (
 	"context"
 	"errors"
-	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -56,28 +55,12 @@ func (n *Node) restore(ctx context.Context) error {
 	if n.cluster == nil {
 		n.identifyDirectory()
 	}
-	if n.can.Waiting == nil {
-		return nil
-	}
-	if n.cluster != nil {
-		n.can.Waiting.SetMember(n.cluster.member.Server().ID)
-	}
-	err := n.can.Waiting.Open(filepath.Join(n.opts.State, waitingDir), n.log)
-	if err != nil {
-		return err
-	}
-	if e := n.can.Resumer; e != nil {
-		e.Resume()
-	}
-	n.claimPredictions(ctx)
-	return nil
+	return n.late.Open(ctx, n.opts.State, n.opts.DefaultState)
 }
 
 // closeState writes all that belongs into the state directory.
-func (n *Node) closeState() (err error) {
-	if store := n.can.Waiting; store != nil {
-		err = store.Close()
-	}
+func (n *Node) closeState() error {
+	err := n.late.Close()
 	return errors.Join(n.journal.Close(), err)
 }
 
