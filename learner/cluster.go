@@ -49,7 +49,6 @@ type cluster struct {
 	membership   *member.Server               // nil before attach
 	stopHandover func()                       // set when the handover starts
 	losses       atomic.Pointer[coord.Losses] // set by register
-	readID       atomic.Pointer[string]       // set by serviceID
 
 	shutdownRequested chan struct{} // closed when the node must stop
 	requestShutdown   func()        // closes it

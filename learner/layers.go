@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -58,6 +59,7 @@ func (n *Node) layers(mode startMode) []layer {
 // bindMethods sets the handlers that registerMethods has announced. The node must have its engine and its journal.
 func (n *Node) bindMethods(mode startMode) error {
 	n.late.Attach(n.can, n.journal)
+	n.consumers = n.newConsumers()
 	n.skew = n.newSkewWatcher()
 
 	cores, err := n.cores()
@@ -93,8 +95,8 @@ func (n *Node) cores() (map[*service.Method]rpc.Handler, error) {
 		cores[m] = n.handler(m, h)
 	}
 	if len(positions.Methods(n.service)) > 0 {
-		cores[&positions.Get] = n.handler(&positions.Get, n.getPositions)
-		cores[&positions.Set] = n.keep(&positions.Set, setPositions)
+		cores[&positions.Get] = n.handler(&positions.Get, n.consumers.GetPositions)
+		cores[&positions.Set] = n.keep(&positions.Set, consumers.SetPositions)
 	}
 	return cores, nil
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
+	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
 	"github.com/jubatus/jubatus-go/learner/internal/node/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/node/latelabel"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
@@ -51,19 +52,19 @@ type Node struct {
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
 	// Set while the lifecycle is Starting, constant afterwards.
-	supervised  *supervised.State // nil unless the state directory is that of an agent
-	replica     *replica.Replica
-	journal     replica.Journal
-	durable     *durable.Store // the journal; nil if what the node learns is only in memory
-	config      *config.Value  // as it was given; stored.Declarations has that of the present model
-	configText  string
-	configPath  string // as get_status reports it
-	engine      engine.Engine
-	can         capability.Set     // what the engine can do beyond engine.Engine
-	stored      *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
-	skew        *skewWatcher       // nil if the model records no columns
-	started     time.Time
-	directoryID string // of a standalone node; set before it serves
+	supervised *supervised.State // nil unless the state directory is that of an agent
+	replica    *replica.Replica
+	journal    replica.Journal
+	durable    *durable.Store // the journal; nil if what the node learns is only in memory
+	config     *config.Value  // as it was given; stored.Declarations has that of the present model
+	configText string
+	configPath string // as get_status reports it
+	engine     engine.Engine
+	can        capability.Set     // what the engine can do beyond engine.Engine
+	stored     *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
+	consumers  *consumers.Service
+	skew       *skewWatcher // nil if the model records no columns
+	started    time.Time
 
 	model     sync.RWMutex   // guards the engine, and common
 	common    changes.Model  // the version of the model; only replica changes it
@@ -79,8 +80,6 @@ type Node struct {
 	files      modelFiles
 	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
 	converting waitlock.Mutex           // held while a previous model becomes a file
-	claims     positioned.Claims
-	copied     positioned.Copies
 	second     secondCopies
 	late       *latelabel.Service
 	drain      drain

@@ -53,7 +53,7 @@ func (n *Node) restore(ctx context.Context) error {
 		return err
 	}
 	if n.cluster == nil {
-		n.identifyDirectory()
+		n.consumers.IdentifyDirectory(n.opts.State)
 	}
 	return n.late.Open(ctx, n.opts.State, n.opts.DefaultState)
 }
@@ -110,9 +110,9 @@ func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
 		if m.Name == "clear" {
 			h = n.clear(h)
 		}
-		return n.handler(m, n.advancing(m, h, h))
+		return n.handler(m, n.consumers.Advancing(m, h, h))
 	}
-	handle := n.handler(m, n.advancing(m, h, func(c *engine.Call) error {
+	handle := n.handler(m, n.consumers.Advancing(m, h, func(c *engine.Call) error {
 		return replay.Record(n.durable, m.Name, n.durable.NextCall(), c, h)
 	}))
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {

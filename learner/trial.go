@@ -107,7 +107,7 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 	if len(r.ID) == 0 {
 		// The answer to a record that the model has learned already says nothing about its quality.
 		consumed, _, err := positions.Cut(req.Params)
-		if err == nil && c.n.lackingExamples(consumed) == nil {
+		if err == nil && !c.n.consumers.Repeats(consumed) {
 			report.Scores = c.answer(ctx, req, sample)
 		}
 		return c.train(ctx, req, report.Begin(out))

@@ -1,4 +1,4 @@
-package learner
+package consumers
 
 import (
 	"slices"
@@ -9,16 +9,19 @@ import (
 
 // This file keeps a challenger from learning a record twice.
 
-// lackingExamples reports for each example of a call whether the model has yet to learn it. It returns nil if that holds for
-// all. Only the copies for a challenger can have others, because their requests are not checked.
-func (n *Node) lackingExamples(r *positions.Request) []bool {
+// Repeats reports whether the model has already learned any example of a call with a request, which may be nil.
+func (s *Service) Repeats(r *positions.Request) bool { return s.lackingExamples(r) != nil }
+
+// lackingExamples reports for each example of a call whether the model has yet to learn it. It returns nil if the model
+// lacks all examples. Only the copies for a challenger can repeat examples, because their requests are not checked.
+func (s *Service) lackingExamples(r *positions.Request) []bool {
 	if r == nil || r.Epoch != 0 {
 		return nil
 	}
 
-	n.model.RLock()
-	defer n.model.RUnlock()
-	lacking := n.copied.Lacking(*r, n.stored.Positions, n.consumersEpoch())
+	s.server.Model.RLock()
+	defer s.server.Model.RUnlock()
+	lacking := s.copies.Lacking(*r, s.server.Stored.Positions, s.epoch())
 	if !slices.Contains(lacking, false) {
 		return nil
 	}
