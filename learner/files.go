@@ -55,6 +55,14 @@ func (m *modelFiles) path(id string) (string, error) {
 	return m.Prefix + id + ".jubatus", nil
 }
 
+// lastLoaded returns the path of the last file that the node has loaded, if it has loaded any.
+func (m *modelFiles) lastLoaded() (path string, ok bool) {
+	if last := m.loaded.Load(); last != nil {
+		return last.path, true
+	}
+	return "", false
+}
+
 // find returns the path of the model file with an id. If this node has none, but one other
 // node has, that is it: the node may have had another address when it saved the model.
 func (m *modelFiles) find(id string) (string, error) {

@@ -37,7 +37,7 @@ var (
 		"MIX rounds that the server has led, by result: ok or failed.", "code")
 	mixLeftOut = metrics.Counter("jubatus_mix_left_out_total",
 		"Servers that were missing in rounds that this server has led, each counted once a round.")
-	unshared = metrics.Gauge("jubatus_mix_unshared_examples",
+	mixUnshared = metrics.Gauge("jubatus_mix_unshared_examples",
 		"Examples learned since the last MIX, which the other servers have not received yet.")
 	mixDelay = metrics.Gauge("jubatus_mix_unshared_age_seconds",
 		"Age of the oldest update that the server has not shared yet; 0 if there is none.")
@@ -150,7 +150,7 @@ func collectMix(s mix.Stats, set metrics.Set) {
 	set(mixLed, float64(s.Led), "ok")
 	set(mixLed, float64(s.Failed), "failed")
 	set(mixLeftOut, float64(s.LeftOut))
-	set(unshared, float64(s.Unshared))
+	set(mixUnshared, float64(s.Unshared))
 	set(mixDelay, s.Delay.Seconds())
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/names"
-	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
@@ -31,6 +30,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/unshared"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -52,7 +52,6 @@ type Node struct {
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
 	// Set while the lifecycle is Starting, constant afterwards.
-	supervised *supervised.State // nil unless the state directory is that of an agent
 	replica    *replica.Replica
 	journal    replica.Journal
 	durable    *durable.Store // the journal; nil if what the node learns is only in memory
@@ -81,6 +80,7 @@ type Node struct {
 	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
 	converting waitlock.Mutex           // held while a previous model becomes a file
 	second     secondCopies
+	unshared   *unshared.Keeper // nil if the node is standalone
 	late       *latelabel.Service
 	drain      drain
 	growth     growth

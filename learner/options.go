@@ -188,6 +188,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	n.second.partial = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
+		n.unshared = n.newUnshared()
 	}
 	n.server = n.newServer()
 	n.registerMethods()

@@ -94,7 +94,7 @@ func (n *Node) prepare(ctx context.Context) error {
 		}
 	}
 	if n.cluster != nil {
-		if err := n.resumePart(); err != nil {
+		if err := n.unshared.Resume(); err != nil {
 			return err
 		}
 	}
@@ -282,4 +282,15 @@ func (n *Node) startFrom(path string) error {
 	n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
 	n.warnOfPart(path)
 	return nil
+}
+
+// warnOfPart warns a standalone node whose file is known to have only one server's part of a model.
+func (n *Node) warnOfPart(path string) {
+	if n.can.Coverer == nil {
+		return
+	}
+	if stored, total := n.can.Coverer.Coverage(); stored < total {
+		n.log.Warn(fmt.Sprintf("%s is only a part of a cluster's model, with the data of %d of its %d entries. "+
+			"jubatus cluster backup and extract write all of it", path, stored, total))
+	}
 }

@@ -114,7 +114,7 @@ func (r *run) startInCluster(ctx context.Context) error {
 	}
 	if err == nil && !offline {
 		if err = r.restore(ctx); err != nil {
-			r.restoreFailed(ctx)
+			r.unshared.RestoreFailed(ctx)
 		}
 	}
 	if err == nil {
@@ -159,7 +159,7 @@ func (r *run) enter(ctx context.Context) error {
 	if c.watchdog != nil { // from now on, other servers wait for this one
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
-	r.announcePart(ctx)
+	r.unshared.Announce(ctx)
 	if r.returns() {
 		if err := r.compare(ctx); err != nil {
 			return err
@@ -238,7 +238,10 @@ func (r *run) stop(ctx context.Context) error {
 		return nil
 	}
 	defer r.overview.Close()
-	return r.keepModel(context.WithoutCancel(ctx))
+	if r.cluster == nil {
+		return r.closeState()
+	}
+	return r.unshared.Close(context.WithoutCancel(ctx))
 }
 
 // shutdownCluster ends the node's part in its cluster, if it is in one. With leave, it also tries
@@ -255,7 +258,7 @@ func (n *Node) shutdownCluster(leave bool) {
 			n.cluster.stopMixing(leave, size, n.late.Bequeath)
 		}
 		if joined {
-			n.reportUnshared()
+			n.unshared.Report()
 		}
 		n.cluster.shutdown()
 		n.log.Info("leaving from the cluster " + n.opts.Name)

@@ -32,7 +32,7 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.floor, n.first
 		}
-		if n.supervised != nil { // its journal must not grow without limit, even if there is never a MIX
+		if n.unshared.Supervised() { // its journal must not grow without limit, even if there is never a MIX
 			o.Floor = nil
 		}
 		if c.member.Epochs {
@@ -83,7 +83,7 @@ func (n *Node) first(ctx context.Context) (version changes.Model, err error) {
 		return changes.Model{Clears: cached.Epoch.Number}, nil
 	}
 
-	if n.supervised == nil {
+	if !n.unshared.Supervised() {
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fits)
 	}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/internal/node/unshared"
 	"github.com/jubatus/jubatus-go/learner/stat"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -81,6 +82,12 @@ func (r *running) expectSum(t *testing.T, want any) {
 	if got, failure := r.call(t, "sum", "", "key"); got != want {
 		t.Errorf("the sum is %v %s, want %v\n%s", got, failure, want, r.log)
 	}
+}
+
+// partPath returns the path of the file in which a stopping server saves its part.
+func (r *running) partPath() string {
+	path, _ := r.files.path(unshared.SaveID) // the id is valid
+	return path
 }
 
 func (c *unmanagedCluster) expectFiles(want int) {
@@ -149,8 +156,8 @@ func TestStopsLeaveFewParts(t *testing.T) {
 
 		c.expectFiles(5)
 		copies := goldentest.Glob(t, part+".*")
-		if copies[0] != released || modelSize(copies[1]) < 10*modelSize(part) {
-			t.Errorf("the copies are %v, and the second has %d bytes", copies, modelSize(copies[1]))
+		if copies[0] != released || unshared.ModelSize(copies[1]) < 10*unshared.ModelSize(part) {
+			t.Errorf("the copies are %v, and the second has %d bytes", copies, unshared.ModelSize(copies[1]))
 		}
 	})
 }
