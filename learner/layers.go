@@ -36,10 +36,12 @@ func (n *Node) layers(mode startMode) []layer {
 	if mode == inProcess { // such a node has no goroutines, which could watch queries or the clock
 		outermost = n.late.LearnBeforeCalls
 	}
+	noAnswer := unanswered{model: &n.model, counter: n.can.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
-		// Routing decides whether the core executes a call or the whole cluster does, so it is next to the core.
-		forEngine(n.service, n.watchingCopies),
+		onlyIf(n.collectsRows(), n.second.watch),
+
+		// Routing chooses between the core and the whole cluster. The later layers apply to both ways.
 		forEngine(n.service, n.route),
 		forMethod("load", markRelayed),
 
@@ -48,7 +50,7 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// Remarks precede trials, because they read optional arguments, from which a trial first removes its request.
 		forMethod("get_columns", n.skew.addRemarks),
-		forMethod("predict", n.explainUnanswered),
+		forMethod("predict", noAnswer.explain),
 
 		// Trials precede the recording of queries. Otherwise, the queries that score a model would count as those of clients.
 		n.trials(),
@@ -137,6 +139,14 @@ func forEngine(s *service.Service, wrap layer) layer {
 		}
 		return wrap(m, next)
 	}
+}
+
+// onlyIf returns a layer if the node needs it, and otherwise unchanged.
+func onlyIf(needed bool, wrap layer) layer {
+	if !needed {
+		return unchanged
+	}
+	return wrap
 }
 
 // unchanged is the layer that wraps no method.

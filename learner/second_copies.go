@@ -19,18 +19,18 @@ type secondCopies struct {
 	partial chan struct{} // is woken when that proxy updates a row afterwards
 }
 
-// watchingCopies is the layer that reports updates of rows to n.second.
-func (n *Node) watchingCopies(m *service.Method, h rpc.Handler) rpc.Handler {
+// watch is the layer that notes who updates rows.
+func (s *secondCopies) watch(m *service.Method, h rpc.Handler) rpc.Handler {
 	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
-	if !updatesRow || !n.collectsRows() {
+	if !updatesRow {
 		return h
 	}
 
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if !req.Relayed() {
-			n.second.missing.Store(true)
-		} else if n.second.missing.Swap(false) {
-			wait.Wake(n.second.partial)
+			s.missing.Store(true)
+		} else if s.missing.Swap(false) {
+			wait.Wake(s.partial)
 		}
 		return h(ctx, req, out)
 	}

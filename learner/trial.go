@@ -11,6 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
+	"github.com/jubatus/jubatus-go/learner/internal/node/consumers"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -18,11 +20,15 @@ import (
 
 // contestant executes the calls with a trial.Request for a node whose engine is a capability.Scorer.
 type contestant struct {
-	n      *Node
-	engine capability.Scorer
-	budget scoringBudget
+	engine     capability.Scorer
+	model      *replica.Replica
+	configText string
+	waiting    *waiting.Store
+	consumers  *consumers.Service
+	now        func() time.Time
+	budget     scoringBudget
 
-	train, label, predict, query rpc.Handler // the usual ones
+	train, label, predict, query rpc.Handler // execute calls without a trial.Request
 }
 
 // trials returns the layer that makes the handlers understand a trial.Request.
@@ -30,7 +36,9 @@ func (n *Node) trials() layer {
 	if n.can.Scorer == nil || n.cluster == nil {
 		return unchanged
 	}
-	c := &contestant{n: n, engine: n.can.Scorer}
+	c := &contestant{
+		engine: n.can.Scorer, model: n.replica, configText: n.configText, waiting: n.can.Waiting, consumers: n.consumers, now: n.opts.Now,
+	}
 	return c.wrap
 }
 
@@ -90,13 +98,13 @@ func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 // report returns one without scores, and the model's epoch.
 func (c *contestant) report() (trial.Report, uint64) {
 	_, measure := c.engine.Measure()
-	epoch := c.n.replica.Current().Clears
-	return trial.Report{Model: trial.ModelID(epoch, c.n.configText), Measure: measure}, epoch
+	epoch := c.model.Current().Clears
+	return trial.Report{Model: trial.ModelID(epoch, c.configText), Measure: measure}, epoch
 }
 
 func (c *contestant) score(x trial.Example, answer []byte) trial.Score {
-	c.n.model.RLock()
-	defer c.n.model.RUnlock()
+	c.model.RLock()
+	defer c.model.RUnlock()
 	return c.engine.Score(x, answer)
 }
 
@@ -107,14 +115,14 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 	if len(r.ID) == 0 {
 		// The answer to a record that the model has learned already says nothing about its quality.
 		consumed, _, err := positions.Cut(req.Params)
-		if err == nil && !c.n.consumers.Repeats(consumed) {
+		if err == nil && !c.consumers.Repeats(consumed) {
 			report.Scores = c.answer(ctx, req, sample)
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
 	// The example is a late label. Without its own prediction, the model can only learn it.
 	id := waiting.CopyID(string(r.ID))
-	if _, predicted := c.n.can.Waiting.Peek(id); predicted && len(sample) == 1 {
+	if _, predicted := c.waiting.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
 		if !errors.Is(err, waiting.ErrUnknown) { // it has expired
 			return result, err
@@ -128,7 +136,7 @@ const maxChunk = 32
 
 // answer returns the scores for as many examples as there is time for.
 func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
-	now := c.n.opts.Now
+	now := c.now
 	began := now()
 	limit := c.budget.available(began)
 	defer func() { c.budget.charge(now().Sub(began)) }()
@@ -155,7 +163,7 @@ func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.
 	args := arguments(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
-	e, found := c.n.can.Waiting.Peek(id)
+	e, found := c.waiting.Peek(id)
 	report, epoch := c.report()
 	report.Datum = e.Data
 	if found && !e.Inherited && !time.Unix(0, e.At).Before(manifest.Epoch{Number: epoch}.Began()) {
@@ -173,8 +181,8 @@ func (c *contestant) copyPrediction(ctx context.Context, req *rpc.Request, r tri
 	prediction := mpack.NewReader(result)
 	d := mpack.Decode(&prediction)
 	d.Array()
-	if e, err := c.n.can.Waiting.Take(d.String()); err == nil {
-		c.n.can.Waiting.Copy(string(r.ID), e)
+	if e, err := c.waiting.Take(d.String()); err == nil {
+		c.waiting.Copy(string(r.ID), e)
 	}
 	return mpack.AppendNil(out), nil
 }

@@ -6,16 +6,25 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/internal/node/capability"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// explainUnanswered is the layer that lets predict say on request why it has no answer.
-func (n *Node) explainUnanswered(m *service.Method, usual rpc.Handler) rpc.Handler {
+// unanswered finds out why a model has no answer to a datum.
+type unanswered struct {
+	model      *sync.RWMutex
+	counter    capability.Counter // nil if the model does not count its examples
+	hasColumns bool               // whether the model records its columns; otherwise it takes no key for unknown
+}
+
+// explain is the layer that lets predict say on request why it has no answer.
+func (u unanswered) explain(m *service.Method, usual rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		start := len(out)
 		out, err := usual(ctx, req, out)
@@ -24,7 +33,7 @@ func (n *Node) explainUnanswered(m *service.Method, usual rpc.Handler) rpc.Handl
 		}
 
 		prediction := mpack.Decode(new(mpack.NewReader(bytes.Clone(out[start:]))))
-		return optional.AppendWithRemark(out[:start], prediction, m, n.whyUnanswered(arguments(req))), nil
+		return optional.AppendWithRemark(out[:start], prediction, m, u.reason(arguments(req))), nil
 	}
 }
 
@@ -41,17 +50,17 @@ func isUnanswered(prediction []byte) bool {
 	return d.Array() == 0
 }
 
-// whyUnanswered returns the reason for an empty answer to the datum in some arguments.
-func (n *Node) whyUnanswered(args mpack.Reader) string {
+// reason returns the reason for an empty answer to the datum in the arguments of predict.
+func (u unanswered) reason(args mpack.Reader) string {
 	const untrained = "the model has learned no examples yet"
 	unknown := "the model knows none of the datum's keys (" + someKeys(args) + "), or their values are missing; get_columns lists the known keys"
 
-	n.model.RLock()
-	defer n.model.RUnlock()
-	switch counter := n.can.Counter; {
-	case n.skew == nil, counter != nil && counter.Examples() == 0: // a model without columns takes no key for unknown
+	u.model.RLock()
+	defer u.model.RUnlock()
+	switch {
+	case !u.hasColumns, u.counter != nil && u.counter.Examples() == 0:
 		return untrained
-	case counter != nil:
+	case u.counter != nil:
 		return unknown
 	}
 	return untrained + ", or " + unknown
