@@ -55,7 +55,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 		if named { // only now, because a starting node has not read the names
-			if err := n.checkName(req, kind); err != nil {
+			if err := n.names.check(req, kind); err != nil {
 				return nil, err
 			}
 		}

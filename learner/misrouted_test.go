@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
@@ -31,8 +32,8 @@ func TestMisrouted(t *testing.T) {
 		{"shop", relayed, cert.Caller{Name: "billing", Role: "write"}, false},
 	} {
 		params, _ := rpc.AppendArgs(nil, test.name)
-		n := &Node{opts: Options{Type: "classifier", Name: "mail"}}
-		err := n.checkName(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
+		mail := &modelNames{cluster: activity.Cluster{Type: "classifier", Name: "mail"}}
+		err := mail.check(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
 		if got := errors.Is(err, lifecycle.ErrMisrouted); got != test.want {
 			t.Errorf("%q with the id %d from %v: %t", test.name, test.id, test.caller, got)
 		}

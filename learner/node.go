@@ -12,7 +12,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cluster/names"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
@@ -46,8 +45,8 @@ type Node struct {
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
-	cluster  *cluster     // nil: standalone
-	others   names.Others // the other models of its coordination service
+	cluster  *cluster // nil: standalone
+	names    modelNames
 	life     *lifecycle.Lifecycle
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
@@ -118,7 +117,7 @@ func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
 		if _, ok := n.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
-			own = activity.Cluster{Type: n.service.Type, Name: n.modelName()}
+			own = activity.Cluster{Type: n.service.Type, Name: n.names.own()}
 		}
 		return own
 	}

@@ -57,6 +57,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/version"
@@ -183,6 +184,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.stored.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
+	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
 	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing, sharing: n.sharing, used: make(chan struct{}, 1)}
 	n.second.partial = make(chan struct{}, 1)

@@ -30,7 +30,7 @@ func (n *Node) newOverview() *overview.Node {
 	if n.cluster != nil {
 		own := o.Cluster
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
-			return []activity.Cluster{{Type: own.Type, Name: n.modelName()}}, nil
+			return []activity.Cluster{{Type: own.Type, Name: n.names.own()}}, nil
 		}
 		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
 			return n.cluster.members(ctx, own)

@@ -103,7 +103,7 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.stops = append(r.stops, r.followNames(ctx))
+	r.stops = append(r.stops, r.names.follow(ctx, c.coordinator))
 	if offline {
 		err = r.checkCached(ctx)
 	} else if err = r.prepare(ctx); err == nil {
