@@ -155,7 +155,7 @@ func (c *cluster) attach(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
 		Find: n.files.find, Unpack: n.unpack, ConfigFor: n.configFor, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.keepVersion, Retired: n.retired, Previous: n.previousModel, Preserve: n.emptyForReplacement,
+		Keep: c.keepVersion, Retired: n.retired, Previous: n.previous.read, Preserve: n.emptyForReplacement,
 		Watched: c.watchdog.Call,
 	}
 	if c.entersRingLate() {

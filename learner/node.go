@@ -73,17 +73,16 @@ type Node struct {
 
 	reported atomic.Pointer[report] // the last one
 
-	tally      *tally
-	history    *history // nil in a cluster
-	files      modelFiles
-	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
-	converting waitlock.Mutex           // held while a previous model becomes a file
-	second     secondCopies
-	unshared   *unshared.Keeper // nil if the node is standalone
-	late       *latelabel.Service
-	drain      drain
-	growth     growth
-	scratch    *footprint.Limit
+	tally    *tally
+	history  *history // nil in a cluster
+	files    modelFiles
+	previous previousModels
+	second   secondCopies
+	unshared *unshared.Keeper // nil if the node is standalone
+	late     *latelabel.Service
+	drain    drain
+	growth   growth
+	scratch  *footprint.Limit
 }
 
 // Server returns the RPC server with the node's methods.

@@ -185,6 +185,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
+	n.previous = previousModels{opts: &n.opts, writeEmpty: n.writeEmpty, replay: n.replay}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
 	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing, sharing: n.sharing, used: make(chan struct{}, 1)}
 	n.second.partial = make(chan struct{}, 1)

@@ -8,10 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -30,24 +32,57 @@ type previous struct {
 	report versions.Report // at its end
 }
 
-// convertingDir is the folder of a state directory in which withPrevious works.
+// previousModels remembers the last previous model of a node, and converts previous models to files.
+type previousModels struct {
+	opts       *Options
+	writeEmpty func(path string) (string, error)           // writes the file of an empty model, and returns path
+	replay     func(ctx context.Context, dir string) error // replaces Options.Checkpoint if that is nil
+
+	last       atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
+	converting waitlock.Mutex           // held while a previous model becomes a file
+}
+
+// convertingDir is the folder of a state directory in which withFile works.
 const convertingDir = "converting"
 
-// withPrevious calls use with the path of a file that has a previous model. The file is deleted afterwards.
-func (n *Node) withPrevious(ctx context.Context, p *previous, use func(path string) error) error {
+// ofEpoch returns the last previous model, or an error unless that model had an epoch.
+func (m *previousModels) ofEpoch(epoch uint64) (*previous, error) {
+	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
+		return p, nil
+	}
+	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
+}
+
+// read returns the content of a file with the previous model of an epoch, as member.Server.Previous does.
+func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
+	p, err := m.ofEpoch(epoch)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = m.withFile(ctx, p, func(path string) (err error) {
+		content, release, err = files.Map(path)
+		return err
+	})
+	return content, release, err
+}
+
+// withFile calls use with the path of a file that has a previous model. The file is deleted afterwards.
+func (m *previousModels) withFile(ctx context.Context, p *previous, use func(path string) error) error {
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
 	}
-	if err := n.converting.LockContext(ctx); err != nil {
+	if err := m.converting.LockContext(ctx); err != nil {
 		return err
 	}
-	defer n.converting.Unlock()
-	dir := filepath.Join(n.opts.State, convertingDir)
+	defer m.converting.Unlock()
+
+	dir := filepath.Join(m.opts.State, convertingDir)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // the next call deletes it
-	path, err := n.convert(ctx, p.Dir, dir)
+
+	path, err := m.convert(ctx, p.Dir, dir)
 	if err != nil {
 		return err
 	}
@@ -55,10 +90,11 @@ func (n *Node) withPrevious(ctx context.Context, p *previous, use func(path stri
 }
 
 // convert replays a model that was set aside in another directory, and returns the path of the result there.
-func (n *Node) convert(ctx context.Context, aside, dir string) (string, error) {
+func (m *previousModels) convert(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
-		return n.writeEmpty(filepath.Join(dir, "empty.jubatus"))
+		return m.writeEmpty(filepath.Join(dir, "empty.jubatus"))
 	}
+
 	list, err := checkpoint.List(aside)
 	if err != nil || len(list) == 0 {
 		return "", errors.Join(err, errors.New("the earlier model is no longer in "+aside))
@@ -66,14 +102,16 @@ func (n *Node) convert(ctx context.Context, aside, dir string) (string, error) {
 	if err := errors.Join(checkpoint.Link(aside, list[0], dir), records.Link(aside, list[0], math.MaxUint64, dir)); err != nil {
 		return "", err
 	}
-	if child := n.opts.Checkpoint; child != nil {
-		err = child(ctx, dir, n.opts.id())
+
+	if child := m.opts.Checkpoint; child != nil {
+		err = child(ctx, dir, m.opts.id())
 	} else {
-		err = n.replay(ctx, dir)
+		err = m.replay(ctx, dir)
 	}
 	if err != nil {
 		return "", err
 	}
+
 	if list, err = checkpoint.List(dir); err != nil {
 		return "", err
 	}
@@ -116,29 +154,8 @@ func (n *Node) replay(ctx context.Context, dir string) error {
 func (n *Node) retired(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
 		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model
-		n.previous.Store(&previous{aside, r})
+		n.previous.last.Store(&previous{aside, r})
 	}
-}
-
-// previousOf returns the previous model, if that has had an epoch.
-func (n *Node) previousOf(epoch uint64) (*previous, error) {
-	if p := n.previous.Load(); p != nil && p.report.Epoch == epoch {
-		return p, nil
-	}
-	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
-}
-
-// previousModel is member.Server.Previous.
-func (n *Node) previousModel(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
-	p, err := n.previousOf(epoch)
-	if err != nil {
-		return nil, nil, err
-	}
-	err = n.withPrevious(ctx, p, func(path string) (err error) {
-		content, release, err = files.Map(path)
-		return err
-	})
-	return content, release, err
 }
 
 // handleReport handles versions.MethodReport.
@@ -146,7 +163,7 @@ func (n *Node) handleReport(_ context.Context, r versions.Request) (versions.Rep
 	if !r.Previous || r.Epoch == nil {
 		return n.reportModel()
 	}
-	p, err := n.previousOf(*r.Epoch)
+	p, err := n.previous.ofEpoch(*r.Epoch)
 	if err != nil {
 		return versions.Report{}, err
 	}

@@ -148,7 +148,7 @@ func (r replaced) Reports(context.Context) ([]versions.Report, error) {
 }
 
 func (r replaced) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.withPrevious(ctx, &r.previous, func(from string) error { return linkVersion(from, path, room) })
+	return r.report.Examples, r.n.previous.withFile(ctx, &r.previous, func(from string) error { return linkVersion(from, path, room) })
 }
 
 func (r replaced) Base([]versions.Entry, uint64) uint64 { return r.base }
