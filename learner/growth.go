@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -222,20 +223,20 @@ func (g *growth) refuse() error {
 		service.NotReady, g.size.Load()>>20, g.max>>20))
 }
 
-// bound passes the limit to an engine that can stay within it by itself.
-func (n *Node) bound() {
-	e := n.can.Bounded
-	if e == nil || n.growth.max <= 0 {
+// bound passes the limit to an engine that can stay within it by itself. e is nil for other engines.
+func (g *growth) bound(e bounded.Engine, model *sync.RWMutex) {
+	if e == nil || g.max <= 0 {
 		return
 	}
+
 	// The model stays at its limit forever, so checkpoints must fit beside it.
-	overflow := e.Bound(uint64(min(n.growth.max, debug.SetMemoryLimit(-1)/2)))
+	overflow := e.Bound(uint64(min(g.max, debug.SetMemoryLimit(-1)/2)))
 	if overflow == nil { // not with this configuration
 		return
 	}
-	n.growth.overflow.Store(new(func() error {
-		n.model.RLock()
-		defer n.model.RUnlock()
+	g.overflow.Store(new(func() error {
+		model.RLock()
+		defer model.RUnlock()
 		return overflow()
 	}))
 }

@@ -123,7 +123,7 @@ func (n *Node) join(ctx context.Context) error {
 
 // assemble gives the engine its journal, its handlers and its mixer.
 func (n *Node) assemble() error {
-	n.bound()
+	n.growth.bound(n.can.Bounded, &n.model)
 	n.journal = replica.Memory(n.replica)
 	if n.opts.State != "" {
 		n.durable = n.newStore()
