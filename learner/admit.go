@@ -31,8 +31,8 @@ func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	return lifecycle.Update
 }
 
-// admitting returns the RPC handler that passes calls to another one as far as the lifecycle
-// allows. That one is set before the node leaves lifecycle.Starting.
+// admitting returns the RPC handler that passes calls to the handler *to as far as the lifecycle
+// allows. *to is set before the node leaves lifecycle.Starting.
 func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := kindOf(n.service, m)
 	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
@@ -54,7 +54,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, n.refusal(m, s)
 			}
 		}
-		if named { // only now, because a starting node has not read the names
+		if named { // this check follows the wait, because a starting node has not read the names
 			if err := n.names.check(req, kind); err != nil {
 				return nil, err
 			}
@@ -64,7 +64,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 		}
-		if holdable && kind != lifecycle.Query { // first, as below
+		if holdable && kind != lifecycle.Query { // count before the check, so that get_status sees the call or the call sees the hold
 			n.drain.changes.Add(1)
 			defer n.drain.changes.Add(-1)
 		}
@@ -73,7 +73,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 		}
-		if counted { // first, so that the last MIX waits for the call or the call sees that it is too late
+		if counted { // count before the check, so that the last MIX waits for the call or the call sees that it is too late
 			n.drain.updates.Add(1)
 			defer n.drain.updates.Add(-1)
 			if n.life.State().Phase >= lifecycle.Leaving {
@@ -106,7 +106,7 @@ func (n *Node) held(kind lifecycle.Call) error {
 // stopping returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stopping() error {
 	if n.opts.Connect != nil {
-		return lifecycle.ErrLeaving // after which proxies of all releases try another server
+		return lifecycle.ErrLeaving // proxies of all releases try another server after this error
 	}
 	return lifecycle.Refusal(service.NotReady + ": it is stopping")
 }
@@ -137,8 +137,8 @@ func (n *Node) replaying(s *lifecycle.State) error {
 // prepared reports whether the node has its engine, its journal and its mixer.
 func (n *Node) prepared() bool { return n.life.State().Phase > lifecycle.Starting }
 
-// ready returns an error if the node should receive no calls. One that has lost its session still
-// answers them.
+// ready returns an error if the node should receive no calls. A node that has lost its session still
+// answers calls.
 func (n *Node) ready() error {
 	if err := n.withdrawn(); err != nil {
 		return err

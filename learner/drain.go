@@ -34,13 +34,13 @@ func (n *Node) finishUpdates(ctx context.Context) {
 // A lock would not do, because a call may cause another one through other servers.
 type drain struct {
 	updates atomic.Int64 // current calls that change the model
-	changes atomic.Int64 // like updates, with those that replace it or are for all servers
+	changes atomic.Int64 // current calls that change or replace the model, also those for all servers
 
 	counting atomic.Bool
-	calls    atomic.Int64 // of clients, while counting
+	calls    atomic.Int64 // counts the calls of clients while counting is set
 }
 
-// count counts a call, whether it changes the model or not.
+// count counts a call, whether it changes the model or not, once awaitQuiet has begun.
 func (d *drain) count() {
 	if d.counting.Load() {
 		d.calls.Add(1)

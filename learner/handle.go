@@ -18,9 +18,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// ownMethods returns the handlers of the methods that the node has instead of its engine. Status
-// and configuration never wait for other calls, and loading and saving, which can take long,
-// keep none waiting.
+// ownMethods returns the handlers of the methods that the node implements instead of its engine. They need no
+// thread of the server, so get_status and get_config never wait for other calls, and a long load or save delays no call.
 func (n *Node) ownMethods() map[string]engine.Handler {
 	return map[string]engine.Handler{"get_config": n.getConfig, "save": n.save, "load": n.load, "get_status": n.getStatus}
 }
@@ -42,11 +41,11 @@ func (n *Node) registerMethods() {
 		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
 	for _, m := range positions.Methods(n.service) {
-		register(&m, m.Role == service.Read) // which may wait for the coordination service
+		register(&m, m.Role == service.Read) // get_positions may wait for the coordination service
 	}
 	n.addLateLabels()
 	for name := range n.ownMethods() {
-		m, _ := n.service.Method(name) // every service has it
+		m, _ := n.service.Method(name) // every service has these methods
 		register(m, true)
 	}
 	if n.cluster != nil {
@@ -78,8 +77,8 @@ func (n *Node) protocol() member.Protocol {
 	return n.cluster.membership.Protocol
 }
 
-// clearCluster returns the handler of the method clear in a cluster. It begins an epoch if there is a
-// manifest, and otherwise calls alone.
+// clearCluster returns the handler of the method clear in a cluster. With a manifest, it begins an epoch.
+// Otherwise it passes the call to alone, the handler that clears only this node.
 func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -105,8 +104,8 @@ func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 	}
 }
 
-// broadcast returns the handler of a method whose calls are commits. Without a manifest, it calls
-// alone: a proxy then sends each call to all nodes.
+// broadcast returns the handler of a method whose calls are commits. Without a manifest, a proxy sends
+// each call to all nodes, so the call goes to alone, the handler that changes only this node.
 func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -136,7 +135,7 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 }
 
 // callsPeers reports whether handlers may call other nodes of the service.
-// These may be calling this node, so no call may wait for a thread. Such
+// Those nodes may be calling this node, so no call may wait for a thread. Such
 // services are on the ring and have handlers that lock the model themselves.
 func (n *Node) callsPeers() bool {
 	if n.cluster == nil || !n.service.Ring {

@@ -18,30 +18,31 @@ import (
 // This file builds the handler of each method: a core that executes the call, and layers around the core. Only the
 // admission of calls is outside of the layers, because it must also answer while the node has no engine.
 
-// layer wraps the handler of a method. It returns next if the method is not its concern, so that such calls pay nothing.
+// layer wraps the handler of a method. For methods that it does not concern, it returns next, which costs their calls nothing.
 type layer func(m *service.Method, next rpc.Handler) rpc.Handler
 
 // startMode says how a node was started.
 type startMode int
 
 const (
-	withPort  startMode = iota // by Run or Test
-	inProcess                  // by Open
+	withPort  startMode = iota // Run or Test has started the node
+	inProcess                  // Open has started the node
 )
 
 // layers returns the layers, the innermost first. A call passes them in the opposite order. Some layers also make calls of
 // their own, which pass only the layers before them in this list.
 func (n *Node) layers(mode startMode) []layer {
 	outermost := n.skew.recordQueries
-	if mode == inProcess { // such a node has no goroutines, which could watch queries or the clock
+	if mode == inProcess { // the node has no goroutines to compare queries or to notice expired predictions
 		outermost = n.late.LearnBeforeCalls
 	}
 	noAnswer := unanswered{model: &n.model, counter: n.can.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
+		// Only the updates that this node executes itself matter for the second copies of rows.
 		onlyIf(n.collectsRows(), n.second.watch),
 
-		// Routing chooses between the core and the whole cluster. The later layers apply to both ways.
+		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
 		forEngine(n.service, n.route),
 		forMethod("load", markRelayed),
 
@@ -93,7 +94,7 @@ func (n *Node) cores() (map[*service.Method]rpc.Handler, error) {
 		cores[m] = n.keep(m, ofEngine[m.Name])
 	}
 	for name, h := range n.ownMethods() {
-		m, _ := n.service.Method(name) // every service has it
+		m, _ := n.service.Method(name) // every service has these methods
 		cores[m] = n.handler(m, h)
 	}
 	if len(positions.Methods(n.service)) > 0 {
@@ -141,7 +142,7 @@ func forEngine(s *service.Service, wrap layer) layer {
 	}
 }
 
-// onlyIf returns a layer if the node needs it, and otherwise unchanged.
+// onlyIf returns wrap if it is needed, and otherwise the layer unchanged.
 func onlyIf(needed bool, wrap layer) layer {
 	if !needed {
 		return unchanged

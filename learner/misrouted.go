@@ -59,7 +59,7 @@ func (m *modelNames) check(req *rpc.Request, kind lifecycle.Call) error {
 
 	switch other, known := m.others.Has(name); {
 	case req.Relayed() && (machine || other):
-		return lifecycle.ErrMisrouted // a server of that model has had this port before
+		return lifecycle.ErrMisrouted // a server of the named model has had this port before
 	case other:
 		return fmt.Errorf("this port belongs to a server of another model than %q: call a gateway or proxy instead. "+
 			"jubatus up --gateway_port %d moves the gateway to this port", name, m.port)

@@ -45,33 +45,33 @@ type Node struct {
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
-	cluster  *cluster // nil: standalone
+	cluster  *cluster // nil if the node is standalone
 	names    modelNames
 	life     *lifecycle.Lifecycle
-	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
+	handlers map[string]*rpc.Handler // the handler of each method, by name; empty until bindMethods sets it
 
-	// Set while the lifecycle is Starting, constant afterwards.
+	// These fields are set while the lifecycle is Starting, and constant afterwards.
 	replica    *replica.Replica
 	journal    replica.Journal
-	durable    *durable.Store // the journal; nil if what the node learns is only in memory
-	config     *config.Value  // as it was given; stored.Declarations has that of the present model
+	durable    *durable.Store // the implementation of journal; nil if what the node learns is only in memory
+	config     *config.Value  // the configuration as it was given; stored.Declarations has the present model's
 	configText string
-	configPath string // as get_status reports it
+	configPath string // the configuration's source, as get_status reports it
 	engine     engine.Engine
 	can        capability.Set     // what the engine can do beyond engine.Engine
-	stored     *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
+	stored     *positioned.Engine // the engine with its positions in topics, for files, the journal and MIX
 	consumers  *consumers.Service
 	skew       *skewWatcher // nil if the model records no columns
 	started    time.Time
 
 	model     sync.RWMutex   // guards the engine, and common
 	common    changes.Model  // the version of the model; only replica changes it
-	calls     sync.Pool      // of *engine.Call
-	updates   atomic.Uint64  // calls
-	learned   atomic.Uint64  // examples
-	comparing waitlock.Mutex // one comparison with other owners at a time
+	calls     sync.Pool      // holds unused *engine.Call
+	updates   atomic.Uint64  // counts the calls that have changed the model
+	learned   atomic.Uint64  // counts the examples of such calls
+	comparing waitlock.Mutex // allows one comparison with other owners at a time
 
-	reported atomic.Pointer[report] // the last one
+	reported atomic.Pointer[report] // the engine's last report
 
 	tally    *tally
 	history  *history // nil in a cluster
@@ -145,8 +145,7 @@ func (n *Node) newServer() *rpc.Server {
 	})
 }
 
-// failed logs a failed call with the cause of the error, of which clients
-// receive only the text.
+// failed logs a failed call with the cause of its error. Clients receive only the error's text.
 func (n *Node) failed(req *rpc.Request, err error) {
 	level := slog.LevelWarn
 	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {

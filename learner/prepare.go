@@ -132,7 +132,7 @@ func (n *Node) assemble() error {
 	if err := n.bindMethods(withPort); err != nil {
 		return err
 	}
-	n.report() // so that there is one
+	n.report() // get_status falls back on the last report while the model is locked
 	if n.cluster == nil {
 		return nil
 	}
@@ -201,7 +201,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	n.configPath = path
 	if errors.Is(err, errNoConfig) {
 		if own != "" {
-			return nil // a test does not store it
+			return nil // a test does not store the file's configuration
 		}
 		text := config.RuntimeError(errNoConfig.Error() + ": " + path).Diagnostic()
 		return n.configError("exception when loading config file: "+text, err)
@@ -211,7 +211,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	}
 	n.log.Info("get config from zookeeper: " + path)
 	n.log.InfoContext(activity.Lines, "config loaded: "+text)
-	// It is that of the local file or an error if there is one.
+	// With a local file, the cluster's configuration must agree with that file, so it does not count as remote.
 	if err := n.build(text, "<zookeeper>", ownValue == nil); err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 }
 
 // build builds the engine from a configuration. source is where it was read
-// from, for the log; remote is that of engine.Env.
+// from, for the log; remote becomes engine.Env.RemoteConfig.
 func (n *Node) build(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {

@@ -23,20 +23,20 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// A replacement only sets the old model aside, by hard links. This file makes a model file of that afterwards, for the
-// version that undoes the replacement.
+// A replacement only sets the old model aside, by hard links. This file converts the old model to a model file
+// afterwards, for the version that undoes the replacement.
 
 // previous is the model that the node had before its last replacement.
 type previous struct {
 	replica.Aside
-	report versions.Report // at its end
+	report versions.Report // describes the model as it was when it was replaced
 }
 
 // previousModels remembers the last previous model of a node, and converts previous models to files.
 type previousModels struct {
 	opts       *Options
 	writeEmpty func(path string) (string, error)           // writes the file of an empty model, and returns path
-	replay     func(ctx context.Context, dir string) error // replaces Options.Checkpoint if that is nil
+	replay     func(ctx context.Context, dir string) error // is used if Options.Checkpoint is nil
 
 	last       atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
 	converting waitlock.Mutex           // held while a previous model becomes a file
@@ -45,7 +45,7 @@ type previousModels struct {
 // convertingDir is the folder of a state directory in which withFile works.
 const convertingDir = "converting"
 
-// ofEpoch returns the last previous model, or an error unless that model had an epoch.
+// ofEpoch returns the last previous model, or an error if there is none or it is of another epoch.
 func (m *previousModels) ofEpoch(epoch uint64) (*previous, error) {
 	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
 		return p, nil
@@ -89,7 +89,8 @@ func (m *previousModels) withFile(ctx context.Context, p *previous, use func(pat
 	return use(path)
 }
 
-// convert replays a model that was set aside in another directory, and returns the path of the result there.
+// convert replays the model in the directory aside, and returns the path of the resulting model file in dir. An empty
+// aside means an empty model.
 func (m *previousModels) convert(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
 		return m.writeEmpty(filepath.Join(dir, "empty.jubatus"))
@@ -127,6 +128,7 @@ func (n *Node) offlineEngine() (engine.Engine, error) {
 	return n.factory(n.config, env)
 }
 
+// writeEmpty writes a model file with an empty model, and returns its path.
 func (n *Node) writeEmpty(path string) (string, error) {
 	e, err := n.offlineEngine()
 	if err != nil {
@@ -138,7 +140,7 @@ func (n *Node) writeEmpty(path string) (string, error) {
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
-// replay does in this process what Options.Checkpoint does in another.
+// replay applies the journal in dir to its checkpoint, as Options.Checkpoint does in a child process.
 func (n *Node) replay(ctx context.Context, dir string) error {
 	e, err := n.offlineEngine()
 	if err != nil {
@@ -150,7 +152,7 @@ func (n *Node) replay(ctx context.Context, dir string) error {
 	}).Repeat(ctx)
 }
 
-// retired is member.Server.Retired.
+// retired remembers a model that was replaced and set aside, as member.Server.Retired does.
 func (n *Node) retired(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
 		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model

@@ -13,13 +13,13 @@ import (
 //
 // The original's proxy writes some rows only to their first owner, and this implementation's proxy to two. After
 // updates through both, the second owner has only the later features, and MIX can bring those into the index in place
-// of the whole row. A comparison repairs that. Clusters with one kind of proxy need none.
+// of the whole row. A comparison repairs that. Clusters with one kind of proxy need no comparison.
 type secondCopies struct {
 	missing atomic.Bool   // rows have come from a file, or from another client than this implementation's proxy
-	partial chan struct{} // is woken when that proxy updates a row afterwards
+	partial chan struct{} // receives a value when this implementation's proxy updates a row while missing is set
 }
 
-// watch is the layer that notes who updates rows.
+// watch is the layer that notes whether updates of rows come from this implementation's proxy.
 func (s *secondCopies) watch(m *service.Method, h rpc.Handler) rpc.Handler {
 	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
 	if !updatesRow {

@@ -18,8 +18,8 @@ import (
 
 // This file connects a node's calls to its skew.Watcher.
 
-// watchedMethods have data as their first argument that should be like the examples. Searches for similar rows
-// are not among them, because they may name only some keys.
+// watchedMethods are the methods whose first argument has data that should be like the examples. Searches for similar
+// rows are not among them, because they may name only some keys.
 var watchedMethods = []string{
 	"classify", "estimate", "predict", "calc_score", "choose", "choose_among",
 	"get_nearest_cluster", "get_nearest_center", "get_nearest_members", "get_nearest_members_light",
@@ -29,13 +29,13 @@ var querySkew = metrics.Gauge("jubatus_query_skew",
 	"1 for each of up to 32 columns in which the latest queries differ from the examples, by cause: missing, kind, range, zone, unseen or constant.",
 	"column", "cause")
 
-// skewWatcher compares the queries of clients with the examples of the model. A nil one does nothing.
+// skewWatcher compares the queries of clients with the examples of the model. A nil *skewWatcher does nothing.
 type skewWatcher struct {
 	model   skew.Model
 	watcher *skew.Watcher
 }
 
-// newSkewWatcher returns nil unless the model records its columns.
+// newSkewWatcher returns the watcher for the node's engine, or nil if the model records no columns.
 func (n *Node) newSkewWatcher() *skewWatcher {
 	getColumns := n.engine.Handlers()["get_columns"]
 	model, ok := skew.NewModel(n.config)

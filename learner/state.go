@@ -32,7 +32,7 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.floor, n.first
 		}
-		if n.unshared.Supervised() { // its journal must not grow without limit, even if there is never a MIX
+		if n.unshared.Supervised() { // the journal in an agent's directory must not grow without limit, even if there is never a MIX
 			o.Floor = nil
 		}
 		if c.member.Epochs {
@@ -100,8 +100,8 @@ func (n *Node) fits(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
 }
 
-// keep returns the RPC handler of an engine's method. If the node has a state directory, what
-// calls change is recorded there before they are answered.
+// keep returns the RPC handler of an engine's method. If the node has a state directory, the
+// handler records the changes of a call there before the call is answered.
 func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
 	if !durable.Records(m) {
 		return n.rereading(n.handler(m, h))

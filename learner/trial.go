@@ -42,7 +42,7 @@ func (n *Node) trials() layer {
 	return c.wrap
 }
 
-// wrap is the layer that intercepts the calls with a trial.Request. It keeps the handlers that execute them.
+// wrap is the layer that intercepts the calls with a trial.Request. It stores the inner handlers, which the contestant calls.
 func (c *contestant) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 	query, _ := c.engine.Measure()
 	switch m.Name {
@@ -76,7 +76,7 @@ func intercept(m *service.Method, usual rpc.Handler, handle trialHandler) rpc.Ha
 	}
 }
 
-// arguments returns a reader at the arguments of a call that follow the name.
+// arguments returns a reader at the arguments of a call that follow the cluster's name.
 func arguments(req *rpc.Request) mpack.Reader {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
@@ -85,7 +85,7 @@ func arguments(req *rpc.Request) mpack.Reader {
 	return r
 }
 
-// withArguments returns a call like another one, with some encoded arguments.
+// withArguments returns a copy of req with other arguments, which are encoded.
 func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 	other := *req
 	other.Params = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1+len(args)), "")
@@ -95,7 +95,7 @@ func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 	return &other
 }
 
-// report returns one without scores, and the model's epoch.
+// report returns a trial.Report without scores, and the model's epoch.
 func (c *contestant) report() (trial.Report, uint64) {
 	_, measure := c.engine.Measure()
 	epoch := c.model.Current().Clears
@@ -108,7 +108,7 @@ func (c *contestant) score(x trial.Example, answer []byte) trial.Score {
 	return c.engine.Score(x, answer)
 }
 
-// reportTrain answers a sample of the examples, and then learns all.
+// reportTrain answers a sample of the examples, and then learns all examples.
 func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	sample := r.Sample(arguments(req))
 	report, _ := c.report()
@@ -124,7 +124,7 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.waiting.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
-		if !errors.Is(err, waiting.ErrUnknown) { // it has expired
+		if !errors.Is(err, waiting.ErrUnknown) { // ErrUnknown means that the prediction has expired since Peek
 			return result, err
 		}
 	}
@@ -147,7 +147,7 @@ func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []tria
 		for _, x := range chunk {
 			data = append(data, x.Datum...)
 		}
-		result, _ := c.query(ctx, withArguments(req, data), nil) // data that it refuses have no answer
+		result, _ := c.query(ctx, withArguments(req, data), nil) // data that the query refuses have no answer
 		answers := mpack.NewReader(result)
 		d := mpack.Decode(&answers)
 		d.Array()
@@ -158,7 +158,8 @@ func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []tria
 	return scores
 }
 
-// reportLabel adds the datum of the prediction to the result of label, and its score unless an earlier model has made it.
+// reportLabel adds the datum of a prediction to the result of label. It also adds the prediction's score, unless an earlier
+// model has made the prediction.
 func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
 	args := arguments(req)
 	d := mpack.Decode(&args)
@@ -172,7 +173,7 @@ func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.
 	return c.label(ctx, req, report.Begin(out))
 }
 
-// copyPrediction makes a prediction, and keeps it under the id of the other model's.
+// copyPrediction makes a prediction, and keeps it under the id of the other model's prediction.
 func (c *contestant) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	result, err := c.predict(ctx, req, nil)
 	if err != nil {
@@ -197,11 +198,11 @@ type scoringBudget struct {
 
 const (
 	scoringBurst   = time.Second
-	scoringShare   = 10 // of the time, one in this many
+	scoringShare   = 10 // scoring may take 1/scoringShare of the time
 	scoringPerCall = 50 * time.Millisecond
 )
 
-// available returns how long a call may spend.
+// available returns how much time a call may spend on scoring.
 func (b *scoringBudget) available(now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 type unanswered struct {
 	model      *sync.RWMutex
 	counter    capability.Counter // nil if the model does not count its examples
-	hasColumns bool               // whether the model records its columns; otherwise it takes no key for unknown
+	hasColumns bool               // whether the model records its columns; without them, no key counts as unknown
 }
 
 // explain is the layer that lets predict say on request why it has no answer.
