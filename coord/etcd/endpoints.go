@@ -40,6 +40,7 @@ type endpoint struct {
 	addr      string
 	client    *clientv3.Client
 	lastLogin *loginAttempt // guarded by login.mu; nil before the first one
+	progress  progress
 }
 
 // endpoints are the members of the ensemble. One endpoint is in use at a time, as
@@ -89,6 +90,7 @@ func dial(c Config, restored func()) (*endpoints, error) {
 const flowWindow = 1 << 20
 
 func (e *endpoints) endpoint(addr string) (*endpoint, error) {
+	ep := &endpoint{addr: addr}
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:            []string{"http://" + addr},
 		DialKeepAliveTime:    10 * time.Second,
@@ -96,7 +98,7 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 		MaxUnaryRetries:      1,               // do retries, with all endpoints
 		Logger:               e.logger,
 		DialOptions: append([]grpc.DialOption{
-			grpc.WithChainUnaryInterceptor(e.history.intercept, e.identity.intercept),
+			grpc.WithChainUnaryInterceptor(ep.progress.intercept, e.history.intercept, e.identity.intercept),
 			grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: e.outage.reconnects(), MinConnectTimeout: firstAttempt}),
 		}, e.options...),
@@ -104,7 +106,8 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client of etcd at %s: %w", addr, err)
 	}
-	return &endpoint{addr: addr, client: client}, nil
+	ep.client = client
+	return ep, nil
 }
 
 // replace replaces the list of endpoints. The one in use stays if it answers,
@@ -222,7 +225,8 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 	var last error
 	again := false
 	limit, pause := firstAttempt, firstPause
-	for attempt := 1; ; attempt++ {
+	failures, patience := 0, patientAttempts
+	for {
 		if err := ctx.Err(); err != nil {
 			if last == nil {
 				return err
@@ -230,6 +234,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 			return fmt.Errorf("%w (%v)", err, last)
 		}
 		ep, inUse := e.use()
+		began := time.Now()
 		err := e.try(ctx, inUse, limit, ep, again, f)
 		if foreign, ok := errors.AsType[*foreignError](err); ok && e.identity.follow(ctx, ep, foreign) {
 			continue
@@ -244,8 +249,17 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 		if ctx.Err() != nil {
 			continue // the caller's context has ended, so the endpoint may be fine
 		}
+
+		timedOut := time.Since(began) >= limit
+		if timedOut && ep.progress.recent() && patience > 0 {
+			patience--
+			limit = min(limit*3/2, lastAttempt)
+			continue
+		}
+
+		failures++
 		e.outage.failed()
-		if count := e.failed(ep); attempt%count == 0 {
+		if count := e.failed(ep); failures%count == 0 {
 			wait.Sleep(ctx, pause)
 			e.outage.delay(ctx, callDelay)
 			pause = min(2*pause, lastPause)
