@@ -12,8 +12,8 @@ import (
 func TestTurns(t *testing.T) {
 	const steps = 100
 	for _, c := range []struct{ each, total time.Duration }{
-		{turnLimit / 10, steps * turnLimit / 10},     // one at a time
-		{time.Hour, time.Hour + (steps-1)*turnLimit}, // slow ones overlap
+		{turnLimit / 10, steps * turnLimit / 10},                                // one at a time
+		{time.Hour, time.Hour + (1+2+4+8+16)*turnLimit + (steps-6)*longestTurn}, // slow ones overlap
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var turns turns
@@ -37,6 +37,38 @@ func TestTurns(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An overloaded machine makes each step slower the more of them run. Their number must not grow with the waiting ones.
+func TestFewTurnsOverlapUnderLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var turns turns
+		var mu sync.Mutex
+		running, most := 0, 0
+		count := func(change int) int {
+			mu.Lock()
+			defer mu.Unlock()
+			running += change
+			most = max(most, running)
+			return running
+		}
+
+		var working sync.WaitGroup
+		for range 100 {
+			working.Go(func() {
+				_ = turns.take(t.Context(), func() error {
+					time.Sleep(time.Duration(count(1)) * 1900 * time.Millisecond)
+					count(-1)
+					return nil
+				})
+			})
+		}
+		working.Wait()
+
+		if most > 4 {
+			t.Errorf("%d steps have run together", most)
+		}
+	})
 }
 
 func TestWaitForATurnEnds(t *testing.T) {
