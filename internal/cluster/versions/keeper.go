@@ -139,6 +139,29 @@ func (k *Keeper) Begin(ctx context.Context, cause string) (_ context.Context, en
 	return ctx, func() { k.turn.Unlock(); leave() }, nil
 }
 
+// Unchanged reports whether a scheduled call of Keep would certainly add no version. latest is the highest number that a
+// version has had on any machine. The caller need not have the turn.
+func (k *Keeper) Unchanged(ctx context.Context, m Model, latest uint64) bool {
+	reports, err := m.Reports(ctx)
+	known := k.Store.List(k.ID)
+	if err != nil || lastNumber(known) < latest || stateOf(reports).changed(lastOwn(known), false) {
+		return false
+	}
+
+	k.note(nil)
+	return true
+}
+
+// lastOwn returns the last version that was made from the servers instead of a file, or nil.
+func lastOwn(known []Entry) *Entry {
+	for i := range slices.Backward(known) {
+		if !known[i].Imported() {
+			return &known[i]
+		}
+	}
+	return nil
+}
+
 // Keep adds a version unless the model is as in the last one. It returns the version that has the model, which is
 // zero for one that has never learned anything, and whether it is new. The caller has the turn.
 func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added bool, err error) {
@@ -155,12 +178,9 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 		return e, false, err
 	}
 	known, now := k.Store.List(k.ID), stateOf(reports)
-	var last *Entry
-	for i := range known {
-		if !known[i].Imported() {
-			last = &known[i]
-			e = *last
-		}
+	last := lastOwn(known)
+	if last != nil {
+		e = *last
 	}
 	if !now.changed(last, cause != Scheduled) {
 		return e, false, nil

@@ -221,6 +221,26 @@ func TestCommandsKeepVersions(t *testing.T) {
 	})
 }
 
+// The record has all models, so reading it regularly for each one would cost the square of their number.
+func TestIdleModelsDoNotReadTheRecord(t *testing.T) {
+	withModel(t, "classifier", []string{"--keep_every", "1m"}, func(s *schedule, l *ledgertest.Ledger) {
+		for _, updates := range []int{0, 3} {
+			s.update(l, updates)
+			time.Sleep(2 * time.Minute)
+
+			before := s.recordReads.Load()
+			s.check(s.save(s.ctx, "main", filepath.Join(s.root, "check"))) // whose commit changes the manifest
+			time.Sleep(3 * time.Minute)
+			if reads := s.recordReads.Load() - before; reads > 0 {
+				s.t.Errorf("after %d updates, agents read the record %d times", updates, reads)
+			}
+		}
+		if got := len(s.versions()); got != 1 {
+			s.t.Errorf("there are %d versions", got)
+		}
+	})
+}
+
 func TestRefusedUpdateKeepsThePolicy(t *testing.T) {
 	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
 		other := s.file(`{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`)

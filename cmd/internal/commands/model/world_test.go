@@ -56,6 +56,8 @@ type world struct {
 	revoked sync.Map
 	closed  atomic.Pointer[simHost] // the machine whose servers exchange no calls with others, or nil
 
+	recordReads atomic.Int64 // how often agents have read the record of wanted models
+
 	mu      sync.Mutex
 	history []string
 }
@@ -120,6 +122,19 @@ func (w *world) logger(name string) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w.log(name), &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		return map[bool]slog.Attr{true: a}[a.Key != slog.TimeKey]
 	}}))
+}
+
+// counted is a coordinator that counts the reads of the record of wanted models.
+type counted struct {
+	coord.Coordinator
+	reads *atomic.Int64
+}
+
+func (c counted) Get(ctx context.Context, path string) (coord.Node, error) {
+	if path == wanted.Path {
+		c.reads.Add(1)
+	}
+	return c.Coordinator.Get(ctx, path)
 }
 
 // slow is a coordinator whose requests take time, so that processes can end between any two.
@@ -233,7 +248,7 @@ func (h *simHost) keep(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	})
-	c, log := slow{h.service.Open()}, h.logger(h.name)
+	c, log := slow{counted{h.service.Open(), &h.recordReads}}, h.logger(h.name)
 	defer c.Close()
 	view := coord.NewView(c, log)
 	defer view.Close()

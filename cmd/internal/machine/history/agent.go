@@ -211,10 +211,7 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 		}
 	} else if owns && !m.changing() && h.settled(m.Lineage.Latest()) && h.Due(m.Versions.Policy, m.Lineage.Latest(), time.Now()) {
 		worked = true
-		failed := a.turns.take(ctx, func() error {
-			_, err := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
-			return err
-		})
+		failed := a.turns.take(ctx, func() error { return a.keepScheduled(ctx, c, m) })
 		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {
 			err = fmt.Errorf("no version of %s was kept: %w", m.Name, failed)
 		}
@@ -229,6 +226,15 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 
 // trace adds the present epoch of a model to its lineage.
 func trace(ctx context.Context, c coord.Coordinator, cached Model) error {
+	// Most changes of a manifest begin no epoch. Reading the record of all models for each would cost too much.
+	present, err := cached.store(c).Read(ctx)
+	if err != nil {
+		return err
+	}
+	if last := cached.Lineage.Latest(); last.Model == cached.ID && last.Epoch == present.Epoch.Number {
+		return nil
+	}
+
 	return wanted.Update(ctx, c, func(r *wanted.Record) error {
 		m := r.Models[cached.Cluster]
 		if m.Versions.ID != cached.Versions.ID || m.Paused() || m.Source != nil {

@@ -22,6 +22,19 @@ import (
 
 // This file adds versions.
 
+// keepScheduled adds a scheduled version of a cached model if that has changed.
+func (a *Agent) keepScheduled(ctx context.Context, c coord.Coordinator, cached Model) error {
+	r := versions.Request{ID: cached.Versions.ID}
+
+	// A model that learns nothing is due every minute, and keep reads the record of all models.
+	if a.history(r.ID).Unchanged(ctx, &servers{Model: cached, c: c, network: a.Network, request: r}, cached.Versions.Last) {
+		return nil
+	}
+
+	_, err := a.keep(ctx, c, r)
+	return err
+}
+
 // keep adds a version of a model if that has changed, and returns the one that has the present model.
 func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Request) (versions.Version, error) {
 	h, asked := a.history(r.ID), time.Now()
