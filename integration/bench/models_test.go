@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
@@ -71,7 +72,7 @@ func runModels(b *testing.B, n int) (costs []stepCost) {
 	f.eachModel(f.train)
 	f.mix()
 	before := f.answers()
-	time.Sleep(75 * time.Second) // Agents keep the first version of each model within a minute. That is no cost of the next step.
+	f.awaitVersions()
 
 	measure("list", func() {
 		for range 5 { // one takes too little time to be measured
@@ -248,6 +249,24 @@ func (f *fleet) mix() {
 	for _, m := range models {
 		if _, err := harness.CallOnce(f.b.Context(), m.Servers[0], "do_mix", m.Name); err != nil {
 			f.b.Fatal(err)
+		}
+	}
+}
+
+// awaitVersions waits until the agents have kept the first version of each model, which is no cost of the next step.
+func (f *fleet) awaitVersions() {
+	const patience = 2 * time.Minute // agents look at each model once a minute
+	for kept, progress := 0, time.Now(); kept < f.models; time.Sleep(time.Second) {
+		now := 0
+		for _, m := range f.machines {
+			entries, _ := fs.Glob(os.DirFS(m.dir), "coordination/versions/*/*.data") // the pattern is valid
+			now += len(entries)
+		}
+
+		if now > kept {
+			kept, progress = now, time.Now()
+		} else if time.Since(progress) > patience {
+			f.b.Fatalf("only %d of %d models have a version", kept, f.models)
 		}
 	}
 }
