@@ -138,13 +138,13 @@ func list(ctx context.Context, c coord.Coordinator, record wanted.Record, name s
 
 // ask adds the answers of servers and agents to observations.
 func ask(ctx context.Context, network Network, all []Observation, machines []wanted.Machine) {
-	ctx, cancel := context.WithTimeout(ctx, statusLimit)
-	defer cancel()
-	var calls sync.WaitGroup
+	calls := newPacedCalls()
 	var mu sync.Mutex // guards the answers
 	call := func(o Observation, addrs []string) {
 		for _, addr := range addrs {
 			calls.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, statusLimit)
+				defer cancel()
 				status, err := network.Status(ctx, addr, o.Cluster.Name)
 				if err != nil && ctx.Err() != nil {
 					err = fmt.Errorf("timeout after %v", statusLimit)
@@ -158,18 +158,23 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 	for _, o := range all {
 		call(o, o.addresses())
 	}
+
+	var agents sync.WaitGroup
 	children := make([][]visor.Child, len(machines))
 	for i, m := range machines {
 		if m.Stalled { // its agent would not answer
 			continue
 		}
-		calls.Go(func() {
+		agents.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, statusLimit)
+			defer cancel()
 			children[i], _ = network.Children(ctx, m.Agent) // its servers show that it does not answer
 			for _, o := range all {
 				call(o, slices.DeleteFunc(o.unregistered(children[i]), func(addr string) bool { return slices.Contains(o.addresses(), addr) }))
 			}
 		})
 	}
+	agents.Wait()
 	calls.Wait()
 
 	ofAllMachines := slices.Concat(children...)
