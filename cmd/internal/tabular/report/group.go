@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/apart"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/outliergroup"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 )
 
@@ -32,7 +32,7 @@ func (p *Report) ShowGroup(ctx context.Context, c *training.Candidate) {
 }
 
 // adviceFor returns a sentence that says how to find a group.
-func adviceFor(g *apart.Group) string {
+func adviceFor(g *outliergroup.Group) string {
 	if g.Found == 0 {
 		return "The model has learned them as usual, so no threshold finds them. To get alarms, learn without them."
 	}

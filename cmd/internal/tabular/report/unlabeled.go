@@ -6,15 +6,15 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/apart"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/outliergroup"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 )
 
 // anomalies are the oddest rows that a model has learned.
 type anomalies struct {
-	Rows    int               `json:"rows"`
-	Highest []training.OddRow `json:"highest"` // sorted by score
-	Group   *apart.Group      `json:"group,omitempty"`
+	Rows    int                 `json:"rows"`
+	Highest []training.OddRow   `json:"highest"` // sorted by score
+	Group   *outliergroup.Group `json:"group,omitempty"`
 }
 
 func (a *anomalies) write(w io.Writer) {

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/apart"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/outliergroup"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/docs"
@@ -45,12 +45,12 @@ type Candidate struct {
 	Method                 string // its name, if several are compared
 	Passes                 int    // how often it learned all rows
 	Seconds                float64
-	Rows                   int          // that a model without labels has learned
-	Oddest                 []OddRow     // of an anomaly detector, sorted by score
-	Sample                 apart.Sample // of the rows that an anomaly detector has learned
-	Learned                *score.Score // of every row before it was learned; nil for a model without labels
-	Tested                 *score.Score // of the test; nil if there is none
-	Skipped, Weightless    int          // rows without a label or an id, and with the weight 0
+	Rows                   int                 // that a model without labels has learned
+	Oddest                 []OddRow            // of an anomaly detector, sorted by score
+	Sample                 outliergroup.Sample // of the rows that an anomaly detector has learned
+	Learned                *score.Score        // of every row before it was learned; nil for a model without labels
+	Tested                 *score.Score        // of the test; nil if there is none
+	Skipped, Weightless    int                 // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable
 }

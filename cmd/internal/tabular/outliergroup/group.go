@@ -1,8 +1,9 @@
-// Package apart finds a group of rows that lie far from all others, and the threshold at which an anomaly detector reports them.
+// Package outliergroup finds a group of rows that lie far from all others, and the threshold at which an anomaly detector
+// reports them.
 //
 // A score says how rare a row is, so frequent outliers score no higher than the oddest ordinary rows. The group is therefore
 // recognized by its numbers, and only then scored.
-package apart
+package outliergroup
 
 import (
 	"math"
