@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/xuri/excelize/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // cellTag is a cell as the XML of a sheet has it. The rows that excelize streams lack its type and
@@ -43,7 +45,7 @@ func scanCells(d *xml.Decoder, visit func(cellTag) error) error {
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
-			return atLine(max(c.row, 1), err)
+			return rowdata.AtLine(max(c.row, 1), err)
 		}
 	}
 }
@@ -54,7 +56,7 @@ func (c *cellTag) enter(d *xml.Decoder, e xml.StartElement) (err error) {
 	case "row":
 		row, err := whole(e, "r")
 		if err != nil || row > excelize.TotalRows {
-			return fmt.Errorf("the file is damaged: a row has the number %q", short(attribute(e, "r")))
+			return fmt.Errorf("the file is damaged: a row has the number %q", rowdata.Short(attribute(e, "r")))
 		}
 		c.row, c.column = c.row+1, 0
 		if row != 0 {
@@ -63,7 +65,7 @@ func (c *cellTag) enter(d *xml.Decoder, e xml.StartElement) (err error) {
 	case "c":
 		*c = cellTag{row: max(c.row, 1), column: c.column + 1, typ: attribute(e, "t")}
 		if c.style, err = whole(e, "s"); err != nil {
-			return fmt.Errorf("the file is damaged: a cell has the style %q", short(attribute(e, "s")))
+			return fmt.Errorf("the file is damaged: a cell has the style %q", rowdata.Short(attribute(e, "s")))
 		}
 		if name := attribute(e, "r"); name != "" {
 			c.column, _, err = excelize.CellNameToCoordinates(name)

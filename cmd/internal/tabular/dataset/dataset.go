@@ -20,9 +20,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -56,13 +56,6 @@ func (f Format) Sparse() bool { return f == LIBSVM || f == VW }
 func (f Format) Labeled() bool { return f == FastText || f == Folders }
 
 func (f Format) hasTexts() bool { return f == Lines || f.Labeled() }
-
-// Limits of what a file can make a Reader allocate.
-const (
-	maxRecord  = 16 << 20 // bytes in a row
-	maxColumns = 1 << 20
-	maxNames   = 64 << 20 // bytes in the names of all columns
-)
 
 // Options say what is known about a file. The zero value is that nothing is.
 type Options struct {
@@ -105,36 +98,20 @@ type Options struct {
 // Completer adds values to a row that has no Plain.
 type Completer func(d *Reader, row *Row) error
 
-// Kind is what a file says about the type of a value.
-type Kind uint8
-
-// Kinds of values.
-const (
-	Unknown Kind = iota // text that may be a number, as in CSV
-	Text
-	Number
-	String // text that may look like a number, but is stored as a string
+// A Reader returns the rows of package rowdata. These aliases spare its callers a second import.
+type (
+	Row   = rowdata.Row
+	Value = rowdata.Value
+	Kind  = rowdata.Kind
 )
 
-// Value is a value in a row.
-type Value struct {
-	Text   string  // of a Number, only the digits of a long integer
-	Number float64 // if it is one
-	Column int32
-	Kind   Kind
-}
-
-// Row is a row of a file.
-type Row struct {
-	Line   int     // in which it begins, from 1
-	Values []Value // without missing ones
-	// Fields are the row as it was written. A table has one for each column, and Parquet one for each
-	// outside of lists and maps. JSON has a name and a literal for each value, and VW the tag, if any.
-	Fields []string
-	// Plain is the line of a row whose fields are simply between its separators. With Options.Lazy, Read leaves it to the
-	// caller to find the Fields of such a row, and to get its Values from Split.
-	Plain string
-}
+// Kinds of values, as in package rowdata.
+const (
+	Unknown = rowdata.Unknown
+	Text    = rowdata.Text
+	Number  = rowdata.Number
+	String  = rowdata.String
+)
 
 // Reader reads a file. It is not safe for concurrent use.
 type Reader struct {
@@ -143,11 +120,8 @@ type Reader struct {
 	spelling    cell.Spelling
 	named       bool
 	separatedBy byte
-	names       []string
-	ids         map[string]int32
-	repeated    map[string]int // how often a name has occurred again
-	bytes       int            // of the names
-	notes       notes
+	names       rowdata.Names
+	notes       rowdata.Notes
 	general     []string // notes that are not about a line
 	next        func() (Row, error)
 	complete    Completer // may be nil
@@ -175,7 +149,7 @@ func open(in *input, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, repeated: map[string]int{}}
+	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}}
 	switch magic := peekMagic(lines.text); {
 	case o.Format.hasTexts():
 	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):
@@ -208,7 +182,7 @@ func (d *Reader) openText(o Options) error {
 	case err != nil:
 		return err
 	case len(bytes.TrimSpace(start)) == 0:
-		return errEmpty
+		return rowdata.ErrEmpty
 	case isBinary(start):
 		return errBinary
 	case d.format == "":
@@ -256,16 +230,13 @@ func (d *Reader) Format() Format { return d.format }
 
 // Names returns the names of the columns that have occurred so far. They are
 // different from each other, except that a feature can have the name of the label.
-func (d *Reader) Names() []string { return d.names }
+func (d *Reader) Names() []string { return d.names.All() }
 
 // Index returns that of a name in Names.
-func (d *Reader) Index(name string) (column int32, found bool) {
-	column, found = d.ids[name]
-	return column, found
-}
+func (d *Reader) Index(name string) (column int32, found bool) { return d.names.Index(name) }
 
 // AddColumn returns the column with a name, and adds it if no row has had it. The Reader must be from OpenAll or OpenMessages.
-func (d *Reader) AddColumn(name string) (int32, error) { return d.column(name) }
+func (d *Reader) AddColumn(name string) (int32, error) { return d.names.Add(name) }
 
 // Named reports whether the names are from the file. Otherwise they are column1,
 // column2 and so on.
@@ -295,7 +266,7 @@ func (d *Reader) Notes() []string {
 	if d.chain != nil {
 		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
-	return slices.Concat(d.lines.decoder.warnings, d.general, d.vectorNotes(), d.notes.texts())
+	return slices.Concat(d.lines.decoder.warnings, d.general, d.vectorNotes(), d.notes.Texts())
 }
 
 // AddNotes adds sentences to the result of Notes.
@@ -303,30 +274,4 @@ func (d *Reader) AddNotes(notes []string) { d.general = append(d.general, notes.
 
 var errNoEnvelope = errors.New("--record is for JSON and Avro, which this file is not")
 
-var errEmpty = errors.New("the file is empty")
-
 var errBinary = errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
-
-var errColumns = fmt.Errorf("the file has more than %d columns, or their names more than %d MB", maxColumns, maxNames>>20)
-
-// column returns the column with a name, and adds it if it is new.
-func (d *Reader) column(name string) (int32, error) {
-	if id, ok := d.ids[name]; ok {
-		return id, nil
-	}
-	if len(d.names) == maxColumns || d.bytes+len(name) > maxNames {
-		return 0, errColumns
-	}
-	id := int32(len(d.names))
-	name = strings.Clone(name)
-	d.ids[name] = id
-	d.names = append(d.names, name)
-	d.bytes += len(name)
-	return id, nil
-}
-
-// atLine adds the number of a line to an error.
-func atLine(line int, err error) error { return fmt.Errorf("line %d: %w", line, err) }
-
-// short returns the start of a text, for messages.
-func short(text string) string { return strings.ToValidUTF8(text[:min(len(text), 40)], "") }

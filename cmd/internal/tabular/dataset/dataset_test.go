@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -124,7 +125,7 @@ func TestForms(t *testing.T) {
 		{with(" , "), Options{}, nil},
 		{with(":"), Options{Separator: ':'}, nil},
 		{head + "  \n" + body + ",,\n,,\n", Options{NoFields: true}, nil},
-		{head + "  \n" + body + ",,\n,,\n\n", Options{}, []string{"line 6: " + string(emptyEnd)}},
+		{head + "  \n" + body + ",,\n,,\n\n", Options{}, []string{"line 6: " + string(rowdata.EmptyEnd)}},
 		{head + strings.ReplaceAll(body, "\n", ",\n"), Options{}, nil},
 		{"Sales report\n\n" + head + body, Options{}, []string{`line 1 ("Sales report"): skipped before the table`}},
 		{"Sales, by color\nExported:,2024-05-01\n" + head + body, Options{}, []string{`line 1 ("Sales, by color"): skipped before the table; also line 2`}},
@@ -165,10 +166,10 @@ func TestUnusualValues(t *testing.T) {
 		{"n\tt\n1\tx\n2\t\"Nice\n", Options{}, "n=1 t=x\nn=2 t=\"Nice\n"},
 		{"n\tt\n1\t\"two\nlines\"\n2\tx\n", Options{}, "n=1 t=two\nlines\nn=2 t=x\n"},
 		{"n,t\n1,\"Nice\n2,x\n3,5 inches\"\n", Options{NoQuotes: true}, "n=1 t=\"Nice\nn=2 t=x\nn=3 t=5 inches\"\n"},
-		{"n,t\n1,\"Nice\n2,x\n3,y\"\n", Options{}, "n=1 t=Nice\n2,x\n3,y\n! line 2 (\"1,\\\"Nice\"): " + string(rowsInQuotes) + "\n"},
+		{"n,t\n1,\"Nice\n2,x\n3,y\"\n", Options{}, "n=1 t=Nice\n2,x\n3,y\n! line 2 (\"1,\\\"Nice\"): " + string(rowdata.RowsInQuotes) + "\n"},
 		{"\"a b\" c\n\"x y\" 1\nz 2\n", Options{}, "a b=x y c=1\na b=z c=2\n"},
-		{"a\tb\nr1\t1\tx\nr2\t2\ty\n", Options{}, "row=r1 a=1 b=x\nrow=r2 a=2 b=y\n! line 1: " + string(rowNames) + "\n"},
-		{"a,b\n1\n4,5\n6,7\n", Options{}, "a=1\na=4 b=5\na=6 b=7\n! line 2 (\"1\"): " + string(fewerFields) + "\n"},
+		{"a\tb\nr1\t1\tx\nr2\t2\ty\n", Options{}, "row=r1 a=1 b=x\nrow=r2 a=2 b=y\n! line 1: " + string(rowdata.RowNames) + "\n"},
+		{"a,b\n1\n4,5\n6,7\n", Options{}, "a=1\na=4 b=5\na=6 b=7\n! line 2 (\"1\"): " + string(rowdata.FewerFields) + "\n"},
 		{"0,1,y\n5,6,a\n7,8,a\n", Options{}, "0=5 1=6 y=a\n0=7 1=8 y=a\n"},
 		{"2024,y\n5,a\n7,a\n", Options{}, "2024=5 y=a\n2024=7 y=a\n"},
 		{"2024,b\n2023,a\n2022,a\n", Options{}, "column1=2024 column2=b\ncolumn1=2023 column2=a\ncolumn1=2022 column2=a\n"},
@@ -176,9 +177,9 @@ func TestUnusualValues(t *testing.T) {
 		{"text,Y\nhi,a\nho,b\n", Options{Names: []string{"y"}}, "text=hi Y=a\ntext=ho Y=b\n"},
 		{"#,y\n1,#a\n", Options{}, "#=1 y=#a\n"},
 		{"a,b\n", Options{}, ""},
-		{"s,s,k\nl,w,y\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 1 (\"s,s,k\"): " + string(beforeTable) + "\n"},
-		{"l,w,y\ncm,cm,kind\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 2 (\"cm,cm,kind\"): " + string(units) + "\n"},
-		{",l,y\nno,cm,-\n0,2,a\n1,4,a\n", Options{}, "column1=0 l=2 y=a\ncolumn1=1 l=4 y=a\n! line 2 (\"no,cm,-\"): " + string(units) + "\n"},
+		{"s,s,k\nl,w,y\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 1 (\"s,s,k\"): " + string(rowdata.BeforeTable) + "\n"},
+		{"l,w,y\ncm,cm,kind\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 2 (\"cm,cm,kind\"): " + string(rowdata.Units) + "\n"},
+		{",l,y\nno,cm,-\n0,2,a\n1,4,a\n", Options{}, "column1=0 l=2 y=a\ncolumn1=1 l=4 y=a\n! line 2 (\"no,cm,-\"): " + string(rowdata.Units) + "\n"},
 		{"l,w,y\n-,-,b\n1,2,a\n3,4,a\n", Options{}, "l=- w=- y=b\nl=1 w=2 y=a\nl=3 w=4 y=a\n"},
 		{"name,number\npadded\x00,1000000\n", Options{}, "name=padded\x00 number=1000000\n"},
 		{"n,y\n-999.0,NA\n", Options{Missing: []string{"-999"}}, "y=NA\n"},
@@ -242,11 +243,11 @@ func TestErrors(t *testing.T) {
 	for _, test := range []struct{ name, text, want string }{
 		{"x.csv", " \n", "the file is empty"},
 		{"x.xls", "\xd0\xcf\x11\xe0\x00", "the file is not text; save spreadsheets as xlsx or CSV, and extract archives first"},
-		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", maxRecord/1000), "line 2: " + errOpenQuote.Error() + skip},
+		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", rowdata.MaxRecord/1000), "line 2: " + errOpenQuote.Error() + skip},
 		{"x.csv", "a,b\n1,x\n2,\"y\n3,z\n4,\"w\"\n", "line 3: " + errOpenQuote.Error() + skip},
 		{"x.csv", "a,b\n1,x\n\n2,y,z\n3,x\n", "line 4: there are 3 fields, but the table has 2 columns. A value with ',' needs quotes; --separator sets another separator" + skip},
-		{"x.vw", "1 |a " + strings.Repeat("x", 2*maxRecord), "line 1: a row has more than 16 MB"},
-		{"x.json", `{} {"a": "` + strings.Repeat("x", maxRecord), "line 1: a row has more than 16 MB"},
+		{"x.vw", "1 |a " + strings.Repeat("x", 2*rowdata.MaxRecord), "line 1: a row has more than 16 MB"},
+		{"x.json", `{} {"a": "` + strings.Repeat("x", rowdata.MaxRecord), "line 1: a row has more than 16 MB"},
 		{"x.json", "{\"a\":\n1}\n{\"a\": x}\n", "line 3: not JSON: invalid character 'x' looking for beginning of value"},
 		{"x.json", "{\"a\": \"x}\n{\"a\": \"y\"}\n", "line 1: not JSON: a string has no end"},
 		{"x.json", "[{\"a\": 1},\n", "line 2: not JSON: the file ends too early"},
@@ -273,15 +274,15 @@ func TestTooManyColumns(t *testing.T) {
 	need.CI(t)
 	need.Sequential(t)
 	var b strings.Builder
-	for i := range maxColumns + 1 {
+	for i := range rowdata.MaxColumns + 1 {
 		if i%100000 == 0 {
 			b.WriteString("\n1")
 		}
 		fmt.Fprintf(&b, " %d:1", i)
 	}
-	for format, text := range map[Format]string{LIBSVM: b.String(), CSV: strings.Repeat("a,", maxColumns) + "\n1,2\n"} {
-		if _, err := render(strings.NewReader(text), Options{Format: format, Header: "yes"}); !errors.Is(err, errColumns) {
-			t.Errorf("%s: %v, want %v", format, err, errColumns)
+	for format, text := range map[Format]string{LIBSVM: b.String(), CSV: strings.Repeat("a,", rowdata.MaxColumns) + "\n1,2\n"} {
+		if _, err := render(strings.NewReader(text), Options{Format: format, Header: "yes"}); !errors.Is(err, rowdata.ErrColumns) {
+			t.Errorf("%s: %v, want %v", format, err, rowdata.ErrColumns)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // decoding is how the lines of a file become UTF-8. With the zero value, invalid ones are taken for Windows-1252.
@@ -107,7 +109,7 @@ func (d *decoder) convert(text string, line int) string {
 	d.examineAhead(text + "\n")
 	converted := d.apply(text)
 	if (d.transcoded || converted != text) && strings.Contains(converted, replacement) {
-		d.reader.notes.add(undecodable, line, "")
+		d.reader.notes.Add(rowdata.Undecodable, line, "")
 	}
 	return converted
 }
@@ -140,7 +142,7 @@ func (c choice) describe(sample string, stray bool) string {
 // excerpt returns a short part of a value, from the first word that is not in ASCII.
 func excerpt(value string) string {
 	foreign := strings.IndexFunc(value, func(r rune) bool { return r >= utf8.RuneSelf })
-	return short(value[strings.LastIndexByte(value[:max(foreign, 0)], ' ')+1:])
+	return rowdata.Short(value[strings.LastIndexByte(value[:max(foreign, 0)], ' ')+1:])
 }
 
 // endsWithTrailByte reports whether the last byte of a text that has just been read is the second one of a character.

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/text/encoding/traditionalchinese"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // Encoding chooses the encodings of the text files of one command. They share it, so that a file with little
@@ -84,7 +86,7 @@ func EncodingNamed(name string) (*Encoding, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("%w %q; examples are utf-8, shift_jis, euc-jp, gbk and windows-1250", ErrUnknownEncoding, short(name))
+	return nil, fmt.Errorf("%w %q; examples are utf-8, shift_jis, euc-jp, gbk and windows-1250", ErrUnknownEncoding, rowdata.Short(name))
 }
 
 // choice is the charset in which a file is read.

@@ -6,13 +6,15 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 func encoded(t *testing.T, c *charset, text string) string {
 	t.Helper()
 	raw, err := c.NewEncoder().String(text)
 	if err != nil {
-		t.Fatalf("%q in %s: %v", short(text), c.name, err)
+		t.Fatalf("%q in %s: %v", rowdata.Short(text), c.name, err)
 	}
 	return raw
 }
@@ -63,7 +65,7 @@ func TestJapaneseFiles(t *testing.T) {
 		for _, c := range []*charset{shiftJIS, eucJP} {
 			notes := readsAs(t, encoded(t, c, text), text, Options{})
 			if !strings.Contains(notes, "read as "+c.name) || strings.Count(notes, "\n") != 1 {
-				t.Errorf("%q in %s has the notes %q", short(text), c.name, notes)
+				t.Errorf("%q in %s has the notes %q", rowdata.Short(text), c.name, notes)
 			}
 		}
 	}
@@ -76,12 +78,12 @@ func TestGuessesAreNamed(t *testing.T) {
 		{"a,n\n5 \x80,1\n", "a,n\n5 €,1\n", "Windows-1252"},
 		{"a,n\n東京,1\np\xeache,2\né,3\n", "a,n\n東京,1\npêche,2\né,3\n", "some lines are not in UTF-8, and are read as Windows-1252"},
 		{"a,n\ncafé,1\n\x93\x8c\x8b\x9e,2\né,3\n", "a,n\ncafé,1\n東京,2\né,3\n", "some lines are not in UTF-8, and are read as Shift-JIS"},
-		{"a,n\nx\x81,1\n", "a,n\nx\ufffd,1\n", "line 2: " + string(undecodable)},
+		{"a,n\nx\x81,1\n", "a,n\nx\ufffd,1\n", "line 2: " + string(rowdata.Undecodable)},
 		{long, long, ""},
 	} {
 		notes := readsAs(t, test.file, test.text, Options{})
 		if !strings.Contains(notes, test.note) || test.note == "" && notes != "" {
-			t.Errorf("%q has the notes %q, want %q", short(test.text), notes, test.note)
+			t.Errorf("%q has the notes %q, want %q", rowdata.Short(test.text), notes, test.note)
 		}
 	}
 }

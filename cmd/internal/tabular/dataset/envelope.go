@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // ErrNoRow is the error for an envelope that has null in place of its row, as for a deletion in a database's changes.
@@ -73,11 +75,11 @@ func (o *objects) unwrap(object []byte) ([]byte, error) {
 	case !found && o.record.Optional:
 		return o.convert(object, object, ""), nil
 	case !found:
-		return nil, fmt.Errorf("the record has no member %q, which --record names", short(o.record.Path))
+		return nil, fmt.Errorf("the record has no member %q, which --record names", rowdata.Short(o.record.Path))
 	case object[at.Start] == 'n':
 		return nil, ErrNoRow
 	case object[at.Start] != '{':
-		return nil, fmt.Errorf("the member %q, which --record names, is not an object", short(o.record.Path))
+		return nil, fmt.Errorf("the member %q, which --record names, is not an object", rowdata.Short(o.record.Path))
 	}
 	return o.convert(object, object[at.Start:at.End], o.record.Path), nil
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // A first row with a gap is a header that leaves a column unnamed, or data with a missing value. If names are numbers, no single
@@ -15,15 +17,15 @@ import (
 const convincingBits = 2.5
 
 // weighsAsHeader reports whether fields with a gap are more likely names than values.
-func weighsAsHeader(fields []string, rows []record) bool {
+func weighsAsHeader(fields []string, rows []rowdata.Record) bool {
 	return gapEvidence(fields, rows)+contrastEvidence(fields, rows)+seriesEvidence(fields, rows) >= convincingBits
 }
 
 // gapEvidence weighs the place of the gap. pandas and R leave it above the index.
-func gapEvidence(fields []string, rows []record) float64 {
+func gapEvidence(fields []string, rows []rowdata.Record) float64 {
 	index := profileOf(rows, 0, fields)
 	switch {
-	case isFilled(fields[0]) || index.numbers+index.texts < len(rows):
+	case rowdata.IsFilled(fields[0]) || index.numbers+index.texts < len(rows):
 		return -6
 	case countsFromZero(rows) || labelsBothAxes(fields, rows):
 		return math.Inf(1)
@@ -34,16 +36,16 @@ func gapEvidence(fields []string, rows []record) float64 {
 }
 
 // countsFromZero reports whether the first column begins to rise from 0, which leaves no number for an earlier row.
-func countsFromZero(rows []record) bool {
+func countsFromZero(rows []rowdata.Record) bool {
 	var index []float64
 	for _, x := range rows[:min(len(rows), enoughRows)] {
-		index = append(index, numbersAt(x.fields, []int{0})...)
+		index = append(index, numbersAt(x.Fields, []int{0})...)
 	}
 	return len(index) > 1 && index[0] == 0 && ascend(index)
 }
 
 // labelsBothAxes reports whether the first column repeats the fields, as in a matrix of correlations.
-func labelsBothAxes(fields []string, rows []record) bool {
+func labelsBothAxes(fields []string, rows []rowdata.Record) bool {
 	names := fields[1:]
 	n := min(len(names), len(rows))
 	for i, name := range names[:n] {
@@ -55,7 +57,7 @@ func labelsBothAxes(fields []string, rows []record) bool {
 }
 
 // contrastEvidence weighs how each field compares with the values below it, and with the other fields.
-func contrastEvidence(fields []string, rows []record) float64 {
+func contrastEvidence(fields []string, rows []rowdata.Record) float64 {
 	const (
 		repeatedName = -6
 		mostOddities = 6 // The numbers of one row are often unusual together, as totals are.
@@ -174,7 +176,7 @@ var seriesPatterns = []struct {
 }
 
 // seriesEvidence weighs the patterns that the numbers among the fields follow.
-func seriesEvidence(fields []string, rows []record) (bits float64) {
+func seriesEvidence(fields []string, rows []rowdata.Record) (bits float64) {
 	var columns []int
 	for i, field := range fields {
 		if _, ok := plainNumber(field); ok {
@@ -190,7 +192,7 @@ func seriesEvidence(fields []string, rows []record) (bits float64) {
 
 		fitting := 0.0
 		for _, x := range rows {
-			if pattern.fits(numbersAt(x.fields, columns)) {
+			if pattern.fits(numbersAt(x.Fields, columns)) {
 				fitting++
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
 )
 
@@ -56,7 +57,7 @@ func (f *Fallback) Accept(d *Reader) {
 	switch {
 	case f.format == FastText || f.format == Folders && !d.named:
 		d.general = append(d.general, "the input is read as a table. "+f.advice())
-	case f.format == Lines && !d.named && d.separatedBy != 0 && len(d.names) > 1:
+	case f.format == Lines && !d.named && d.separatedBy != 0 && d.names.Len() > 1:
 		mark := map[byte]string{',': "commas", ';': "semicolons", '|': "bars", '\t': "tabs", ' ': "spaces"}[d.separatedBy]
 		d.general = append(d.general, fmt.Sprintf("the lines are cut at their %s, so the model gets only a part of each. %s", mark, f.advice()))
 	}
@@ -126,7 +127,7 @@ func firstLines(sample *lines) (all []string) {
 		if err != nil {
 			break // the text is read again, with errors
 		}
-		if isFilled(line) {
+		if rowdata.IsFilled(line) {
 			all = append(all, line)
 		}
 	}

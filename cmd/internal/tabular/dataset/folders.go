@@ -107,8 +107,8 @@ func (n *commonNotes) take(path string, r *Reader) {
 	for _, text := range r.general {
 		n.add(text, path, text)
 	}
-	for i, text := range r.notes.texts() {
-		n.add(string(r.notes[i].remark), path, text)
+	for i, text := range r.notes.Texts() {
+		n.add(string(r.notes[i].Remark), path, text)
 	}
 	r.lines.decoder.warnings, r.general, r.notes = nil, nil, nil
 }

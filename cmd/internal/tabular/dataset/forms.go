@@ -3,6 +3,8 @@ package dataset
 import (
 	"encoding/base64"
 	"strconv"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // Forms describes the values that a model has learned. Releases before 1.6.0 have taught it the logical types as they
@@ -33,7 +35,7 @@ func (f *Forms) raw(column string, m meaning) bool {
 	case pointInTime:
 		return f.RawTimes || isNumber
 	case sinceMidnight:
-		return f.RawTimes || largest > secondsPerDay
+		return f.RawTimes || largest > rowdata.SecondsPerDay
 	default:
 		return isText && !isNumber && isBase64(text)
 	}

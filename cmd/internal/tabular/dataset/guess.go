@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 var extensions = map[string]Format{
@@ -75,7 +77,7 @@ func guessFormat(name string, start *lines) Format {
 		switch line = strings.TrimSpace(line); {
 		case err != nil:
 			return CSV
-		case line == "" || isComment(line) || svmLabel.MatchString(line):
+		case line == "" || rowdata.IsComment(line) || svmLabel.MatchString(line):
 		case line[0] == '{' || line[0] == '[':
 			return JSON
 		case svmLine.MatchString(line):
@@ -88,22 +90,18 @@ func guessFormat(name string, start *lines) Format {
 	}
 }
 
-// separators are the characters that can separate fields, the least frequent ones
-// in other text first.
-const separators = "\t;|, "
-
 // guessSeparator returns the separator that divides the first lines into the same
 // number of fields. With decimal commas, several do: the rarer one is right.
 func guessSeparator(r records, start []byte) byte {
 	best, top := byte(','), 0.0
-	for _, r.separator = range []byte(separators) {
+	for _, r.separator = range []byte(rowdata.Separators) {
 		all := r.sample(start)
 		if r.separator != ' ' {
 			all = afterPreamble(all)
 		}
 		width, same := usualWidth(all), 0
 		for _, x := range all {
-			if width > 1 && len(x.fields) == width {
+			if width > 1 && len(x.Fields) == width {
 				same++
 			}
 		}
@@ -117,21 +115,21 @@ func guessSeparator(r records, start []byte) byte {
 
 // afterPreamble returns the last records if they are a table with a header, below a text with at least as
 // many lines, all of which have fewer fields. Otherwise it returns all records.
-func afterPreamble(all []record) []record {
+func afterPreamble(all []rowdata.Record) []rowdata.Record {
 	const minWidth, minRecords = 3, 3
 	if len(all) == 0 {
 		return all
 	}
 
-	width := len(all[len(all)-1].fields)
-	start := slices.IndexFunc(all, func(x record) bool { return len(x.fields) >= width })
+	width := len(all[len(all)-1].Fields)
+	start := slices.IndexFunc(all, func(x rowdata.Record) bool { return len(x.Fields) >= width })
 	table := all[start:]
 	if width < minWidth || len(table) < minRecords || len(table) > start {
 		return all
 	}
 
-	ragged := slices.ContainsFunc(table, func(x record) bool { return len(x.fields) != width })
-	header, rows := table[0].fields, table[1:]
+	ragged := slices.ContainsFunc(table, func(x rowdata.Record) bool { return len(x.Fields) != width })
+	header, rows := table[0].Fields, table[1:]
 	if ragged || usualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, nil) {
 		return all
 	}
@@ -139,10 +137,10 @@ func afterPreamble(all []record) []record {
 }
 
 // usualWidth returns the most frequent number of fields, and of several the largest.
-func usualWidth(all []record) (width int) {
+func usualWidth(all []rowdata.Record) (width int) {
 	counts := map[int]int{}
 	for _, x := range all {
-		n := len(x.fields)
+		n := len(x.Fields)
 		if counts[n]++; n > 0 && (width == 0 || counts[n] > counts[width] || counts[n] == counts[width] && n > width) {
 			width = n
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -65,9 +66,9 @@ func (o *objects) next() (Row, error) {
 			return row, err
 		case errors.Is(bad.error, ErrNoRow):
 		case ok && o.lenient:
-			o.notes.add(malformed, o.line, string(bytes.TrimSpace(bad.text)))
+			o.notes.Add(rowdata.Malformed, o.line, string(bytes.TrimSpace(bad.text)))
 		default:
-			return Row{}, atLine(o.line, err)
+			return Row{}, rowdata.AtLine(o.line, err)
 		}
 	}
 }
@@ -108,7 +109,7 @@ func (o *objects) decoded() (row Row, err error) {
 // read makes the rows of the next value pending.
 func (o *objects) read() (err error) {
 	var one []byte
-	if one, o.line, err = o.values.next(); errors.Is(err, errLong) && !o.started {
+	if one, o.line, err = o.values.next(); errors.Is(err, rowdata.ErrLong) && !o.started {
 		return fmt.Errorf(`%w. If this is a whole table, save it with an object in each line (pandas: orient="records", lines=True)`, err)
 	} else if err != nil {
 		return err
@@ -126,7 +127,7 @@ func (o *objects) read() (err error) {
 		if rows, among := tableRows(one, o.known); len(rows) > 0 && o.values.ended() {
 			o.pending = rows
 			if among != "" {
-				o.general = append(o.general, fmt.Sprintf("the rows are the objects in %q; the members beside it were skipped", short(among)))
+				o.general = append(o.general, fmt.Sprintf("the rows are the objects in %q; the members beside it were skipped", rowdata.Short(among)))
 			}
 		}
 	}
@@ -189,7 +190,7 @@ func (o *objects) valuesOf(object []byte) ([]Value, error) {
 
 // set adds a value to a row, or replaces that of a repeated name.
 func (o *objects) set(row []Value, v Value) []Value {
-	o.places = append(o.places, make([]int, len(o.names)-len(o.places))...)
+	o.places = append(o.places, make([]int, o.names.Len()-len(o.places))...)
 	if i := o.places[v.Column]; i < len(row) && row[i].Column == v.Column {
 		row[i] = v
 		return row
@@ -202,10 +203,10 @@ func (o *objects) set(row []Value, v Value) []Value {
 func (o *objects) columnAt(place int, key []byte) (id int32, err error) {
 	if place == len(o.order) {
 		o.order = append(o.order, 0)
-	} else if id = o.order[place]; o.names[id] == string(key) {
+	} else if id = o.order[place]; o.names.All()[id] == string(key) {
 		return id, nil
 	}
-	o.order[place], err = o.column(string(key))
+	o.order[place], err = o.names.Add(string(key))
 	return o.order[place], err
 }
 

@@ -3,11 +3,13 @@ package dataset
 import (
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // namesLabel reports whether fields are a header such as "text,spam", in which the name of the label's column is also one
 // of its values. That name proves nothing, so all other fields must look like names.
-func namesLabel(fields []string, rows []record, o Options) bool {
+func namesLabel(fields []string, rows []rowdata.Record, o Options) bool {
 	// If further names are known, from a model or an earlier file, a header would have these.
 	knowsOthers := slices.ContainsFunc(o.Names, func(name string) bool { return name != o.Label })
 	if o.Label == "" || isNumber(o.Label) || knowsOthers {
@@ -15,12 +17,12 @@ func namesLabel(fields []string, rows []record, o Options) bool {
 	}
 
 	label := slices.IndexFunc(fields, func(field string) bool { return strings.EqualFold(strings.TrimSpace(field), o.Label) })
-	if label < 0 || filled(fields) < 2 {
+	if label < 0 || rowdata.CountFilled(fields) < 2 {
 		return false
 	}
 
 	for i, field := range fields {
-		if i != label && isFilled(field) && !profileOf(rows, i, fields).couldBeNamed(strings.TrimSpace(field)) {
+		if i != label && rowdata.IsFilled(field) && !profileOf(rows, i, fields).couldBeNamed(strings.TrimSpace(field)) {
 			return false
 		}
 	}

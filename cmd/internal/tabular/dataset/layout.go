@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -19,7 +20,7 @@ type layout struct {
 }
 
 // guessLayout returns the layout of a table with these first records, most of which have width fields.
-func guessLayout(all []record, width int, o Options) layout {
+func guessLayout(all []rowdata.Record, width int, o Options) layout {
 	l := layout{width: width}
 	for o.Skip == 0 && l.skipped+1 < len(all) && isTitle(all[l.skipped:], width, o) {
 		l.skipped++
@@ -28,8 +29,8 @@ func guessLayout(all []record, width int, o Options) layout {
 	if len(all) == 0 || o.Header == "no" {
 		return l
 	}
-	first, rows := all[0].fields, all[1:]
-	if o.Header == "yes" || !isComment(all[0].text) || len(first) == width {
+	first, rows := all[0].Fields, all[1:]
+	if o.Header == "yes" || !rowdata.IsComment(all[0].Text) || len(first) == width {
 		l.rowNames = hasRowNames(all, width)
 	}
 	if l.rowNames {
@@ -46,13 +47,13 @@ func guessLayout(all []record, width int, o Options) layout {
 	l.header, l.width = 1, len(first)
 
 	// The weather agency of Japan has stations above quantities. Either row can name the columns.
-	hasKnown := func(x record) bool { return hasKnownName(x.fields, rows[further:], o.Names) }
+	hasKnown := func(x rowdata.Record) bool { return hasKnownName(x.Fields, rows[further:], o.Names) }
 	if i := slices.IndexFunc(all[:1+further], hasKnown); i > 0 && !l.rowNames {
 		l.skipped += i
 		further -= i
 		rows = rows[i:]
 	}
-	if len(rows) > 0 && areUnits(rows[0].fields, rows[1:]) {
+	if len(rows) > 0 && areUnits(rows[0].Fields, rows[1:]) {
 		l.units = 1
 	}
 	l.further = max(further-l.units, 0)
@@ -60,30 +61,30 @@ func guessLayout(all []record, width int, o Options) layout {
 }
 
 // isTitle reports whether the first record is text above the table, or names groups of its columns.
-func isTitle(all []record, width int, o Options) bool {
+func isTitle(all []rowdata.Record, width int, o Options) bool {
 	first := all[0]
-	if first.broken != nil {
+	if first.Broken != nil {
 		return false
 	}
-	if len(first.fields) != width && isComment(first.text) {
+	if len(first.Fields) != width && rowdata.IsComment(first.Text) {
 		return true
 	}
 	if describesLogger(all, o) {
 		return true
 	}
-	if len(first.fields) == width && filled(first.fields) == width {
-		return o.Header != "no" && namesGroups(first.fields, all[1].fields, all[2:], o.Names)
+	if len(first.Fields) == width && rowdata.CountFilled(first.Fields) == width {
+		return o.Header != "no" && namesGroups(first.Fields, all[1].Fields, all[2:], o.Names)
 	}
-	if len(first.fields) > width && !isHeaderBelow(all, width, o) {
+	if len(first.Fields) > width && !isHeaderBelow(all, width, o) {
 		return false
 	}
-	lone := width > 2 && filled(first.fields) == 1 && !isNumber(first.fields[0])
-	return lone && len(first.fields) < width || isHeaderBelow(all, width, o)
+	lone := width > 2 && rowdata.CountFilled(first.Fields) == 1 && !isNumber(first.Fields[0])
+	return lone && len(first.Fields) < width || isHeaderBelow(all, width, o)
 }
 
 // describesLogger reports whether the first record is the one above the names in Campbell Scientific's format TOA5.
-func describesLogger(all []record, o Options) bool {
-	first := all[0].fields
+func describesLogger(all []rowdata.Record, o Options) bool {
+	first := all[0].Fields
 	if len(first) == 0 || first[0] != "TOA5" || o.Header == "no" {
 		return false
 	}
@@ -91,7 +92,7 @@ func describesLogger(all []record, o Options) bool {
 }
 
 // namesGroups reports whether the first of two rows of names has those of groups of columns.
-func namesGroups(first, second []string, rows []record, known []string) bool {
+func namesGroups(first, second []string, rows []rowdata.Record, known []string) bool {
 	repeats := func(fields []string) bool { return len(slices.Compact(slices.Clone(fields))) < len(fields) }
 	return len(first) == len(second) && !slices.Equal(first, second) && areUnits(second, rows) &&
 		(repeats(first) && !repeats(second) || hasKnownName(second, rows, known) && !hasKnownName(first, rows, known))
@@ -100,51 +101,51 @@ func namesGroups(first, second []string, rows []record, known []string) bool {
 // isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
 // after the first record, and is certainly a header. It need not have those of columns that most records
 // leave empty, such as a margin or one with a remark.
-func isHeaderBelow(all []record, width int, o Options) bool {
+func isHeaderBelow(all []rowdata.Record, width int, o Options) bool {
 	counts := make([]int, width)
 	for _, x := range all {
-		for i, field := range x.fields[:min(len(x.fields), width)] {
-			if isFilled(field) {
+		for i, field := range x.Fields[:min(len(x.Fields), width)] {
+			if rowdata.IsFilled(field) {
 				counts[i]++
 			}
 		}
 	}
-	complete := func(x record, least int) bool {
-		for i := 1; i < len(x.fields); i++ {
-			if !isFilled(x.fields[i]) && counts[i] >= least {
+	complete := func(x rowdata.Record, least int) bool {
+		for i := 1; i < len(x.Fields); i++ {
+			if !rowdata.IsFilled(x.Fields[i]) && counts[i] >= least {
 				return false
 			}
 		}
-		return !(isComment(x.text) && filled(x.fields) == 1)
+		return !(rowdata.IsComment(x.Text) && rowdata.CountFilled(x.Fields) == 1)
 	}
 	return o.Header != "no" && slices.ContainsFunc([]int{0, len(all)/2 + 1}, func(least int) bool {
-		i := slices.IndexFunc(all, func(x record) bool { return len(x.fields) == width && complete(x, least) })
+		i := slices.IndexFunc(all, func(x rowdata.Record) bool { return len(x.Fields) == width && complete(x, least) })
 		if i <= 0 {
 			return false
 		}
-		header, rows := all[i].fields, all[i+1:]
+		header, rows := all[i].Fields, all[i+1:]
 		if isProbableHeader(header, rows, o.Names) {
 			return true
 		}
 
 		// A single value above a wider table is probably a title, so less evidence of a header is enough.
-		belowTitle := filled(all[0].fields) == 1 && width > 1
+		belowTitle := rowdata.CountFilled(all[0].Fields) == 1 && width > 1
 		namesAllColumns := namesNumbers(header, rows) && namesTexts(header, rows)
 		return namesAllColumns || belowTitle && isHeader(header, rows, nil)
 	})
 }
 
 // hasRowNames reports whether each row begins with a name of its own that the header lacks, as R writes it.
-func hasRowNames(all []record, width int) bool {
+func hasRowNames(all []rowdata.Record, width int) bool {
 	seen := map[string]bool{}
 	for _, x := range all[1:] {
-		if len(x.fields) != width || width == 0 || seen[x.fields[0]] {
+		if len(x.Fields) != width || width == 0 || seen[x.Fields[0]] {
 			return false
 		}
-		seen[x.fields[0]] = true
+		seen[x.Fields[0]] = true
 	}
-	last := func(x record) bool { return strings.TrimSpace(x.fields[width-1]) != "" }
-	return len(all[0].fields) == width-1 && slices.ContainsFunc(all[1:], last)
+	last := func(x rowdata.Record) bool { return strings.TrimSpace(x.Fields[width-1]) != "" }
+	return len(all[0].Fields) == width-1 && slices.ContainsFunc(all[1:], last)
 }
 
 // profile is what some rows have in a column, apart from missing values.
@@ -153,13 +154,13 @@ type profile struct {
 	seen           map[string]bool
 }
 
-func profileOf(rows []record, column int, header []string) profile {
+func profileOf(rows []rowdata.Record, column int, header []string) profile {
 	p := profile{seen: map[string]bool{}}
 	for _, x := range rows {
-		if column >= len(x.fields) || slices.Equal(x.fields, header) {
+		if column >= len(x.Fields) || slices.Equal(x.Fields, header) {
 			continue
 		}
-		switch field := strings.TrimSpace(x.fields[column]); {
+		switch field := strings.TrimSpace(x.Fields[column]); {
 		case isMissing(field):
 			continue
 		case isNumber(field):
@@ -167,7 +168,7 @@ func profileOf(rows []record, column int, header []string) profile {
 		default:
 			p.texts++
 		}
-		p.seen[strings.TrimSpace(x.fields[column])] = true
+		p.seen[strings.TrimSpace(x.Fields[column])] = true
 	}
 	return p
 }
@@ -179,7 +180,7 @@ func (p profile) repeats() bool { return len(p.seen) < p.numbers+p.texts }
 
 // isHeader reports whether fields are the names of the columns of some rows: they are texts where the
 // rows have numbers, or do not occur again although other values do.
-func isHeader(fields []string, rows []record, known []string) bool {
+func isHeader(fields []string, rows []rowdata.Record, known []string) bool {
 	if isProbableHeader(fields, rows, known) {
 		return true
 	}
@@ -202,15 +203,15 @@ func isHeader(fields []string, rows []record, known []string) bool {
 }
 
 // firstOf returns the field of the first row in a column.
-func firstOf(rows []record, column int) string {
-	if column >= len(rows[0].fields) {
+func firstOf(rows []rowdata.Record, column int) string {
+	if column >= len(rows[0].Fields) {
 		return ""
 	}
-	return strings.TrimSpace(rows[0].fields[column])
+	return strings.TrimSpace(rows[0].Fields[column])
 }
 
 // hasKnownName reports whether a field is one of some names, and no value of its column.
-func hasKnownName(fields []string, rows []record, names []string) bool {
+func hasKnownName(fields []string, rows []rowdata.Record, names []string) bool {
 	known := make(map[string]bool, len(names))
 	for _, name := range names {
 		known[strings.ToLower(name)] = name != ""
@@ -224,7 +225,7 @@ func hasKnownName(fields []string, rows []record, names []string) bool {
 }
 
 // namesNumbers reports whether there are columns of numbers, and the fields have a text for each.
-func namesNumbers(fields []string, rows []record) bool {
+func namesNumbers(fields []string, rows []rowdata.Record) bool {
 	found := false
 	for i, field := range fields {
 		if profileOf(rows, i, fields).numeric() {
@@ -238,7 +239,7 @@ func namesNumbers(fields []string, rows []record) bool {
 }
 
 // namesTexts reports whether a field for a column of texts has more than a dash or a remark in brackets.
-func namesTexts(fields []string, rows []record) bool {
+func namesTexts(fields []string, rows []rowdata.Record) bool {
 	for i, field := range fields {
 		if field = strings.TrimSpace(field); !profileOf(rows, i, fields).numeric() && !isMissing(field) && !strings.ContainsAny(field[:1], "([") {
 			return true
@@ -249,7 +250,7 @@ func namesTexts(fields []string, rows []record) bool {
 
 // areUnits reports whether fields are texts for the columns of numbers, and no values of the others.
 // A row with one unreadable number, or with placeholders for numbers, and a new text is a row of data.
-func areUnits(fields []string, rows []record) bool {
+func areUnits(fields []string, rows []rowdata.Record) bool {
 	numeric := 0
 	for i, field := range fields {
 		if p := profileOf(rows, i, fields); p.numeric() {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -49,14 +50,14 @@ func listRow(first, other any, n int) parquet.Row {
 
 func TestALongListIsRefusedEarly(t *testing.T) {
 	need.Sequential(t)
-	long, short := listRow(1.0, 0.0, maxColumns+1), listRow(1.0, 0.0, 1)
+	long, short := listRow(1.0, 0.0, rowdata.MaxColumns+1), listRow(1.0, 0.0, 1)
 	for proof, rows := range map[string][]parquet.Row{"statistics": {long}, "page": {long, short}} {
 		d, err := Open(t.Context(), listFile(t, parquet.Leaf(parquet.DoubleType), rows), Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		if _, err := d.Read(); !errors.Is(err, errColumns) || len(d.Names()) > 0 {
+		if _, err := d.Read(); !errors.Is(err, rowdata.ErrColumns) || len(d.Names()) > 0 {
 			t.Errorf("%s: got %v after %d columns", proof, err, len(d.Names()))
 		}
 	}
@@ -65,7 +66,7 @@ func TestALongListIsRefusedEarly(t *testing.T) {
 func TestMissingElementsAreNoColumns(t *testing.T) {
 	need.Sequential(t)
 	for _, missing := range []any{nil, math.NaN()} {
-		file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, missing, maxColumns+1)})
+		file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, missing, rowdata.MaxColumns+1)})
 		expect(t, file, Options{}, "v[0]:1\n")
 	}
 }

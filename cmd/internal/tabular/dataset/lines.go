@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 const (
@@ -17,8 +19,6 @@ const (
 	// samplePause is how long to wait for them once two lines have arrived through a pipe.
 	samplePause = 500 * time.Millisecond
 )
-
-var errLong = fmt.Errorf("a row has more than %d MB", maxRecord>>20)
 
 // lines reads a text line by line.
 type lines struct {
@@ -130,7 +130,7 @@ func (l *lines) await(limit time.Duration) bool {
 	}
 	for end := time.Now().Add(limit); ; {
 		text, _ := l.text.Peek(l.text.Buffered())
-		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, separators+"\r\n"), l.end) >= 0 {
+		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, rowdata.Separators+"\r\n"), l.end) >= 0 {
 			return true
 		}
 		if !l.input.ready(time.Until(end)) {
@@ -153,8 +153,8 @@ func (l *lines) read() (string, error) {
 	var long []byte
 	line, err := l.text.ReadSlice(l.end)
 	for ; errors.Is(err, bufio.ErrBufferFull); line, err = l.text.ReadSlice(l.end) {
-		if long = append(long, line...); len(long) > maxRecord {
-			return "", atLine(l.number+1, errLong)
+		if long = append(long, line...); len(long) > rowdata.MaxRecord {
+			return "", rowdata.AtLine(l.number+1, rowdata.ErrLong)
 		}
 	}
 	if long != nil {
@@ -218,9 +218,4 @@ func (l *lines) unread(all []string) {
 		l.again = append(l.again, line)
 	}
 	l.number -= len(all)
-}
-
-// isComment reports whether a line is a comment, or the fence of a block in Markdown.
-func isComment(line string) bool {
-	return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, "```")
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // This file converts the logical types of Kafka Connect and Debezium. They get the same forms as those of Avro:
@@ -65,7 +67,7 @@ func fixedDecimal(value, scale string) string {
 	if err != nil || places < -maxConnectDecimal || places > maxConnectDecimal {
 		return value
 	}
-	return shiftPoint(signedInteger(raw), places)
+	return shiftPoint(rowdata.SignedInteger(raw), places)
 }
 
 // variableDecimal converts a struct with a decimal and its scale.
@@ -113,7 +115,7 @@ func sinceEpoch(toTime func(int64) time.Time) jsonConverter {
 	}
 }
 
-func unixDay(days int64) time.Time { return time.Unix(days*secondsPerDay, 0) }
+func unixDay(days int64) time.Time { return time.Unix(days*rowdata.SecondsPerDay, 0) }
 
 // Conversion says which parts of a JSON value have logical types. It is nil if none has.
 type Conversion struct {

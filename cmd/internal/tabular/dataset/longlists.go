@@ -5,6 +5,8 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // This file finds the lists of a Parquet file that are too long before any of their pages is decoded. Where the metadata
@@ -18,7 +20,7 @@ func (l *leaf) exceedsColumns(stored parquet.ColumnChunk, meta *format.ColumnMet
 	}
 
 	perRow := (meta.NumValues - meta.Statistics.NullCount) / rows
-	return perRow > maxColumns && l.usesAllValues(stored, meta)
+	return perRow > rowdata.MaxColumns && l.usesAllValues(stored, meta)
 }
 
 // isPlainList reports whether the values of a row are read, and all have different names. The keys of a map and the indices

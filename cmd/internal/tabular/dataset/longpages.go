@@ -4,6 +4,8 @@ import (
 	"bytes"
 
 	"github.com/parquet-go/parquet-go"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // This file finds the lists of a Parquet file that are too long in its pages. Counting their elements needs no further
@@ -26,7 +28,7 @@ func (p checkedPages) ReadPage() (parquet.Page, error) {
 	page, err := p.Pages.ReadPage()
 	if err == nil && hasLongRow(page.RepetitionLevels()) && hasTooManyColumns(page.Values(), p.convert) {
 		parquet.Release(page)
-		return nil, errColumns
+		return nil, rowdata.ErrColumns
 	}
 	return page, err
 }
@@ -34,7 +36,7 @@ func (p checkedPages) ReadPage() (parquet.Page, error) {
 // hasLongRow reports whether a row has more than maxColumns elements, including missing ones. Each row begins with the level 0.
 func hasLongRow(repetitions []byte) bool {
 	for further := range bytes.SplitSeq(repetitions, []byte{0}) {
-		if len(further) >= maxColumns {
+		if len(further) >= rowdata.MaxColumns {
 			return true
 		}
 	}
@@ -58,7 +60,7 @@ func hasTooManyColumns(values parquet.ValueReader, convert converter) bool {
 			if convert.uses(stored) {
 				columns++
 			}
-			if columns > maxColumns {
+			if columns > rowdata.MaxColumns {
 				return true
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -30,7 +31,7 @@ type Messages interface {
 
 // OpenMessages starts to read messages, each of which is like a line of a JSON Lines file.
 func OpenMessages(source Messages, o Options) *Reader {
-	d := &Reader{lines: &lines{input: &input{}}, format: JSON, named: true, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}}
+	d := &Reader{lines: &lines{input: &input{}}, format: JSON, named: true, spelling: cell.Spelling{Missing: o.Missing}}
 	d.messages = &objects{Reader: d, bare: o.NoFields, record: o.Record}
 	d.complete = o.Complete
 	d.next = func() (Row, error) {
@@ -63,8 +64,8 @@ func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 	o := d.messages
 	o.declared = m.Conversion
 	switch object = bytes.TrimSpace(m.Text); {
-	case len(object) > maxRecord:
-		return Row{}, nil, fmt.Errorf("the record has more than %d MB", maxRecord>>20)
+	case len(object) > rowdata.MaxRecord:
+		return Row{}, nil, fmt.Errorf("the record has more than %d MB", rowdata.MaxRecord>>20)
 	case len(object) == 0 || o.decode(object) != nil:
 		if object, err = o.repair(m.Text); err != nil {
 			return Row{}, nil, err
@@ -83,7 +84,7 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 	if err := checkEncoding(text); err != nil {
 		return nil, err
 	}
-	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(decoder), notes: new(notes)}, true
+	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(decoder), notes: new(rowdata.Notes)}, true
 	if c, err := o.values.skip(); err != nil || c != '{' || o.values.inArray {
 		return nil, errNoObject
 	}

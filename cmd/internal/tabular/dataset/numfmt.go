@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -71,7 +72,7 @@ func (f numberFormat) text(stored string, from1904 bool) (text string, ambiguous
 	case f.percent:
 		return percentText(x), false
 	case f.duration && math.Abs(x) < maxDays:
-		x = math.Round(x*secondsPerDay*1000) / 1000
+		x = math.Round(x*rowdata.SecondsPerDay*1000) / 1000
 	case strings.Trim(stored, "0123456789") == "":
 		return strings.Repeat("0", max(f.digits-len(stored), 0)) + stored, false
 	}
@@ -82,16 +83,16 @@ func (f numberFormat) text(stored string, from1904 bool) (text string, ambiguous
 
 // dateText returns the date or the time of day for a number of days, to the millisecond.
 func dateText(days float64, from1904 bool) string {
-	ms, epoch := int64(math.Round(days*secondsPerDay*1000)), time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
+	ms, epoch := int64(math.Round(days*rowdata.SecondsPerDay*1000)), time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	switch {
 	case 0 <= days && days < 1:
-		return timeOfDay(time.UnixMilli(ms))
+		return rowdata.TimeOfDay(time.UnixMilli(ms))
 	case from1904:
 		epoch = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)
 	case 0 < days && days < 60: // Excel counts a 29 February 1900
 		epoch = epoch.AddDate(0, 0, 1)
 	}
-	return localTime(time.UnixMilli(epoch.UnixMilli() + ms))
+	return rowdata.LocalTime(time.UnixMilli(epoch.UnixMilli() + ms))
 }
 
 // percentText returns 64% for 0.64. Three decimals get a fourth, so that the point cannot be taken

@@ -13,6 +13,7 @@ import (
 	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -48,7 +49,7 @@ type seeker interface {
 }
 
 func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
-	defer recoverAs(&err)
+	defer rowdata.RecoverAs(&err)
 	source, ok := r.(seeker)
 	if !ok || d.Pipe() {
 		return errors.New("a Parquet file cannot be read from a pipe, because it begins with its end")
@@ -66,7 +67,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	d.zones = map[int32]*time.Location{}
 	err = c.addLeaves(file, o)
 	if !o.NoFields {
-		c.fields = len(d.names)
+		c.fields = d.names.Len()
 	}
 	return err
 }
@@ -106,14 +107,14 @@ func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 		}
 		if _, ok := zones[t.zone]; !ok {
 			if zones[t.zone], _ = cell.ZoneNamed(t.zone); zones[t.zone] == nil {
-				c.general = append(c.general, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", short(t.zone)))
+				c.general = append(c.general, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", rowdata.Short(t.zone)))
 			}
 		}
 		l := &c.leaves[column.Index()]
 		l.nesting, l.convert = n, converterOf(column.Type(), t.perSecond, zones[t.zone])
 		l.vector = n.vector && !learnedAsStruct(n, o)
 		if len(n.levels) == 0 && !l.vector {
-			if l.id, err = c.column(n.parts[0]); err != nil {
+			if l.id, err = c.names.Add(n.parts[0]); err != nil {
 				return err
 			}
 			c.categorical[l.id] = t.categorical
@@ -125,7 +126,7 @@ func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 
 // next implements Reader.Read. The line of a row is its number.
 func (c *columnar) next() (row Row, err error) {
-	defer recoverAs(&err)
+	defer rowdata.RecoverAs(&err)
 	if err := context.Cause(c.lines.input.ctx); err != nil {
 		return row, err
 	}
@@ -180,7 +181,7 @@ func (c *columnar) openGroup() error {
 	for i, stored := range c.file.RowGroups()[c.groups].ColumnChunks() {
 		l := &c.leaves[i]
 		if l.exceedsColumns(stored, &meta.Columns[i].MetaData, meta.NumRows) {
-			return errColumns
+			return rowdata.ErrColumns
 		}
 		if l.isPlainList() {
 			stored = checkedChunk{stored, l.convert}
@@ -193,7 +194,7 @@ func (c *columnar) openGroup() error {
 
 // atRow adds the number of a row to the error of a page. Too many columns may be in any of the page's rows.
 func atRow(number int, err error) error {
-	if errors.Is(err, errColumns) {
+	if errors.Is(err, rowdata.ErrColumns) {
 		return err
 	}
 	return fmt.Errorf("row %d: %w", number, err)
@@ -236,10 +237,10 @@ func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 		v, ok := l.convert(stored)
 		switch {
 		case !ok:
-			c.notes.add(binaryValue, row.Line, l.name(c.keys))
+			c.notes.Add(rowdata.BinaryValue, row.Line, l.name(c.keys))
 			continue
 		case l.key:
-			c.keys[l.name(c.keys)] = v.field()
+			c.keys[l.name(c.keys)] = Value(v).Field()
 			continue
 		case !v.isFinite():
 			continue
@@ -248,7 +249,7 @@ func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 			return err
 		}
 		if int(v.Column) < len(row.Fields) {
-			row.Fields[v.Column] = v.field()
+			row.Fields[v.Column] = Value(v).Field()
 		}
 		if v.Kind == Number && !c.spelling.IsMissingNumber(v.Number) {
 			row.Values = append(row.Values, Value{Number: v.Number, Kind: Number, Column: v.Column})
@@ -266,7 +267,7 @@ func (c *columnar) columnOf(l *leaf) (int32, error) {
 		return l.id, nil
 	}
 	if len(l.levels) > 1 || l.levels[0].isMap {
-		return c.column(l.name(c.keys))
+		return c.names.Add(l.name(c.keys))
 	}
 
 	index := l.levels[0].index
@@ -274,7 +275,7 @@ func (c *columnar) columnOf(l *leaf) (int32, error) {
 		return l.elements[index], nil
 	}
 
-	id, err := c.column(l.name(c.keys))
+	id, err := c.names.Add(l.name(c.keys))
 	if err == nil && index == len(l.elements) {
 		l.elements = append(l.elements, id)
 	}

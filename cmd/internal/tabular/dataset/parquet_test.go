@@ -13,6 +13,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // stored returns a Parquet file with one column v, and a row for each value.
@@ -96,7 +98,7 @@ func TestParquetTypes(t *testing.T) {
 		"decimal id":       {parquet.Decimal(0, 38, parquet.FixedLenByteArrayType(16)), nil, []any{id}, "v=1234567890123456789\n"},
 		"decimal":          {parquet.Decimal(3, 4, parquet.FixedLenByteArrayType(2)), nil, []any{[2]byte{0xff, 0xfb}, [2]byte{4, 0x65}}, "v:-0.005\nv:1.125\n"},
 		"uuid":             {parquet.UUID(), nil, []any{id}, "v=00000000-0000-0000-1122-10f47de98115\n"},
-		"bytes":            {parquet.Leaf(parquet.ByteArrayType), nil, []any{"abc", "\xff"}, "v=abc\n\n! line 2 (\"v\"): " + string(binaryValue) + "\n"},
+		"bytes":            {parquet.Leaf(parquet.ByteArrayType), nil, []any{"abc", "\xff"}, "v=abc\n\n! line 2 (\"v\"): " + string(rowdata.BinaryValue) + "\n"},
 	} {
 		t.Run(name, func(t *testing.T) { expect(t, stored(t, test.node, test.arrow, test.values...), Options{}, test.want) })
 	}

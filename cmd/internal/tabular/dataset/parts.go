@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -39,7 +40,7 @@ type chain struct {
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
 	o.Encoding = cmp.Or(o.Encoding, &Encoding{})
 	o.Lazy = false // a plain line has the columns of its own file
-	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
+	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
 	d.complete, o.Complete = o.Complete, nil
 	c := &chain{Reader: d, ctx: ctx, options: o, parts: parts}
@@ -47,7 +48,7 @@ func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, 
 	if err := c.open(); err != nil {
 		c.Close()
 		if errors.Is(err, io.EOF) {
-			err = errEmpty
+			err = rowdata.ErrEmpty
 		}
 		return nil, nil, fmt.Errorf("%s: %w", parts[c.opened-1].Path, err)
 	}
@@ -65,11 +66,11 @@ func (c *chain) open() error {
 		switch {
 		case errors.Is(err, errBinary) && c.options.Format == Folders:
 			c.common.add("binary", path, "skipped, because it is not text")
-		case !errors.Is(err, errEmpty):
+		case !errors.Is(err, rowdata.ErrEmpty):
 			return err
 		case isParquet(path): // which has a footer even without rows
 			c.Close()
-			return errEmpty
+			return rowdata.ErrEmpty
 		}
 		c.Close()
 	}
@@ -103,10 +104,11 @@ func (c *chain) openNext() (err error) {
 	c.current, c.lines = r, r.lines
 	if c.firstPath == "" {
 		c.firstPath = part.Path
-		c.format, c.named, c.separatedBy, c.first = r.format, r.named, r.separatedBy, slices.Clone(r.names)
+		c.format, c.named, c.separatedBy, c.first = r.format, r.named, r.separatedBy, slices.Clone(r.names.All())
 	}
 	if r.sparse != nil && c.sparse == nil {
-		c.names, c.sparse = []string{"label"}, newSparseRow(c.Reader, o)
+		c.names.StartWithLabel()
+		c.sparse = newSparseRow(c.Reader, o)
 	}
 	if part.listed && !r.named && r.sparse == nil {
 		c.dropUnlearnedPartitions(part)
@@ -122,7 +124,7 @@ func (c *chain) dropUnlearnedPartitions(part *Part) {
 
 	var kept []partition
 	for _, p := range part.partition {
-		note := fmt.Sprintf("files without a header do not get the column %q from their paths; to add it, name the table's folder", short(p.column))
+		note := fmt.Sprintf("files without a header do not get the column %q from their paths; to add it, name the table's folder", rowdata.Short(p.column))
 		if byPosition && slices.Contains(known, p.column) {
 			kept = append(kept, p)
 		} else if !slices.Contains(c.remarks, note) {
@@ -143,12 +145,12 @@ func (c *chain) compare(path string, r *Reader) error {
 		return fmt.Errorf("it has the format %s, but %s has %s", r.format, first, c.format)
 	case r.sparse != nil:
 		r.sparse.valued, r.sparse.prefixes = c.sparse.valued, c.sparse.prefixes
-	case r.named && !c.named, !r.named && len(r.names) != len(c.first):
+	case r.named && !c.named, !r.named && r.names.Len() != len(c.first):
 		return fmt.Errorf("its columns cannot be matched with those of %s, because one of the files has no names for them; see --header", first)
 	case !r.named && c.named:
 		c.remarks = append(c.remarks, fmt.Sprintf("%s: has no names for its columns, so it gets those of %s", path, first))
 	case r.format != JSON && c.format != JSON:
-		if differing := slices.Concat(without(c.first, r.names), without(r.names, c.first)); len(differing) > 0 {
+		if differing := slices.Concat(without(c.first, r.names.All()), without(r.names.All(), c.first)); len(differing) > 0 {
 			c.remarks = append(c.remarks, fmt.Sprintf("%s: only this file or only %s has these columns, which count as missing in the other: %s",
 				path, first, display.Some(differing)))
 		}
@@ -195,13 +197,13 @@ func (c *chain) next() (Row, error) {
 // adapt gives a row of the current part the line and the columns of the chain.
 func (c *chain) adapt(row *Row, part *Part) (err error) {
 	r := c.current
-	for i := len(c.columns); i < len(r.names); i++ {
-		name, id := r.names[i], int32(0)
+	for i := len(c.columns); i < r.names.Len(); i++ {
+		name, id := r.names.All()[i], int32(0)
 		if !r.named {
 			name = c.first[i]
 		}
 		if i > 0 || r.sparse == nil { // a feature can have the name of the label
-			if id, err = c.column(name); err != nil {
+			if id, err = c.names.Add(name); err != nil {
 				return err
 			}
 		}
@@ -214,11 +216,11 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 		row.Values[i].Column = c.columns[row.Values[i].Column]
 	}
 	for _, p := range part.partition {
-		id, err := c.column(p.column)
+		id, err := c.names.Add(p.column)
 		if err != nil {
 			return err
 		}
-		if _, stored := r.ids[p.column]; stored || c.spelling.IsMissing(p.value) {
+		if _, stored := r.names.Index(p.column); stored || c.spelling.IsMissing(p.value) {
 			continue
 		}
 		row.Values = append(row.Values, Value{Text: p.value, Column: id})
@@ -228,9 +230,9 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 	}
 	fieldPerColumn := r.format != JSON && !r.format.Sparse()
 	if fields := row.Fields; fields != nil && fieldPerColumn {
-		row.Fields = make([]string, len(c.names))
+		row.Fields = make([]string, c.names.Len())
 		for _, v := range row.Values {
-			row.Fields[v.Column] = scalar(v).field()
+			row.Fields[v.Column] = v.Field()
 		}
 		for i, field := range fields {
 			row.Fields[c.columns[i]] = field
@@ -246,7 +248,7 @@ func (c *chain) notesSoFar() []string {
 	if c.current == nil {
 		return c.withNotes(c.remarks, nil)
 	}
-	return c.withNotes(c.remarks, slices.Concat(c.current.general, c.current.notes.texts()))
+	return c.withNotes(c.remarks, slices.Concat(c.current.general, c.current.notes.Texts()))
 }
 
 // encodingsSoFar is like notesSoFar for the notes about encodings.

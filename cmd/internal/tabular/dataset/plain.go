@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // Most lines of a table are plain: they have a field for each column, and nothing that needs a note or an
@@ -14,7 +16,7 @@ import (
 
 // Split returns the values of a Row's Plain, in the memory of spare, which may be nil.
 func (d *Reader) Split(line string, spare []Value) []Value {
-	values, n, start, column := slices.Grow(spare[:0], len(d.names))[:len(d.names)], 0, 0, int32(0)
+	values, n, start, column := slices.Grow(spare[:0], d.names.Len())[:d.names.Len()], 0, 0, int32(0)
 	usual := d.spelling.Missing == nil
 	for at := 0; at <= len(line); at += 64 {
 		for ends := fieldEnds(line[at:], d.separatedBy); ends != 0; ends &= ends - 1 {
@@ -56,7 +58,7 @@ func fieldEnds(text string, separator byte) (ends uint64) {
 
 // SplitOne is Split for a single column, and faster.
 func (d *Reader) SplitOne(line string, column int, spare []Value) []Value {
-	if after := len(d.names) - 1 - column; after < column {
+	if after := d.names.Len() - 1 - column; after < column {
 		for range after {
 			line = line[:strings.LastIndexByte(line, d.separatedBy)]
 		}
@@ -88,7 +90,7 @@ func isClean(field string) bool {
 // isPlain reports whether a line is certainly a plain row.
 func (t *table) isPlain(line string) bool {
 	separator := rune(t.separator)
-	if separator == ' ' || separator >= utf8.RuneSelf || t.quotes && strings.Contains(line, `"`) || isComment(line) ||
+	if separator == ' ' || separator >= utf8.RuneSelf || t.quotes && strings.Contains(line, `"`) || rowdata.IsComment(line) ||
 		strings.Count(line, string(separator)) != t.width-1 {
 		return false
 	}

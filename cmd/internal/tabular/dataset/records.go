@@ -3,9 +3,10 @@ package dataset
 import (
 	"errors"
 	"io"
-	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // records divides lines into fields, as RFC 4180 says. Package encoding/csv either refuses a stray
@@ -21,40 +22,27 @@ type records struct {
 	spare []string // memory for the fields of the next record; may be nil
 }
 
-// record is a line, or several that quotes join.
-type record struct {
-	line   int
-	text   string // of the first line
-	fields []string
-	kinds  []Kind // of the fields of a sheet, whose Numbers have a decimal point; nil in a text
-	joined bool   // quotes have joined lines that look like rows
-	broken error  // why it has no fields
-}
-
 var (
 	errOpenQuote = errors.New("a quotation mark begins a value, but none ends it. If these marks are ordinary characters, add --quotes no")
 )
 
 // read returns the next record, or io.EOF.
-func (r *records) read() (record, error) {
+func (r *records) read() (rowdata.Record, error) {
 	line, err := r.lines.read()
 	if err != nil {
-		return record{}, err
+		return rowdata.Record{}, err
 	}
-	if len(line) >= maxColumns && strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
-		return record{}, atLine(r.number, errColumns)
+	if len(line) >= rowdata.MaxColumns && strings.Count(line, string(r.separator)) >= rowdata.MaxColumns && r.separator != ' ' {
+		return rowdata.Record{}, rowdata.AtLine(r.number, rowdata.ErrColumns)
 	}
-	x := record{line: r.number, text: line}
+	x := rowdata.Record{Line: r.number, Text: line}
 	if !r.quotes || !strings.Contains(line, `"`) {
-		x.fields = r.plain(line)
+		x.Fields = r.plain(line)
 		return x, nil
 	}
 	r.decideEscape(line)
 	return x, r.unquote(&x)
 }
-
-// isEmpty reports whether a record has only separators and blanks.
-func (x *record) isEmpty() bool { return x.broken == nil && !slices.ContainsFunc(x.fields, isFilled) }
 
 // plain divides a line without regard to quotes.
 func (r *records) plain(line string) []string {
@@ -75,43 +63,43 @@ func (r *records) plain(line string) []string {
 }
 
 // unquote sets the fields of a record with quotation marks.
-func (r *records) unquote(x *record) error {
-	fields, open := r.split(x.text, closesAtOnce)
+func (r *records) unquote(x *rowdata.Record) error {
+	fields, open := r.split(x.Text, closesAtOnce)
 	if open < 0 && r.width > 0 && len(fields) != r.width {
 		// Some programs do not double the quotation marks within a value.
-		if other, open := r.split(x.text, closesAtSeparator); open < 0 && len(other) == r.width {
+		if other, open := r.split(x.Text, closesAtSeparator); open < 0 && len(other) == r.width {
 			fields = other
 		}
 	}
-	x.fields = fields
+	x.Fields = fields
 	if open < 0 {
 		return nil
 	}
-	if isComment(x.text) && len(fields)+1 != r.width {
-		x.fields = r.plain(x.text)
+	if rowdata.IsComment(x.Text) && len(fields)+1 != r.width {
+		x.Fields = r.plain(x.Text)
 		return nil
 	}
-	more, err := r.continuation(x.text)
+	more, err := r.continuation(x.Text)
 	if err != nil {
 		return err
 	}
-	if len(more) > 0 && !r.literal(x.text, more) {
-		whole := x.text + "\n" + strings.Join(more, "\n")
-		if x.fields, open = r.split(whole, closesAtOnce); open < 0 && !r.spills(whole, x.fields) {
-			x.joined = len(more) > 1 && r.areRows(x.text, more)
+	if len(more) > 0 && !r.literal(x.Text, more) {
+		whole := x.Text + "\n" + strings.Join(more, "\n")
+		if x.Fields, open = r.split(whole, closesAtOnce); open < 0 && !r.spills(whole, x.Fields) {
+			x.Joined = len(more) > 1 && r.areRows(x.Text, more)
 			return nil
 		}
 	}
 	r.unread(more)
-	if x.fields = r.plain(x.text); r.separator != '\t' || r.width > 0 && len(x.fields) != r.width {
-		x.fields, x.broken = nil, errOpenQuote
+	if x.Fields = r.plain(x.Text); r.separator != '\t' || r.width > 0 && len(x.Fields) != r.width {
+		x.Fields, x.Broken = nil, errOpenQuote
 	}
 	return nil
 }
 
 // continuation reads the lines after one that ends within quotes, until that is no longer so.
 func (r *records) continuation(first string) (more []string, err error) {
-	for size, open := len(first), true; open && size <= maxRecord && !r.literal(first, more); {
+	for size, open := len(first), true; open && size <= rowdata.MaxRecord && !r.literal(first, more); {
 		line, err := r.lines.read()
 		if errors.Is(err, io.EOF) {
 			break

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 func TestSingleObject(t *testing.T) {
@@ -46,10 +48,10 @@ func TestBadLinesOfJSON(t *testing.T) {
 	skip := Options{Format: JSON, SkipBadLines: true}
 	for _, bad := range []string{`{'a': 1x}`, `{"a": 1,`, `{"a":`, `{"a": "x`, `{"a": 1e999}`, `Traceback {}`, `[1, 2]`, `5`} {
 		for line, text := range map[string]string{"1": bad + "\n" + good + good, "2": good + bad + "\n" + good, "3": good + good + bad} {
-			expect(t, strings.NewReader(text), skip, "a:1\na:1\n! line "+line+" ("+strconv.Quote(bad)+"): "+string(malformed)+"\n")
+			expect(t, strings.NewReader(text), skip, "a:1\na:1\n! line "+line+" ("+strconv.Quote(bad)+"): "+string(rowdata.Malformed)+"\n")
 		}
 	}
-	expect(t, strings.NewReader("[\n{\"a\": 1},\n{x},\n{\"a\": 2}\n]\n"), skip, "a:1\na:2\n! line 3 (\"{x}\"): "+string(malformed)+"\n")
+	expect(t, strings.NewReader("[\n{\"a\": 1},\n{x},\n{\"a\": 2}\n]\n"), skip, "a:1\na:2\n! line 3 (\"{x}\"): "+string(rowdata.Malformed)+"\n")
 	expect(t, strings.NewReader("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n"), skip, "a:1\na:2\n")
 }
 
@@ -73,7 +75,7 @@ func TestTitleAboveTableWithMargins(t *testing.T) {
 	} {
 		for _, known := range [][]string{nil, {"price"}} {
 			got, err := render(strings.NewReader(text), Options{Names: known})
-			if err != nil || !strings.HasPrefix(got, "item=a qty=1 price=2\n") || !strings.HasSuffix(got, string(beforeTable)+"\n") {
+			if err != nil || !strings.HasPrefix(got, "item=a qty=1 price=2\n") || !strings.HasSuffix(got, string(rowdata.BeforeTable)+"\n") {
 				t.Errorf("%q: %v\n%s", text, err, got)
 			}
 		}

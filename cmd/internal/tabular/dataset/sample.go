@@ -20,8 +20,8 @@ type sampleParser struct {
 
 // names returns those that the file's reader has found, or else those in the sample.
 func (s sampleParser) names(c *charset) []string {
-	if len(s.file.names) > 0 {
-		return s.file.names
+	if s.file.names.Len() > 0 {
+		return s.file.names.All()
 	}
 
 	r, err := s.open(c)
@@ -29,7 +29,7 @@ func (s sampleParser) names(c *charset) []string {
 		return nil
 	}
 	_, _ = r.Read() // The names of JSON come with a row.
-	return r.names
+	return r.names.All()
 }
 
 // rows returns the first rows that have text outside of ASCII, in a name or in a value.
@@ -40,9 +40,9 @@ func (s sampleParser) rows(c *charset) (rows []Cells) {
 		var row Row
 		row, err = r.Read()
 
-		names := r.names
+		names := r.names.All()
 		if s.followsHeader() {
-			names = s.file.names
+			names = s.file.names.All()
 		}
 		if cells, foreign := cellsOf(row, names); foreign {
 			rows = append(rows, cells)
@@ -53,7 +53,7 @@ func (s sampleParser) rows(c *charset) (rows []Cells) {
 
 // followsHeader reports whether the sample is from a table whose columns are known already.
 func (s sampleParser) followsHeader() bool {
-	return len(s.file.names) > 0 && (s.file.format == CSV || s.file.format == TSV)
+	return s.file.names.Len() > 0 && (s.file.format == CSV || s.file.format == TSV)
 }
 
 func (s sampleParser) open(c *charset) (*Reader, error) {

@@ -14,19 +14,11 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // scalar is a value of a Parquet file. A Number may be infinite or NaN, and may have its exact digits in Text.
 type scalar Value
-
-// field returns a value as it would be written in CSV.
-func (v scalar) field() string {
-	if v.Kind == Number && v.Text == "" {
-		return string(cell.AppendNumber(nil, v.Number))
-	}
-	return v.Text
-}
 
 // isFinite reports whether a value is a text or a finite number.
 func (v scalar) isFinite() bool { return v.Number-v.Number == 0 }
@@ -60,20 +52,24 @@ func converterOf(t parquet.Type, perSecond float64, zone *time.Location) convert
 	case perSecond > 0 && t.Kind() == parquet.Int64:
 		return func(v parquet.Value) (scalar, bool) { return number(float64(v.Int64()) / perSecond) }
 	case t.Kind() == parquet.Int96:
-		return func(v parquet.Value) (scalar, bool) { return text(zonedTime(julianTime(v.Int96()), zone)) }
+		return func(v parquet.Value) (scalar, bool) { return text(rowdata.ZonedTime(julianTime(v.Int96()), zone)) }
 	}
 	switch l := logical.(type) {
 	case *format.DecimalType:
 		return func(v parquet.Value) (scalar, bool) { return decimal(v, int(l.Scale)) }
 	case *format.DateType:
-		return func(v parquet.Value) (scalar, bool) { return text(localTime(time.Unix(integer(v)*secondsPerDay, 0))) }
+		return func(v parquet.Value) (scalar, bool) {
+			return text(rowdata.LocalTime(time.Unix(integer(v)*rowdata.SecondsPerDay, 0)))
+		}
 	case *format.TimeType:
-		return func(v parquet.Value) (scalar, bool) { return text(timeOfDay(timestamp(integer(v), l.Unit))) }
+		return func(v parquet.Value) (scalar, bool) { return text(rowdata.TimeOfDay(timestamp(integer(v), l.Unit))) }
 	case *format.TimestampType:
 		if zone == nil && l.IsAdjustedToUTC {
 			zone = time.UTC
 		}
-		return func(v parquet.Value) (scalar, bool) { return text(zonedTime(timestamp(v.Int64(), l.Unit), zone)) }
+		return func(v parquet.Value) (scalar, bool) {
+			return text(rowdata.ZonedTime(timestamp(v.Int64(), l.Unit), zone))
+		}
 	case *format.UUIDType:
 		return uuid
 	case *format.Float16Type:
@@ -126,7 +122,7 @@ func uuid(v parquet.Value) (scalar, bool) {
 // interval converts months of 30 days, days and milliseconds to seconds.
 func interval(v parquet.Value) (scalar, bool) {
 	part := func(i int) float64 { return float64(binary.LittleEndian.Uint32(v.ByteArray()[4*i:])) }
-	return number((30*part(0)+part(1))*secondsPerDay + part(2)/1000)
+	return number((30*part(0)+part(1))*rowdata.SecondsPerDay + part(2)/1000)
 }
 
 // maxDecimal limits the bytes and the scale of a decimal number.
@@ -142,7 +138,7 @@ func decimal(v parquet.Value, scale int) (scalar, bool) {
 	} else if b := v.ByteArray(); len(b) > maxDecimal {
 		return scalar{}, false
 	} else {
-		n = signedInteger(b)
+		n = rowdata.SignedInteger(b)
 	}
 	if scale == 0 {
 		return text(n.String())
@@ -151,15 +147,6 @@ func decimal(v parquet.Value, scale int) (scalar, bool) {
 	digits = strings.TrimSpace(digits[:len(digits)-scale] + "." + digits[len(digits)-scale:])
 	x, _ := strconv.ParseFloat(digits, 64)
 	return scalar{Text: digits, Number: x, Kind: Number}, true
-}
-
-// signedInteger decodes a big-endian integer in two's complement.
-func signedInteger(b []byte) *big.Int {
-	n := new(big.Int).SetBytes(b)
-	if len(b) > 0 && b[0] >= 0x80 {
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
-	}
-	return n
 }
 
 // float16 returns the shortest decimal number that rounds to a number of half precision, or NaN if
@@ -197,5 +184,5 @@ func timestamp(n int64, unit format.TimeUnit) time.Time {
 // julianTime returns the time for nanoseconds and a Julian day.
 func julianTime(x deprecated.Int96) time.Time {
 	const unixDay = 2440588
-	return time.Unix((int64(x[2])-unixDay)*secondsPerDay, int64(x[1])<<32|int64(x[0]))
+	return time.Unix((int64(x[2])-unixDay)*rowdata.SecondsPerDay, int64(x[1])<<32|int64(x[0]))
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // sheet is the cells of a sheet, up to the last row that has any.
@@ -33,7 +35,7 @@ type sheetCell struct {
 }
 
 // sheet reads the sheet with an index.
-func (b book) sheet(index int, n *notes) (*sheet, error) {
+func (b book) sheet(index int, n *rowdata.Notes) (*sheet, error) {
 	s, part := &sheet{omit: map[int]bool{}}, b.sheetPart(index)
 	if part == "" {
 		return s, nil
@@ -43,9 +45,9 @@ func (b book) sheet(index int, n *notes) (*sheet, error) {
 	}
 	for _, line := range b.totalRows(part) {
 		s.omit[line] = true
-		n.add(totals, line, "")
+		n.Add(rowdata.Totals, line, "")
 	}
-	for len(s.rows) > 0 && (s.omit[len(s.rows)] || filled(s.record(len(s.rows)).fields) == 0) {
+	for len(s.rows) > 0 && (s.omit[len(s.rows)] || rowdata.CountFilled(s.record(len(s.rows)).Fields) == 0) {
 		s.rows = s.rows[:len(s.rows)-1]
 	}
 	return s, nil
@@ -67,17 +69,17 @@ func (s *sheet) put(tag cellTag) (*sheetCell, error) {
 
 // load reads the stored values, converts them by the types and the formats of their cells, and adds notes
 // about formulas that were never calculated.
-func (s *sheet) load(b book, part string, n *notes) error {
+func (s *sheet) load(b book, part string, n *rowdata.Notes) error {
 	formats, from1904 := b.formats(), b.WorkBook.WorkbookPr != nil && b.WorkBook.WorkbookPr.Date1904
 	calculation, _ := b.GetCalcProps()
 	// XlsxWriter stores 0 for every formula, and asks for a calculation when the workbook is opened.
 	placeholders := calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
-	var zeros notes
+	var zeros rowdata.Notes
 	err := scanCells(b.decoder(part), func(tag cellTag) error {
 		if tag.typ == "s" && tag.text != "" {
 			i, err := strconv.Atoi(strings.TrimSpace(tag.text))
 			if err != nil || i < 0 || i >= len(b.strings) {
-				return fmt.Errorf("the file is damaged: a cell refers to the string %q, which it lacks", short(tag.text))
+				return fmt.Errorf("the file is damaged: a cell refers to the string %q, which it lacks", rowdata.Short(tag.text))
 			}
 			tag.text = b.strings[i]
 		}
@@ -91,9 +93,9 @@ func (s *sheet) load(b book, part string, n *notes) error {
 		switch {
 		case !tag.formula:
 		case c.text == "" && !(tag.typ == "str" && tag.value):
-			n.add(noResult, tag.row, "")
+			n.Add(rowdata.NoResult, tag.row, "")
 		case c.text == "0":
-			zeros.add(zeroResult, tag.row, "")
+			zeros.Add(rowdata.ZeroResult, tag.row, "")
 		default:
 			placeholders = false
 		}
@@ -123,22 +125,22 @@ func (s *sheet) load(b book, part string, n *notes) error {
 var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
 
 // record returns the row with a number, with a field for each column.
-func (s *sheet) record(line int) record {
-	x := record{line: line, fields: make([]string, s.width), kinds: make([]Kind, s.width)}
+func (s *sheet) record(line int) rowdata.Record {
+	x := rowdata.Record{Line: line, Fields: make([]string, s.width), Kinds: make([]Kind, s.width)}
 	for i, c := range s.rows[line-1] {
-		x.fields[i], x.kinds[i] = c.text, c.kind
+		x.Fields[i], x.Kinds[i] = c.text, c.kind
 	}
-	x.text = strings.Join(x.fields, ",")
+	x.Text = strings.Join(x.Fields, ",")
 	return x
 }
 
 // records returns a function that reads the rows after a line.
-func (s *sheet) records(line int) source {
-	return func() (record, error) {
+func (s *sheet) records(line int) rowdata.Source {
+	return func() (rowdata.Record, error) {
 		for line++; s.omit[line]; line++ {
 		}
 		if line > len(s.rows) {
-			return record{}, io.EOF
+			return rowdata.Record{}, io.EOF
 		}
 		return s.record(line), nil
 	}
@@ -152,10 +154,10 @@ func (d *Reader) openSheet(s *sheet, o Options) error {
 	in, next := d.lines.input, s.records(o.Skip)
 	size := in.offset
 	t := d.newTable(o)
-	t.separator, t.source = ',', func() (record, error) {
+	t.separator, t.source = ',', func() (rowdata.Record, error) {
 		x, err := next()
-		in.offset = size*int64(x.line)/int64(len(s.rows)) + 1
+		in.offset = size*int64(x.Line)/int64(len(s.rows)) + 1
 		return x, cmp.Or(context.Cause(in.ctx), err)
 	}
-	return t.begin(guessLayout(s.records(o.Skip).first(), s.width, o))
+	return t.begin(guessLayout(s.records(o.Skip).First(), s.width, o))
 }

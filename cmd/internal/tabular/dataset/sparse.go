@@ -7,12 +7,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // openSparse reads formats with a row in each line.
 func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Options) {
-	d.named, d.names = true, []string{"label"}
+	d.named = true
+	d.names.StartWithLabel()
 	row := newSparseRow(d, o)
 	d.sparse = row
 	d.next = func() (Row, error) {
@@ -21,7 +23,7 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 			if err != nil {
 				return Row{}, err
 			}
-			if line = strings.TrimSpace(line); line == "" || isComment(line) {
+			if line = strings.TrimSpace(line); line == "" || rowdata.IsComment(line) {
 				continue
 			}
 			row.values, row.tag = row.values[:0], ""
@@ -32,9 +34,9 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 				return Row{Line: d.lines.number, Values: row.finish()}, nil
 			case o.SkipBadLines:
 				row.finish()
-				d.notes.add(malformed, d.lines.number, line)
+				d.notes.Add(rowdata.Malformed, d.lines.number, line)
 			default:
-				return Row{}, atLine(d.lines.number, err)
+				return Row{}, rowdata.AtLine(d.lines.number, err)
 			}
 		}
 	}
@@ -60,7 +62,7 @@ func newSparseRow(d *Reader, o Options) *sparseRow {
 
 // place returns the index of the value of a column, which it adds if the row has none.
 func (r *sparseRow) place(name string, kind Kind) (int, error) {
-	id, err := r.column(name)
+	id, err := r.names.Add(name)
 	if err != nil {
 		return 0, err
 	}
@@ -71,7 +73,7 @@ func (r *sparseRow) place(name string, kind Kind) (int, error) {
 	}
 	i := int(r.places[id]) - 1
 	if r.values[i].Kind != kind {
-		return 0, fmt.Errorf("%q has both a number and a text", short(name))
+		return 0, fmt.Errorf("%q has both a number and a text", rowdata.Short(name))
 	}
 	return i, nil
 }
@@ -83,7 +85,7 @@ func (r *sparseRow) add(name string, x float64) error {
 		return err
 	}
 	if r.values[i].Number += x; r.values[i].Number-r.values[i].Number != 0 {
-		return fmt.Errorf("the value of %q is not a finite number", short(name))
+		return fmt.Errorf("the value of %q is not a finite number", rowdata.Short(name))
 	}
 	return nil
 }
@@ -133,10 +135,10 @@ func (d *Reader) libsvm(line string, row *sparseRow) error {
 		case !pair && first:
 			row.values = append(row.values, Value{Text: token})
 		case !pair:
-			return fmt.Errorf("%q is not INDEX:VALUE", short(token))
+			return fmt.Errorf("%q is not INDEX:VALUE", rowdata.Short(token))
 		case index == "qid": // groups rows for ranking
 		case !ok:
-			return fmt.Errorf("the value of %q is not a number: %q", short(index), short(value))
+			return fmt.Errorf("the value of %q is not a number: %q", rowdata.Short(index), rowdata.Short(value))
 		default:
 			if err := row.add(index, x); err != nil {
 				return err
@@ -151,7 +153,7 @@ func (d *Reader) libsvm(line string, row *sparseRow) error {
 func (d *Reader) vw(line string, row *sparseRow) error {
 	about, rest, ok := strings.Cut(line, "|")
 	if !ok {
-		return fmt.Errorf("there is no | in %q", short(line))
+		return fmt.Errorf("there is no | in %q", rowdata.Short(line))
 	}
 	words := strings.Fields(about)
 	if last := len(words) - 1; last >= 0 {
@@ -166,7 +168,7 @@ func (d *Reader) vw(line string, row *sparseRow) error {
 	}
 	if len(words) > 1 {
 		if weight, err := strconv.ParseFloat(words[1], 64); err == nil && weight != 1 {
-			d.notes.add(importance, d.lines.number, "")
+			d.notes.Add(rowdata.Importance, d.lines.number, "")
 		}
 	}
 	for part := range strings.SplitSeq(rest, "|") {
@@ -189,7 +191,7 @@ func (r *sparseRow) namespace(part string) (err error) {
 		}
 		if scaled {
 			if scale, err = strconv.ParseFloat(factor, 64); err != nil || scale-scale != 0 {
-				return fmt.Errorf("the scale of the namespace %q is not a number: %q", short(space), short(factor))
+				return fmt.Errorf("the scale of the namespace %q is not a number: %q", rowdata.Short(space), rowdata.Short(factor))
 			}
 		}
 	}
@@ -251,7 +253,7 @@ func (d *Reader) Revise(values []Value) (_ []Value, err error) {
 	r := d.sparse
 	r.values = r.values[:0]
 	for _, v := range values {
-		switch name := d.names[v.Column]; {
+		switch name := d.names.All()[v.Column]; {
 		case v.Column == 0:
 			r.values = append(r.values, v)
 		case v.Kind == Number:

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // splitter finds the objects in a JSON text, without reading ahead. It does not check their syntax.
@@ -15,7 +17,7 @@ type splitter struct {
 	line    int
 	inArray bool
 	byLine  bool // an object ends with its line, so that reading can continue after a malformed one
-	notes   *notes
+	notes   *rowdata.Notes
 	value   []byte
 }
 
@@ -64,8 +66,8 @@ func (s *splitter) next() (value []byte, line int, err error) {
 			return nil, line, errCutOff
 		case err != nil:
 			return nil, line, fmt.Errorf("read: %w", err)
-		case len(s.value) > maxRecord:
-			return nil, line, errLong
+		case len(s.value) > rowdata.MaxRecord:
+			return nil, line, rowdata.ErrLong
 		case c == '\n' && quoted:
 			return nil, s.line, errors.New("not JSON: a string has no end")
 		}
@@ -104,7 +106,7 @@ func (s *splitter) peekLine() []byte {
 
 // skipLine reads up to the end of a line that has no object, and returns the error for it.
 func (s *splitter) skipLine() error {
-	for s.value = s.value[:0]; len(s.value) <= maxRecord; {
+	for s.value = s.value[:0]; len(s.value) <= rowdata.MaxRecord; {
 		switch next, err := s.text.Peek(1); {
 		case errors.Is(err, io.EOF) || err == nil && next[0] == '\n':
 			return badRow{errNoObject, s.value}
@@ -114,7 +116,7 @@ func (s *splitter) skipLine() error {
 		c, _ := s.text.ReadByte() // which has arrived
 		s.value = append(s.value, c)
 	}
-	return errLong
+	return rowdata.ErrLong
 }
 
 // withoutNaN replaces a word for a number that is not finite at the end of a text.
@@ -151,7 +153,7 @@ func (s *splitter) skip() (byte, error) {
 			if err != nil && !errors.Is(err, io.EOF) {
 				return 0, fmt.Errorf("read a comment: %w", err)
 			}
-			s.notes.add(comment, s.line, string(c)+string(bytes.TrimSpace(rest)))
+			s.notes.Add(rowdata.Comment, s.line, string(c)+string(bytes.TrimSpace(rest)))
 			s.line++
 		default:
 			return c, s.text.UnreadByte()

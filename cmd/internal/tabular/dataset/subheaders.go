@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // A subheader is a further row of the header: the questions of a survey, or the units and statistics of a logger.
@@ -15,21 +17,21 @@ const (
 )
 
 // countSubheaders returns how many of the rows below a header belong to it.
-func countSubheaders(header []string, rows []record) int {
+func countSubheaders(header []string, rows []rowdata.Record) int {
 	for i, x := range rows[:min(len(rows), 2)] {
-		if len(x.fields) > 0 && importID.MatchString(x.fields[0]) {
+		if len(x.Fields) > 0 && importID.MatchString(x.Fields[0]) {
 			return i + 1
 		}
 	}
-	if len(rows) > 1 && namesAnswers(header, rows[0].fields, rows[1:]) {
+	if len(rows) > 1 && namesAnswers(header, rows[0].Fields, rows[1:]) {
 		return 1
 	}
 
 	// The longest header is tried first, because a subheader among the rows would hide what the columns have.
 	for n := withoutQuantities(header, rows); n > 0; n-- {
 		body := rows[n:]
-		hasValue := func(x record) bool { return contrastOf(x.fields, body).values > 0 }
-		if contrastOf(rows[n-1].fields, body).showsSubheader(n > 1) && !slices.ContainsFunc(rows[:n], hasValue) {
+		hasValue := func(x rowdata.Record) bool { return contrastOf(x.Fields, body).values > 0 }
+		if contrastOf(rows[n-1].Fields, body).showsSubheader(n > 1) && !slices.ContainsFunc(rows[:n], hasValue) {
 			return n
 		}
 	}
@@ -40,9 +42,9 @@ func countSubheaders(header []string, rows []record) int {
 var importID = regexp.MustCompile(`^\{["']ImportId["']:`)
 
 // withoutQuantities returns how many of the first rows could be subheaders, without regard to the others. One row remains.
-func withoutQuantities(header []string, rows []record) (n int) {
+func withoutQuantities(header []string, rows []rowdata.Record) (n int) {
 	for n < min(len(rows)-1, maxSubheaders) {
-		fields := rows[n].fields
+		fields := rows[n].Fields
 		if len(fields) != len(header) || slices.Equal(fields, header) || slices.ContainsFunc(fields, isQuantity) {
 			break
 		}
@@ -53,8 +55,8 @@ func withoutQuantities(header []string, rows []record) (n int) {
 
 // namesAnswers reports whether fields are the second row of an export from SurveyMonkey. That lacks the respondent's id,
 // and has one word above several questions. Above a check box, it has the only value of the column.
-func namesAnswers(header, fields []string, rows []record) bool {
-	if len(fields) != len(header) || len(fields) == 0 || isFilled(fields[0]) {
+func namesAnswers(header, fields []string, rows []rowdata.Record) bool {
+	if len(fields) != len(header) || len(fields) == 0 || rowdata.IsFilled(fields[0]) {
 		return false
 	}
 
@@ -70,7 +72,7 @@ func namesAnswers(header, fields []string, rows []record) bool {
 		default:
 			unseen[field]++
 			repeatsWord = repeatsWord || unseen[field] > 1 && p.hasFewValues()
-			completesHeader = completesHeader || !isFilled(header[i]) && p.hasFewValues()
+			completesHeader = completesHeader || !rowdata.IsFilled(header[i]) && p.hasFewValues()
 		}
 	}
 
@@ -95,8 +97,8 @@ type contrast struct {
 }
 
 // contrastOf compares fields, none of which is a quantity, with some rows.
-func contrastOf(fields []string, rows []record) (c contrast) {
-	complete := filled(fields) == len(fields)
+func contrastOf(fields []string, rows []rowdata.Record) (c contrast) {
+	complete := rowdata.CountFilled(fields) == len(fields)
 	for i, field := range fields {
 		field = strings.TrimSpace(field)
 		p := profileOf(rows, i, fields)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -14,7 +15,7 @@ import (
 type table struct {
 	*Reader
 	records
-	source  source
+	source  rowdata.Source
 	header  []string // nil if there is none
 	started bool
 	lenient bool // malformed lines are skipped
@@ -26,10 +27,10 @@ type table struct {
 	below    [][]string // the rows of the header below the names
 	expected [][]string // those of them that may follow, because the names have been repeated
 
-	values    []Value // of the last row
-	held      *record // follows empty rows that have not been returned yet
-	empty     int     // their number
-	emptyLine int     // of the first of them
+	values    []Value         // of the last row
+	held      *rowdata.Record // follows empty rows that have not been returned yet
+	empty     int             // their number
+	emptyLine int             // of the first of them
 }
 
 func (d *Reader) newTable(o Options) *table {
@@ -64,24 +65,24 @@ func (t *table) begin(l layout) error {
 	t.width, t.separatedBy = l.width, t.separator
 	t.Reader.next, t.buffered = t.next, func() bool { return t.held != nil }
 	for i := range l.skipped + l.header + l.units + l.further {
-		x, err := t.source.filled()
+		x, err := t.source.Filled()
 		switch {
 		case err != nil:
 			return err
 		case i < l.skipped:
-			t.notes.add(beforeTable, x.line, x.text)
+			t.notes.Add(rowdata.BeforeTable, x.Line, x.Text)
 		case i > l.skipped+l.units:
-			t.notes.add(subheader, x.line, x.text)
-			t.below = append(t.below, x.fields)
+			t.notes.Add(rowdata.Subheader, x.Line, x.Text)
+			t.below = append(t.below, x.Fields)
 		case i > l.skipped:
-			t.notes.add(units, x.line, x.text)
-			t.below = append(t.below, x.fields)
-		case x.broken != nil:
-			return atLine(x.line, x.broken)
+			t.notes.Add(rowdata.Units, x.Line, x.Text)
+			t.below = append(t.below, x.Fields)
+		case x.Broken != nil:
+			return rowdata.AtLine(x.Line, x.Broken)
 		default:
-			t.header, t.named = x.fields, true
+			t.header, t.named = x.Fields, true
 			if l.rowNames {
-				t.notes.add(rowNames, x.line, "")
+				t.notes.Add(rowdata.RowNames, x.Line, "")
 			}
 		}
 	}
@@ -93,67 +94,13 @@ func (t *table) begin(l layout) error {
 		names = make([]string, t.width)
 	}
 	t.width = len(names) // also if the header is longer than the sample
-	return t.name(names)
+	return t.names.AddUnique(names)
 }
-
-// source returns the next record, or io.EOF.
-type source func() (record, error)
-
-// filled returns the next record that has more than separators.
-func (next source) filled() (record, error) {
-	for {
-		if x, err := next(); err != nil || !x.isEmpty() {
-			return x, err
-		}
-	}
-}
-
-// filled returns the number of fields that are not blank.
-func filled(fields []string) (n int) {
-	for _, field := range fields {
-		if isFilled(field) {
-			n++
-		}
-	}
-	return n
-}
-
-func isFilled(field string) bool { return strings.TrimSpace(field) != "" }
 
 // sample returns the first records of a text.
-func (r records) sample(start []byte) []record {
+func (r records) sample(start []byte) []rowdata.Record {
 	r.lines = r.of(start)
-	return source(r.read).first()
-}
-
-// first returns the records from which the layout of a table is guessed.
-func (next source) first() (all []record) {
-	for len(all) < 100 {
-		x, err := next.filled()
-		if err != nil {
-			break // the text is read again, with errors
-		}
-		all = append(all, x)
-	}
-	return all
-}
-
-// name adds columns. Names that are empty or occur twice get a number.
-func (d *Reader) name(header []string) error {
-	for _, name := range header {
-		if name = strings.TrimSpace(name); name == "" {
-			name = fmt.Sprint("column", len(d.names)+1)
-		}
-		unique := name
-		for _, taken := d.ids[unique]; taken; _, taken = d.ids[unique] {
-			d.repeated[name]++
-			unique = fmt.Sprint(name, "_", d.repeated[name]+1)
-		}
-		if _, err := d.column(unique); err != nil {
-			return err
-		}
-	}
-	return nil
+	return rowdata.Source(r.read).First()
 }
 
 // next implements Reader.Read.
@@ -171,36 +118,36 @@ func (t *table) next() (Row, error) {
 		x, err := t.record()
 		if err != nil {
 			return Row{}, err
-		} else if x.isEmpty() {
-			return Row{Line: x.line}, nil
+		} else if x.IsEmpty() {
+			return Row{Line: x.Line}, nil
 		}
-		if !t.named && !t.started && len(x.fields) > t.width { // it may be longer than the sample, or than other rows
-			err, t.width = t.name(make([]string, len(x.fields)-t.width)), len(x.fields)
+		if !t.named && !t.started && len(x.Fields) > t.width { // it may be longer than the sample, or than other rows
+			err, t.width = t.names.AddUnique(make([]string, len(x.Fields)-t.width)), len(x.Fields)
 		}
 		t.started = true
-		if x.broken == nil && len(x.fields) > t.width && filled(x.fields[t.width:]) > 0 {
-			x.broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
-				len(x.fields), t.width, t.separator)
+		if x.Broken == nil && len(x.Fields) > t.width && rowdata.CountFilled(x.Fields[t.width:]) > 0 {
+			x.Broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
+				len(x.Fields), t.width, t.separator)
 		}
-		if x.broken != nil && t.width == 1 && t.fallback.takesWhole(x.text) {
-			x.fields, x.broken = []string{x.text}, nil
+		if x.Broken != nil && t.width == 1 && t.fallback.takesWhole(x.Text) {
+			x.Fields, x.Broken = []string{x.Text}, nil
 		}
 		switch {
 		case err != nil:
 			return Row{}, err
-		case isComment(x.text) && (len(x.fields) != t.width || t.width > 2 && filled(x.fields) == 1):
-			t.notes.add(comment, x.line, x.text)
-		case x.broken != nil && t.lenient:
-			t.notes.add(malformed, x.line, x.text)
-		case x.broken != nil && t.quotes && t.escape != Backslash && strings.Contains(x.text, `\"`):
-			return Row{}, atLine(x.line, fmt.Errorf("%w. If backslashes escape quotation marks, as in Spark, add --quotes backslash", x.broken))
-		case x.broken != nil:
-			return Row{}, atLine(x.line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.broken))
-		case t.named && slices.Equal(x.fields, t.header):
-			t.notes.add(headerAgain, x.line, "")
+		case rowdata.IsComment(x.Text) && (len(x.Fields) != t.width || t.width > 2 && rowdata.CountFilled(x.Fields) == 1):
+			t.notes.Add(rowdata.Comment, x.Line, x.Text)
+		case x.Broken != nil && t.lenient:
+			t.notes.Add(rowdata.Malformed, x.Line, x.Text)
+		case x.Broken != nil && t.quotes && t.escape != Backslash && strings.Contains(x.Text, `\"`):
+			return Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. If backslashes escape quotation marks, as in Spark, add --quotes backslash", x.Broken))
+		case x.Broken != nil:
+			return Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.Broken))
+		case t.named && slices.Equal(x.Fields, t.header):
+			t.notes.Add(rowdata.HeaderAgain, x.Line, "")
 			t.expected = t.below
-		case len(t.expected) > 0 && slices.Equal(x.fields, t.expected[0]):
-			t.notes.add(headerAgain, x.line, "")
+		case len(t.expected) > 0 && slices.Equal(x.Fields, t.expected[0]):
+			t.notes.Add(rowdata.HeaderAgain, x.Line, "")
 			t.expected = t.expected[1:]
 		default:
 			t.expected = nil
@@ -211,30 +158,30 @@ func (t *table) next() (Row, error) {
 
 // record returns the next record. If rows have Fields, the empty ones count, too, so that an output has
 // the rows of its input. They are held back until another follows, because spreadsheets pad tables with them.
-func (t *table) record() (record, error) {
+func (t *table) record() (rowdata.Record, error) {
 	for t.held == nil {
 		x, err := t.source()
 		switch {
 		case errors.Is(err, io.EOF) && t.empty > 0 && t.width > 1:
-			t.notes.add(emptyEnd, t.emptyLine, "")
+			t.notes.Add(rowdata.EmptyEnd, t.emptyLine, "")
 			t.empty = 0
 			return x, err
 		case err != nil:
 			return x, err
-		case !x.isEmpty() || !t.bare && x.text == `""`: // as pandas writes a missing value in a single column
+		case !x.IsEmpty() || !t.bare && x.Text == `""`: // as pandas writes a missing value in a single column
 			if t.empty == 0 {
 				return x, nil
 			}
 			t.held = new(x)
-		case !t.bare && (len(x.fields) > 1 || t.width == 1):
+		case !t.bare && (len(x.Fields) > 1 || t.width == 1):
 			if t.empty++; t.empty == 1 {
-				t.emptyLine = x.line
+				t.emptyLine = x.Line
 			}
 		}
 	}
 	if t.empty > 0 {
 		t.empty, t.emptyLine = t.empty-1, t.emptyLine+1
-		return record{line: t.emptyLine - 1}, nil
+		return rowdata.Record{Line: t.emptyLine - 1}, nil
 	}
 	x := *t.held
 	t.held = nil
@@ -242,30 +189,30 @@ func (t *table) record() (record, error) {
 }
 
 // row returns the values of a record.
-func (t *table) row(x record) Row {
-	if len(x.fields) < t.width {
-		t.notes.add(fewerFields, x.line, x.text)
+func (t *table) row(x rowdata.Record) Row {
+	if len(x.Fields) < t.width {
+		t.notes.Add(rowdata.FewerFields, x.Line, x.Text)
 	}
-	if x.joined {
-		t.notes.add(rowsInQuotes, x.line, x.text)
+	if x.Joined {
+		t.notes.Add(rowdata.RowsInQuotes, x.Line, x.Text)
 	}
-	row := Row{Line: x.line, Fields: x.fields[:min(len(x.fields), t.width)]}
+	row := Row{Line: x.Line, Fields: x.Fields[:min(len(x.Fields), t.width)]}
 	row.Values = slices.Grow(t.values[:0], len(row.Fields))
 	for i, field := range row.Fields {
 		switch field = strings.TrimSpace(field); {
 		case t.spelling.IsMissing(field):
-		case x.kinds != nil && x.kinds[i] == Number:
+		case x.Kinds != nil && x.Kinds[i] == Number:
 			number, _ := cell.Point.Parse(field)
 			row.Values = append(row.Values, Value{Number: number, Kind: Number, Column: int32(i)})
-		case x.kinds != nil:
-			row.Values = append(row.Values, Value{Text: field, Kind: x.kinds[i], Column: int32(i)})
+		case x.Kinds != nil:
+			row.Values = append(row.Values, Value{Text: field, Kind: x.Kinds[i], Column: int32(i)})
 		default:
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
 	}
 	t.values = row.Values
 	if t.bare {
-		row.Fields, t.spare = nil, x.fields
+		row.Fields, t.spare = nil, x.Fields
 	}
 	return row
 }

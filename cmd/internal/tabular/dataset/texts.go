@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
 )
 
@@ -24,7 +25,7 @@ func (d *Reader) openTexts(start []byte, o Options) error {
 		names = append(names, cmp.Or(o.LabelName, "label"))
 	}
 	d.named = true
-	if err := d.name(names); err != nil {
+	if err := d.names.AddUnique(names); err != nil {
 		return err
 	}
 
@@ -39,7 +40,7 @@ func (d *Reader) openTexts(start []byte, o Options) error {
 // lines of its input.
 func (d *Reader) nextText(o Options) (Row, error) {
 	line, err := d.lines.read()
-	for err == nil && o.NoFields && !isFilled(line) {
+	for err == nil && o.NoFields && !rowdata.IsFilled(line) {
 		line, err = d.lines.read()
 	}
 	if err != nil {
@@ -55,7 +56,7 @@ func (d *Reader) nextText(o Options) (Row, error) {
 		label = labels[0]
 	}
 	if len(labels) > 1 {
-		d.notes.add(severalLabels, d.lines.number, line)
+		d.notes.Add(rowdata.SeveralLabels, d.lines.number, line)
 	}
 	return d.textRow(d.lines.number, text, label, o), nil
 }
@@ -63,14 +64,14 @@ func (d *Reader) nextText(o Options) (Row, error) {
 // textRow returns the row with a text and a label. Either may be empty.
 func (d *Reader) textRow(line int, text, label string, o Options) Row {
 	row := Row{Line: line}
-	if isFilled(text) {
+	if rowdata.IsFilled(text) {
 		row.Values = append(row.Values, Value{Text: strings.TrimSpace(text), Kind: Text, Column: textIndex})
 	}
 	if label != "" {
 		row.Values = append(row.Values, Value{Text: label, Kind: String, Column: LabelIndex})
 	}
 	if !o.NoFields {
-		row.Fields = []string{text, label}[:len(d.names)]
+		row.Fields = []string{text, label}[:d.names.Len()]
 	}
 	return row
 }

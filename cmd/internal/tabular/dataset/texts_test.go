@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 func TestTexts(t *testing.T) {
@@ -19,7 +21,7 @@ func TestTexts(t *testing.T) {
 		{"lines to learn", "a\n\nb", Options{Format: Lines, NoFields: true, TextName: "body"}, "body=\"a\"\nbody=\"b\"\n"},
 		{"lines like a workbook", "PK\x03\x04 is its magic", Options{Format: Lines}, "text=\"PK\\x03\\x04 is its magic\"\n"},
 		{"fastText", zipped("__label__NA a\nb __label__1 __label__2\nc\n"), Options{Format: FastText},
-			"text=\"a\" label=NA\ntext=\"b\" label=1\ntext=\"c\"\n! line 2 (\"b __label__1 __label__2\"): " + string(severalLabels) + "\n"},
+			"text=\"a\" label=NA\ntext=\"b\" label=1\ntext=\"c\"\n! line 2 (\"b __label__1 __label__2\"): " + string(rowdata.SeveralLabels) + "\n"},
 		{"document", utf16("größe,\r\n\r\nb\r\n"), Options{Format: Folders, label: "x"}, "text=\"größe,\\n\\nb\" label=x\n"},
 	} {
 		got, err := render(strings.NewReader(test.text), test.options)
@@ -38,7 +40,7 @@ func TestLongDocumentIsCut(t *testing.T) {
 	row, err := d.Read()
 	text := row.Values[0].Text
 	if err != nil || utf8.RuneCountInString(text) != maxDocument/len("語") || strings.Trim(text, "語") != "" {
-		t.Errorf("the text has %d bytes, and begins with %q; %v", len(text), short(text), err)
+		t.Errorf("the text has %d bytes, and begins with %q; %v", len(text), rowdata.Short(text), err)
 	}
 	if notes := d.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "only the first") {
 		t.Errorf("the notes are %q", notes)

@@ -6,16 +6,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // isProbableHeader reports whether fields have known names. If the label is not known, which an empty name
 // stands for, it suffices that they look like a header that leaves a column unnamed.
-func isProbableHeader(fields []string, rows []record, known []string) bool {
+func isProbableHeader(fields []string, rows []rowdata.Record, known []string) bool {
 	if hasKnownName(fields, rows, known) {
 		return true
 	}
 
-	hasGap := filled(fields) < len(fields)
+	hasGap := rowdata.CountFilled(fields) < len(fields)
 	if !hasGap || len(rows) == 0 || knownByPosition(fields, known) {
 		return false
 	}
@@ -45,7 +47,7 @@ func hasKnownNumbers(fields, known []string) bool {
 			matches++
 		}
 	}
-	return 2*matches > filled(fields)
+	return 2*matches > rowdata.CountFilled(fields)
 }
 
 // knownByPosition reports whether a column that has one of the fields is known by a name such as column2. A model or
@@ -54,13 +56,13 @@ func knownByPosition(fields, known []string) bool {
 	return slices.ContainsFunc(known, func(name string) bool {
 		var position int
 		_, err := fmt.Sscanf(name, "column%d", &position)
-		return err == nil && 1 <= position && position <= len(fields) && isFilled(fields[position-1])
+		return err == nil && 1 <= position && position <= len(fields) && rowdata.IsFilled(fields[position-1])
 	})
 }
 
 // leavesUnnamed reports whether fields are names with a gap, as above the index of pandas or after a final
 // separator, rather than a row with a missing value. These names can be numbers.
-func leavesUnnamed(fields []string, rows []record) bool {
+func leavesUnnamed(fields []string, rows []rowdata.Record) bool {
 	var alike []string // the fields that look like the values below them
 	var textAboveNumbers, emptyColumn bool
 	for i, field := range fields {
@@ -75,7 +77,7 @@ func leavesUnnamed(fields []string, rows []record) bool {
 		}
 	}
 
-	aboveIndex := !isFilled(fields[0]) && profileOf(rows, 0, fields).isIndex(len(rows))
+	aboveIndex := !rowdata.IsFilled(fields[0]) && profileOf(rows, 0, fields).isIndex(len(rows))
 	onlyTexts := emptyColumn && !slices.ContainsFunc(fields, isQuantity)
 	return (aboveIndex || textAboveNumbers || onlyTexts) && areNumbering(alike, fields)
 }

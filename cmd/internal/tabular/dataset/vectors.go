@@ -9,6 +9,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -52,11 +53,11 @@ func learnedAsStruct(field nesting, o Options) bool {
 
 // vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
 func (d *Reader) vectorNotes() []string {
-	for _, name := range d.names {
+	for _, name := range d.names.All() {
 		vector, ok := strings.CutSuffix(name, "/indices[0]")
-		if ok && slices.Contains(d.names, vector+"/size") {
+		if ok && slices.Contains(d.names.All(), vector+"/size") {
 			return []string{fmt.Sprintf("%q seems to be a sparse vector of Spark ML, but its indices are read as quantities. "+
-				"A new model of the recommended method learns it as a vector from Parquet", short(vector))}
+				"A new model of the recommended method learns it as a vector from Parquet", rowdata.Short(vector))}
 		}
 	}
 	return nil
@@ -93,8 +94,8 @@ func (all vectors) add(name string, stored parquet.Value) error {
 		v.values = append(v.values, stored.Double())
 	}
 
-	if !v.sparse && len(v.values) > maxColumns {
-		return errColumns
+	if !v.sparse && len(v.values) > rowdata.MaxColumns {
+		return rowdata.ErrColumns
 	}
 	return nil
 }
@@ -129,14 +130,14 @@ func (c *columnar) addVectors(row *Row) error {
 	for _, name := range slices.Sorted(maps.Keys(c.vectors)) {
 		v := c.vectors[name]
 		if !v.fill() {
-			return fmt.Errorf("row %d: the indices of the sparse vector %q do not fit its size or its values", row.Line, short(name))
+			return fmt.Errorf("row %d: the indices of the sparse vector %q do not fit its size or its values", row.Line, rowdata.Short(name))
 		}
 		for i, x := range v.values {
 			element := name + "[" + strconv.Itoa(i) + "]"
 			if v.sparse {
 				element = name + "/" + strconv.Itoa(v.indices[i])
 			}
-			id, err := c.column(element)
+			id, err := c.names.Add(element)
 			if err != nil {
 				return err
 			}

@@ -11,11 +11,13 @@ import (
 	"strings"
 
 	"github.com/xuri/excelize/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // openWorkbook reads a sheet of a workbook. The default is the first visible one that is not empty.
 func (d *Reader) openWorkbook(source io.Reader, o Options) (err error) {
-	defer recoverAs(&err)
+	defer rowdata.RecoverAs(&err)
 	content, err := d.readWorkbook(source)
 	if err != nil {
 		return err
@@ -53,7 +55,7 @@ func (d *Reader) openWorkbook(source io.Reader, o Options) (err error) {
 		}
 		return d.openSheet(s, o)
 	}
-	return errEmpty
+	return rowdata.ErrEmpty
 }
 
 // book reads the parts of a workbook that excelize does not offer without loading all cells of a sheet.
@@ -162,11 +164,4 @@ func (b book) formats() (all []numberFormat) {
 		all = append(all, f)
 	}
 	return all
-}
-
-// recoverAs turns a panic at a damaged file into an error.
-func recoverAs(err *error) {
-	if p := recover(); p != nil {
-		*err = fmt.Errorf("the file is damaged: %v", p)
-	}
 }

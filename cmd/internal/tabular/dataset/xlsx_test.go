@@ -11,6 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/xuri/excelize/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // sheetOf returns a workbook with some rows.
@@ -70,14 +72,14 @@ func TestNumberFormats(t *testing.T) {
 			`[$-C0A]d "de" mmmm "de" yyyy`, `[$-F800]dddd\,\ mmmm\ dd`, `yyyy"년" m"월"`, "[$-411]ge.m.d", 14, 17, 22, 31, 57,
 		}},
 		{45356, "=2024-03-05", []any{14}},
-		{45356 + 15.6/secondsPerDay, "=2024-03-05T00:00:15.6", []any{22}},
+		{45356 + 15.6/rowdata.SecondsPerDay, "=2024-03-05T00:00:15.6", []any{22}},
 		{15, "=1900-01-15", []any{14}},
 		{-349, "=1899-01-15", []any{14}},
 		{1e10, "=10000000000", []any{14}},
 		{14.5 / 24, "=14:30:00", []any{"h:mm", "h:mm AM/PM", 18, 21}},
 		{0, "=00:00:00", []any{21}},
 		{1.25, "=108000", []any{"[h]:mm:ss", "[mm]:ss.0", "[Red][S]", 46}},
-		{-1.5 / secondsPerDay, "=-1.5", []any{46}},
+		{-1.5 / rowdata.SecondsPerDay, "=-1.5", []any{46}},
 		{123456789, "=123456789", []any{"000-00-0000", `0"日"`, `0 "marks"`, `0\d`, `General" days"`, `0"%"`, "[Red]0_m", "0 kg", "[$-407]#,##0", ";;;", 11, 49}},
 		{0.75, "=0.75", []any{"?/?", "# ??/??", "0.0E+00", "00", 0, 12}},
 		{1.125, ":1.125", []any{0, 2}},
@@ -127,9 +129,9 @@ func TestFormulaResults(t *testing.T) {
 		calculate     bool // whether the workbook asks for that
 		want          string
 	}{
-		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, "a=1\na=2\n! line 2: " + string(noResult) + "; also line 3\n"},
+		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, "a=1\na=2\n! line 2: " + string(rowdata.NoResult) + "; also line 3\n"},
 		{`<c t="str"><f>""</f><v></v></c>`, `<c><f>A1</f><v>2.5</v></c>`, false, "a=1\na=2 b=2.5\n"},
-		{zero, zero, true, "a=1 b=0\na=2 b=0\n! line 2: " + string(zeroResult) + "; also line 3\n"},
+		{zero, zero, true, "a=1 b=0\na=2 b=0\n! line 2: " + string(rowdata.ZeroResult) + "; also line 3\n"},
 		{zero, zero, false, "a=1 b=0\na=2 b=0\n"},
 		{zero, `<c><f>A1</f><v>1</v></c>`, true, "a=1 b=0\na=2 b=1\n"},
 	} {
@@ -147,12 +149,12 @@ func TestTotalsAreLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, saved(t, book), Options{}, "a=x b=1\na=y b=2\na=Total b=3\na=z b=4\n")
-	expect(t, saved(t, book, "<table ", `<table totalsRowCount="1" `), Options{}, "a=x b=1\na=y b=2\na=z b=4\n! line 4: "+string(totals)+"\n")
+	expect(t, saved(t, book, "<table ", `<table totalsRowCount="1" `), Options{}, "a=x b=1\na=y b=2\na=z b=4\n! line 4: "+string(rowdata.Totals)+"\n")
 }
 
 func TestLinesOfSheetsAreRows(t *testing.T) {
 	book := sheetOf(t, []any{"two\nlines"}, []any{"a", "b"}, []any{"x\ny", 1}, []any{"a", "b"}, []any{"z", 2})
-	expect(t, saved(t, book), Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(headerAgain)+"\n")
+	expect(t, saved(t, book), Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(rowdata.HeaderAgain)+"\n")
 }
 
 // A cell is read whatever its spelling, or is an error with its line.
