@@ -24,7 +24,7 @@ var (
 	localDates      = proof{"cmd/internal/commands/learn/dates_test.go", "TestNotationsGiveTheAnswersOfISO"}
 	codesAreNoDates = proof{"cmd/internal/commands/learn/codes_test.go", "TestCodesAreNoDates"}
 	likeCodes       = proof{"cmd/internal/tabular/dates/codes_test.go", "TestLikeCodes"}
-	japaneseText    = proof{"cmd/internal/tabular/dataset/encoding_test.go", "TestJapaneseFiles"}
+	japaneseText    = proof{"cmd/internal/tabular/dataset/charset/encoding_test.go", "TestJapaneseFiles"}
 	chineseWarning  = proof{"cmd/internal/commands/learn/encoding_test.go", "TestWarningNamesChineseAndKorean"}
 	subheaders      = proof{"cmd/internal/tabular/dataset/layout_test.go", "TestSubheaders"}
 	gapInFirstRow   = proof{"cmd/internal/tabular/dataset/layout_test.go", "TestEmptyFieldInFirstRow"}

@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
@@ -82,8 +83,8 @@ func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 }
 
 // parseEncoding reads --encoding, and the options whose values occur in the file.
-func parseEncoding(c *cli.Context) (*dataset.Encoding, error) {
-	e, err := dataset.EncodingNamed(c.String("encoding"))
+func parseEncoding(c *cli.Context) (*charset.Encoding, error) {
+	e, err := charset.EncodingNamed(c.String("encoding"))
 	if err != nil {
 		return nil, fmt.Errorf("--encoding: %w", err)
 	}

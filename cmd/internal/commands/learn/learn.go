@@ -25,6 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -291,7 +292,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 
 // informEncoding lets the texts of the model or the configuration decide how files are decoded.
 func (r *run) informEncoding(ctx context.Context, existing *estimator.Model) {
-	e := cmp.Or(r.input.Encoding, &dataset.Encoding{})
+	e := cmp.Or(r.input.Encoding, &charset.Encoding{})
 	if existing != nil {
 		e.Model = existing.Vocabulary(ctx, r.known, r.from)
 	} else {

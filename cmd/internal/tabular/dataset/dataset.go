@@ -22,6 +22,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -65,8 +66,8 @@ type Options struct {
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
-	Encoding *Encoding // of text; may be nil
-	Record   Record    // for JSON
+	Encoding *charset.Encoding // of text; may be nil
+	Record   Record            // for JSON
 
 	// Complete, unless it is nil, changes each row. It needs OpenAll or OpenMessages.
 	Complete Completer
@@ -169,9 +170,9 @@ func open(in *input, o Options) (*Reader, error) {
 
 // openText starts to read a format with lines.
 func (d *Reader) openText(o Options) error {
-	o.Encoding = cmp.Or(o.Encoding, &Encoding{})
-	d.lines.decoder = decoder{reader: d, options: o}
-	if err := d.lines.transcode(o.Encoding.stated); err != nil {
+	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
+	parse := func(text string) charset.Sample { return sampleParser{text: text, file: d, options: o} }
+	if err := d.lines.decodeAs(charset.File{Encoding: o.Encoding, Notes: &d.notes, Parse: parse}); err != nil {
 		return err
 	}
 
@@ -266,7 +267,7 @@ func (d *Reader) Notes() []string {
 	if d.chain != nil {
 		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
-	return slices.Concat(d.lines.decoder.warnings, d.general, d.vectorNotes(), d.notes.Texts())
+	return slices.Concat(d.lines.decoder.Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
 }
 
 // AddNotes adds sentences to the result of Notes.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // This file lists the files of the format Folders, each of which is a text.
@@ -68,7 +69,7 @@ func (l *Listing) labelDocuments(o Options) error {
 		if err != nil {
 			return err
 		}
-		part.label = decode(filepath.Base(path))
+		part.label = charset.ToUTF8(filepath.Base(path))
 		if filepath.Dir(part.Path) != folder && l.remarks == nil {
 			l.remarks = []string{fmt.Sprintf("files in deeper folders get the label of the first one, as %s gets %q", part.Path, part.label)}
 		}
@@ -101,8 +102,9 @@ func (n *commonNotes) add(kind, path, text string) {
 
 // take moves the notes of a file's reader here.
 func (n *commonNotes) take(path string, r *Reader) {
-	for _, warning := range r.lines.decoder.warnings {
-		n.add(r.lines.decoder.charset.name, path, warning)
+	warnings, encoding := r.lines.decoder.TakeWarnings()
+	for _, warning := range warnings {
+		n.add(encoding, path, warning)
 	}
 	for _, text := range r.general {
 		n.add(text, path, text)
@@ -110,7 +112,7 @@ func (n *commonNotes) take(path string, r *Reader) {
 	for i, text := range r.notes.Texts() {
 		n.add(string(r.notes[i].Remark), path, text)
 	}
-	r.lines.decoder.warnings, r.general, r.notes = nil, nil, nil
+	r.general, r.notes = nil, nil
 }
 
 func (n commonNotes) texts() (all []string) {

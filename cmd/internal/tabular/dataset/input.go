@@ -12,7 +12,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
-	"golang.org/x/text/encoding/unicode"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // input counts the bytes that are read from a file, and ends a read when its context is done.
@@ -121,28 +122,6 @@ func peekMagic(r *bufio.Reader) []byte {
 	}
 }
 
-// transcode removes a byte order mark, and converts the text to UTF-8 if the mark is that of UTF-16. Without a mark,
-// it converts the text from the charset that the user has stated, unless that is nil.
-func (l *lines) transcode(stated *charset) error {
-	start := peekMagic(l.text)
-	utf16 := bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
-	utf32 := string(start) == "\xff\xfe\x00\x00"
-
-	switch {
-	case bytes.HasPrefix(start, []byte("\xef\xbb\xbf")):
-		_, err := l.text.Discard(3)
-		return err
-	case utf16 && !utf32:
-		decoder := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder()
-		l.text = bufio.NewReaderSize(decoder.Reader(l.text), sample)
-	case stated != nil:
-		arrived, _ := l.text.Peek(l.text.Buffered())
-		l.decoder.state(stated, arrived)
-		l.text = bufio.NewReaderSize(stated.NewDecoder().Reader(l.text), sample)
-	}
-	return nil
-}
-
 // maxWindow limits the memory for zstd. It is also the default limit of the program zstd.
 const maxWindow = 128 << 20
 
@@ -160,4 +139,12 @@ func decompress(file *bufio.Reader) (_ *bufio.Reader, err error) {
 		return file, nil
 	}
 	return bufio.NewReaderSize(content, sample), err
+}
+
+// decodeAs gives the lines the decoder of their file, and removes a byte order mark.
+func (l *lines) decodeAs(f charset.File) (err error) {
+	f.Ahead = l.ahead
+	l.decoder = charset.NewDecoder(f)
+	l.text, err = l.decoder.Transcode(l.text, peekMagic(l.text))
+	return err
 }

@@ -77,7 +77,7 @@ func (o *objects) next() (Row, error) {
 func (o *objects) row() (row Row, err error) {
 	if len(o.pending) == 0 && o.started {
 		// Most lines are a valid object, which decoding alone shows.
-		if line := o.values.peekLine(); line != nil && o.values.decoder.mayPass(line) && o.decode(line) == nil {
+		if line := o.values.peekLine(); line != nil && o.values.decoder.MayPass(line) && o.decode(line) == nil {
 			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
 			o.line = o.values.line
 			return o.decoded()
@@ -116,8 +116,8 @@ func (o *objects) read() (err error) {
 	}
 	first := !o.started && !o.values.inArray
 	o.started = true
-	if decoder := o.values.decoder; !decoder.mayPass(one) || !utf8.Valid(one) {
-		one = []byte(decoder.convert(string(one), o.line))
+	if decoder := o.values.decoder; !decoder.MayPass(one) || !utf8.Valid(one) {
+		one = []byte(decoder.Convert(string(one), o.line))
 	}
 	if !json.Valid(one) {
 		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}

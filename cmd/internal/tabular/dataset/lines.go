@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
@@ -29,7 +30,7 @@ type lines struct {
 	again  []string        // lines to read once more, the next one last
 	block  strings.Builder // has the latest lines, which saves an allocation for each
 
-	decoder decoder
+	decoder charset.Decoder
 
 	// eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
 	// another one to the pipe.
@@ -47,7 +48,7 @@ func openLines(in *input) (*lines, error) {
 // of returns the lines of a sample.
 func (l *lines) of(start []byte) *lines {
 	text := bufio.NewReaderSize(bytes.NewReader(start), len(start))
-	return &lines{input: &input{}, text: text, end: l.end, number: l.number, decoder: decoder{decoding: l.decoder.decoding}}
+	return &lines{input: &input{}, text: text, end: l.end, number: l.number, decoder: l.decoder.ForSample()}
 }
 
 // sample skips some lines, and returns the start of the rest without reading it. That ends with a
@@ -66,7 +67,7 @@ func (l *lines) sample(skip int) ([]byte, error) {
 			return nil, err
 		}
 	}
-	l.decoder.examine("", start, errors.Is(err, io.EOF))
+	l.decoder.Examine("", start, errors.Is(err, io.EOF))
 	if errors.Is(err, io.EOF) {
 		return start, nil
 	}
@@ -177,7 +178,7 @@ func (l *lines) read() (string, error) {
 	l.block.Write(line)
 	// A byte order mark remains where files were joined.
 	text := strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")
-	return l.decoder.convert(text, l.number), nil
+	return l.decoder.Convert(text, l.number), nil
 }
 
 // upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
@@ -191,12 +192,12 @@ func (l *lines) upcoming() string {
 	if !complete {
 		text = text[:bytes.LastIndexByte(text, l.end)+1]
 	}
-	if l.decoder.charset != shiftJIS { // Only there can a byte of ASCII be a part of another character.
+	if !l.decoder.HasASCIITrailBytes() {
 		b.Write(text)
 		return b.String()
 	}
 	for line := range strings.SplitAfterSeq(string(text), string(l.end)) {
-		b.WriteString(l.decoder.apply(line))
+		b.WriteString(l.decoder.Apply(line))
 	}
 	return b.String()
 }

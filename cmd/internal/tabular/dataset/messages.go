@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -84,7 +85,7 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 	if err := checkEncoding(text); err != nil {
 		return nil, err
 	}
-	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(decoder), notes: new(rowdata.Notes)}, true
+	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(charset.Decoder), notes: new(rowdata.Notes)}, true
 	if c, err := o.values.skip(); err != nil || c != '{' || o.values.inArray {
 		return nil, errNoObject
 	}

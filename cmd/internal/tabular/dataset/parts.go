@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -38,7 +39,7 @@ type chain struct {
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
-	o.Encoding = cmp.Or(o.Encoding, &Encoding{})
+	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
 	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
@@ -256,7 +257,7 @@ func (c *chain) encodingsSoFar() []string {
 	if c.current == nil {
 		return c.encodings
 	}
-	return c.withNotes(c.encodings, c.current.lines.decoder.warnings)
+	return c.withNotes(c.encodings, c.current.lines.decoder.Warnings())
 }
 
 // withNotes returns the first of some earlier notes and those of the current part.

@@ -5,12 +5,14 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // maxSampleRows limits the rows with which a model is asked about an encoding.
 const maxSampleRows = 40
 
-// sampleParser implements parsedSample for the text from which a file's charset is chosen. That text begins with a line,
+// sampleParser implements charset.Sample for the text from which a file's charset is chosen. That text begins with a line,
 // but not always with the first. Errors are left to the file's own reader.
 type sampleParser struct {
 	text    string
@@ -18,13 +20,13 @@ type sampleParser struct {
 	options Options
 }
 
-// names returns those that the file's reader has found, or else those in the sample.
-func (s sampleParser) names(c *charset) []string {
+// Names returns those that the file's reader has found, or else those in the sample.
+func (s sampleParser) Names(e *charset.Encoding) []string {
 	if s.file.names.Len() > 0 {
 		return s.file.names.All()
 	}
 
-	r, err := s.open(c)
+	r, err := s.open(e)
 	if err != nil {
 		return nil
 	}
@@ -32,10 +34,10 @@ func (s sampleParser) names(c *charset) []string {
 	return r.names.All()
 }
 
-// rows returns the first rows that have text outside of ASCII, in a name or in a value.
-func (s sampleParser) rows(c *charset) (rows []Cells) {
+// Rows returns the first rows that have text outside of ASCII, in a name or in a value.
+func (s sampleParser) Rows(e *charset.Encoding) (rows []charset.Cells) {
 	s.options.Lazy = false
-	r, err := s.open(c)
+	r, err := s.open(e)
 	for err == nil && len(rows) < maxSampleRows {
 		var row Row
 		row, err = r.Read()
@@ -56,9 +58,9 @@ func (s sampleParser) followsHeader() bool {
 	return s.file.names.Len() > 0 && (s.file.format == CSV || s.file.format == TSV)
 }
 
-func (s sampleParser) open(c *charset) (*Reader, error) {
+func (s sampleParser) open(e *charset.Encoding) (*Reader, error) {
 	o := s.options
-	o.Encoding = &Encoding{stated: c}
+	o.Encoding = e
 	o.Skip = 0
 	o.Fallback = nil
 	if s.followsHeader() {
@@ -70,15 +72,15 @@ func (s sampleParser) open(c *charset) (*Reader, error) {
 }
 
 // cellsOf returns the values of a row by their names, and whether they have text outside of ASCII.
-func cellsOf(row Row, names []string) (cells Cells, foreign bool) {
-	cells = Cells{}
+func cellsOf(row Row, names []string) (cells charset.Cells, foreign bool) {
+	cells = charset.Cells{}
 	for _, v := range row.Values {
 		if int(v.Column) >= len(names) {
 			continue
 		}
 
 		name := names[v.Column]
-		foreign = foreign || !isASCII(name) || !isASCII(v.Text)
+		foreign = foreign || !charset.IsASCII(name) || !charset.IsASCII(v.Text)
 		number, err := strconv.ParseFloat(v.Text, 64)
 		isNumeric := err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
 		switch {

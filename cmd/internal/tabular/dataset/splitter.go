@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // splitter finds the objects in a JSON text, without reading ahead. It does not check their syntax.
 type splitter struct {
 	text    *bufio.Reader
-	decoder *decoder
+	decoder *charset.Decoder
 	line    int
 	inArray bool
 	byLine  bool // an object ends with its line, so that reading can continue after a malformed one
@@ -74,7 +75,7 @@ func (s *splitter) next() (value []byte, line int, err error) {
 		switch s.value = append(s.value, c); {
 		case quoted:
 			quoted = escaped || c != '"'
-			escaped = !escaped && c == '\\' && !s.decoder.endsWithTrailByte(s.value)
+			escaped = !escaped && c == '\\' && !s.decoder.EndsWithTrailByte(s.value)
 		case c == '"':
 			quoted = true
 		case c == '\n':

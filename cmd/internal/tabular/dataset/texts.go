@@ -98,7 +98,7 @@ func (d *Reader) openDocument(start []byte, o Options) error {
 	text.Grow(len(content))
 	for line := range strings.SplitSeq(string(content), string(d.lines.end)) {
 		d.lines.number++
-		text.WriteString(d.lines.decoder.convert(strings.Trim(line, "\r\n"), d.lines.number))
+		text.WriteString(d.lines.decoder.Convert(strings.Trim(line, "\r\n"), d.lines.number))
 		text.WriteByte('\n')
 	}
 

@@ -141,7 +141,13 @@ func (p profile) isIndex(rows int) bool {
 
 var (
 	// dateLike matches the start of a date or a time of day in most notations.
-	dateLike = anyOf(`^\d{1,4}[-/.年] ?\d{1,2}[-/.月]`, `^\d{4}[-/]\d\d?$`, `^\d\d?:\d\d`, `^\d\d?[- ]\pL{3,9}[- ]\d\d`, `^\pL{3,9}\.? \d\d?, \d{4}`)
+	dateLike = regexp.MustCompile(strings.Join([]string{
+		`^\d{1,4}[-/.年] ?\d{1,2}[-/.月]`,
+		`^\d{4}[-/]\d\d?$`,
+		`^\d\d?:\d\d`,
+		`^\d\d?[- ]\pL{3,9}[- ]\d\d`,
+		`^\pL{3,9}\.? \d\d?, \d{4}`,
+	}, "|"))
 
 	reciprocalUnit = regexp.MustCompile(`^1/\pL`)
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -24,7 +24,7 @@ const (
 	leastExcess = 1e-9
 )
 
-func (v vocabulary) Response(rows func() []dataset.Cells) float64 {
+func (v vocabulary) Response(rows func() []charset.Cells) float64 {
 	cfg, err := config.Parse(v.known.Config)
 	if err != nil || !hasHashes(cfg) {
 		return 0
@@ -51,7 +51,7 @@ func hasHashes(v *config.Value) bool {
 }
 
 // withDecoys returns a row, followed by its decoys. These keep its ASCII, so that they have as many features.
-func withDecoys(row dataset.Cells) []client.Datum {
+func withDecoys(row charset.Cells) []client.Datum {
 	const firstRare, rare = 0x20000, 42_000 // the ideographs of Unicode's extension B
 	data := []client.Datum{client.Datum(row)}
 	for i := range rune(decoys) {

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -25,7 +25,7 @@ const (
 	maxProbeFile  = 16 << 20 // bytes of the model file
 )
 
-// vocabulary implements dataset.Vocabulary. A query that fails counts as no evidence, because not all methods and
+// vocabulary implements charset.Vocabulary. A query that fails counts as no evidence, because not all methods and
 // servers answer it, and the command's own calls report an outage.
 type vocabulary struct {
 	ctx   context.Context
@@ -36,7 +36,7 @@ type vocabulary struct {
 
 // Vocabulary returns the text that the model has learned. k is its knowledge, which may be empty for a recommender.
 // file is where it was loaded from, unless it is on a server. The model is asked only if a file is not in UTF-8.
-func (m *Model) Vocabulary(ctx context.Context, k *examples.Knowledge, file string) dataset.Vocabulary {
+func (m *Model) Vocabulary(ctx context.Context, k *examples.Knowledge, file string) charset.Vocabulary {
 	return vocabulary{ctx: ctx, model: m, known: k, file: file}
 }
 
@@ -68,7 +68,7 @@ func textsOf(datum client.Datum) (texts []string) {
 	return texts
 }
 
-func (v vocabulary) Familiarity(r dataset.Reading) float64 {
+func (v vocabulary) Familiarity(r charset.Reading) float64 {
 	switch v.model.Type {
 	case "recommender":
 		return v.knownUsers(r.Values) + v.storedTexts(r)
@@ -81,7 +81,7 @@ func (v vocabulary) Familiarity(r dataset.Reading) float64 {
 }
 
 // storedTexts counts the values that occur in the model's file. Methods with neighbors show their features nowhere else.
-func (v vocabulary) storedTexts(r dataset.Reading) (count float64) {
+func (v vocabulary) storedTexts(r charset.Reading) (count float64) {
 	const minLength = 6 // Shorter texts occur in binary data by chance.
 	if v.model.Remote {
 		return 0
@@ -154,7 +154,7 @@ func (v vocabulary) keys(kinds ...cell.Kind) (keys []string) {
 }
 
 // probe returns a datum that has the first values of a reading in each column that may have text.
-func (v vocabulary) probe(r dataset.Reading) client.Datum {
+func (v vocabulary) probe(r charset.Reading) client.Datum {
 	var values client.Values
 	size := 0
 	for _, value := range r.Values {

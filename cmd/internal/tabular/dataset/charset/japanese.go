@@ -1,4 +1,4 @@
-package dataset
+package charset
 
 import (
 	"regexp"
@@ -53,7 +53,7 @@ func foreignParts(text string, isSeparator func(rune) bool, limit int) (parts []
 		if len(parts) == limit {
 			break
 		}
-		if !isASCII(part) && !seen[part] {
+		if !IsASCII(part) && !seen[part] {
 			seen[part] = true
 			parts = append(parts, strings.Trim(part, " "))
 		}
@@ -203,7 +203,7 @@ func areGarbled(texts []string) bool {
 	return guessCharset(original.String(), nil) != western
 }
 
-func isASCIILetter(r rune) bool { return r < utf8.RuneSelf && isLetter(byte(r)) }
+func isASCIILetter(r rune) bool { return r < utf8.RuneSelf && unicode.IsLetter(r) }
 
 // dropASCII is a mapping for strings.Map.
 func dropASCII(r rune) rune {

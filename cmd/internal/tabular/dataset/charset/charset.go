@@ -1,4 +1,6 @@
-package dataset
+// Package charset recognizes the character encoding of a text file, and converts its lines to UTF-8. An Encoding chooses
+// the charset from a sample and from the text that a model has learned. A Decoder applies that choice to one file.
+package charset
 
 import (
 	"encoding/binary"
@@ -43,7 +45,7 @@ func (c *charset) isStrayUTF8(text string) bool {
 	switch {
 	case !utf8.ValidString(text):
 		return false
-	case c == western || isASCII(text):
+	case c == western || IsASCII(text):
 		return true
 	}
 	return strings.ContainsFunc(text, isJapanese) || accentInWord.MatchString(text) || strings.Contains(c.decode(text), replacement)
@@ -55,23 +57,23 @@ func (c *charset) isMinority(sample string) bool {
 	for line := range strings.FieldsFuncSeq(sample, isLineEnd) {
 		if !utf8.ValidString(line) {
 			lead--
-		} else if !isASCII(line) && c.isStrayUTF8(line) {
+		} else if !IsASCII(line) && c.isStrayUTF8(line) {
 			lead++
 		}
 	}
 	return lead >= 0
 }
 
-// decode returns a text in UTF-8. Other text is taken for Windows-1252.
-func decode(text string) string {
+// ToUTF8 returns a text unchanged if it is valid UTF-8, and otherwise decodes it as Windows-1252.
+func ToUTF8(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
 	return western.decode(text)
 }
 
-// isASCII examines eight bytes at once, because it runs for each line of most files.
-func isASCII[T string | []byte](text T) bool {
+// IsASCII examines eight bytes at once, because it runs for each line of most files.
+func IsASCII[T string | []byte](text T) bool {
 	var bits uint64
 	for ; len(text) >= 8; text = text[8:] {
 		bits |= binary.LittleEndian.Uint64([]byte(text[:8]))

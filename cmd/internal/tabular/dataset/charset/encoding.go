@@ -1,4 +1,4 @@
-package dataset
+package charset
 
 import (
 	"errors"
@@ -42,10 +42,10 @@ type Vocabulary interface {
 // Cells are the strings and numbers of a row, by the names of their columns.
 type Cells map[string]any
 
-// parsedSample reads the sample of a file in a charset.
-type parsedSample interface {
-	names(*charset) []string // of the columns
-	rows(*charset) []Cells
+// Sample reads the sample of a file in a charset.
+type Sample interface {
+	Names(*Encoding) []string // of the columns
+	Rows(*Encoding) []Cells
 }
 
 // Reading is the sample of a file in one encoding.
@@ -96,7 +96,7 @@ type choice struct {
 }
 
 // choose returns the charset for a sample that is not in UTF-8.
-func (e *Encoding) choose(sample string, parsed parsedSample) choice {
+func (e *Encoding) choose(sample string, parsed Sample) choice {
 	guess := guessCharset(sample, e.last.charset)
 	chosen := choice{charset: guess}
 	if all := candidates(sample, guess); len(all) > 1 {
@@ -122,7 +122,7 @@ func candidates(sample string, guess *charset) []*charset {
 }
 
 // bestKnown returns the candidate in which a sample has the texts of the model and the options, or else the guess.
-func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, parsed parsedSample) *charset {
+func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, parsed Sample) *charset {
 	texts := e.Given
 	if e.Model != nil {
 		texts = slices.Concat(texts, e.Model.Texts())
@@ -142,12 +142,12 @@ func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, pars
 	})
 	if best == nil && e.Model != nil {
 		best = highest(all, func(c *charset) float64 {
-			return e.Model.Familiarity(Reading{Names: parsed.names(c), Values: valuesIn(sample, c)})
+			return e.Model.Familiarity(Reading{Names: parsed.Names(&Encoding{stated: c}), Values: valuesIn(sample, c)})
 		})
 	}
 	if best == nil && e.Model != nil {
 		best = highest(all, func(c *charset) float64 {
-			return e.Model.Response(func() []Cells { return parsed.rows(c) })
+			return e.Model.Response(func() []Cells { return parsed.Rows(&Encoding{stated: c}) })
 		})
 	}
 

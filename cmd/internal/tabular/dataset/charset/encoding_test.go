@@ -1,4 +1,4 @@
-package dataset
+package charset_test
 
 import (
 	"errors"
@@ -7,43 +7,33 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-func encoded(t *testing.T, c *charset, text string) string {
+func named(t *testing.T, name string) *charset.Encoding {
 	t.Helper()
-	raw, err := c.NewEncoder().String(text)
+	e, err := charset.EncodingNamed(name)
 	if err != nil {
-		t.Fatalf("%q in %s: %v", rowdata.Short(text), c.name, err)
+		t.Fatal(err)
 	}
-	return raw
+	return e
 }
 
 // readsAs checks that a file has the rows of a text in UTF-8, and returns its notes.
-func readsAs(t *testing.T, file, text string, o Options) string {
+func readsAs(t *testing.T, file, text string, o dataset.Options) string {
 	t.Helper()
-	got, err := render(strings.NewReader(file), o)
+	got, err := datasettest.Render(strings.NewReader(file), o)
 	rows, notes, _ := strings.Cut(got, "! ")
 
 	o.Encoding = nil
-	want, _ := render(strings.NewReader(text), o)
+	want, _ := datasettest.Render(strings.NewReader(text), o)
 	if err != nil || rows != want || want == "" {
 		t.Errorf("%v: the rows end with %q, want %q", err, rows[max(len(rows)-80, 0):], want[max(len(want)-80, 0):])
 	}
 	return notes
-}
-
-func TestCharsetOfFewWords(t *testing.T) {
-	const japanese = "東京 大阪 山田 男,女 はい りんご ソ 表示 ポンプ 気温(℃) 100円 1月5日 Tシャツ iPhoneケース ｺｰﾋｰ ﾔﾏﾀﾞ,ﾀﾛｳ ｶ)ﾐﾂﾋﾞｼ ＡＢＣ ○,× 果物,野菜"
-	const european = "straße München 5€ don’t l’école Škoda Œufs °C µg/m³ W/m²·K AÇÃO ação Größe GRÖßE PÄÄ créée £5–£10 ££££ •••• —— §§ " +
-		"1990’s “A”|x ±½ ¿Él ÅÄÖ Þórður ÞÓRÐUR rock’n’roll élève ÉTÉ ½–¾ Nº «É» 5‰|x ‚ja‘|x it´s CAFÉ® ÄÖÜäöüß ¤5"
-	for c, texts := range map[*charset]string{shiftJIS: japanese, eucJP: japanese, western: european} {
-		for text := range strings.FieldsSeq(texts) {
-			if got := guessCharset(encoded(t, c, text), nil); got != c {
-				t.Errorf("%s in %s is taken for %s", text, c.name, got.name)
-			}
-		}
-	}
 }
 
 func TestJapaneseFiles(t *testing.T) {
@@ -62,17 +52,17 @@ func TestJapaneseFiles(t *testing.T) {
 		"a,n\n" + strings.Repeat(long+",1\n", 70) + "男,2\n女,3\n",
 		strings.Repeat(`{"a": "`+long+"\"}\n", 70) + `{"a": "表"}` + "\n" + `{"a": "りんご"}`,
 	} {
-		for _, c := range []*charset{shiftJIS, eucJP} {
-			notes := readsAs(t, encoded(t, c, text), text, Options{})
-			if !strings.Contains(notes, "read as "+c.name) || strings.Count(notes, "\n") != 1 {
-				t.Errorf("%q in %s has the notes %q", rowdata.Short(text), c.name, notes)
+		for _, name := range []string{"Shift-JIS", "EUC-JP"} {
+			notes := readsAs(t, named(t, name).Encode(t, text), text, dataset.Options{})
+			if !strings.Contains(notes, "read as "+name) || strings.Count(notes, "\n") != 1 {
+				t.Errorf("%q in %s has the notes %q", rowdata.Short(text), name, notes)
 			}
 		}
 	}
 }
 
 func TestGuessesAreNamed(t *testing.T) {
-	long := "a,n\n" + strings.Repeat("東", sample/2) + ",1\n"
+	long := "a,n\n" + strings.Repeat("東", 32<<10) + ",1\n"
 	for _, test := range []struct{ file, text, note string }{
 		{"stra\xdfe,n\nM\xfcnchen,1\n", "straße,n\nMünchen,1\n", `the file is not in UTF-8, and is read as Windows-1252, as in "straße"`},
 		{"a,n\n5 \x80,1\n", "a,n\n5 €,1\n", "Windows-1252"},
@@ -81,7 +71,7 @@ func TestGuessesAreNamed(t *testing.T) {
 		{"a,n\nx\x81,1\n", "a,n\nx\ufffd,1\n", "line 2: " + string(rowdata.Undecodable)},
 		{long, long, ""},
 	} {
-		notes := readsAs(t, test.file, test.text, Options{})
+		notes := readsAs(t, test.file, test.text, dataset.Options{})
 		if !strings.Contains(notes, test.note) || test.note == "" && notes != "" {
 			t.Errorf("%q has the notes %q, want %q", rowdata.Short(test.text), notes, test.note)
 		}
@@ -93,34 +83,31 @@ func TestStatedEncoding(t *testing.T) {
 		"windows-1250": "Číslo", "cp932": "表", "Shift-JIS": "ﾃｽﾄ", "euc_jp": "男", "ISO-2022-JP": "東京", "gbk": "金额",
 		"big5": "功", "latin-1": "é", "IBM037": "é", "utf-16be": "é", "utf-32": "é", "utf8": "é",
 	} {
-		e, err := EncodingNamed(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := named(t, name)
 		for _, text := range []string{"a,n\n" + word + ",1\n", `{"a": "` + word + `"}`} {
-			for _, file := range []string{encoded(t, e.stated, text), "\ufeff" + text, utf16(text)} {
-				if notes := readsAs(t, file, text, Options{Encoding: e}); notes != "" {
+			for _, file := range []string{e.Encode(t, text), "\ufeff" + text, datasettest.UTF16(text)} {
+				if notes := readsAs(t, file, text, dataset.Options{Encoding: e}); notes != "" {
 					t.Errorf("%s: %s", name, notes)
 				}
 			}
 		}
 	}
 
-	notes := readsAs(t, "a,n\né,1\n", "a,n\nÃ©,1\n", Options{Encoding: &Encoding{stated: western}})
+	notes := readsAs(t, "a,n\né,1\n", "a,n\nÃ©,1\n", dataset.Options{Encoding: named(t, "Windows-1252")})
 	if !strings.Contains(notes, "seems to be in UTF-8") {
 		t.Errorf("a file in UTF-8 has the notes %q", notes)
 	}
 	for _, name := range []string{"klingon", "iso-2022-kr", "utf-7"} {
-		if _, err := EncodingNamed(name); !errors.Is(err, ErrUnknownEncoding) {
+		if _, err := charset.EncodingNamed(name); !errors.Is(err, charset.ErrUnknownEncoding) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestAmbiguousFileIsReadLikeTheOneBefore(t *testing.T) {
-	o := Options{Encoding: &Encoding{}}
+	o := dataset.Options{Encoding: &charset.Encoding{}}
 	for _, text := range []string{"a,n\n女性,1\n", "a,n\n男,1\n"} {
-		readsAs(t, encoded(t, shiftJIS, text), text, o)
+		readsAs(t, named(t, "Shift-JIS").Encode(t, text), text, o)
 	}
 	readsAs(t, "a,n\ndon\x92t,1\n", "a,n\ndon’t,1\n", o)
 }
@@ -136,11 +123,11 @@ func TestEncodingOfPipe(t *testing.T) {
 	defer w.Close()
 
 	io.WriteString(w, "a,n\nx,1\n")
-	d, err := Open(t.Context(), r, Options{})
+	d, err := dataset.Open(t.Context(), r, dataset.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	io.WriteString(w, encoded(t, shiftJIS, "東京,2\n")+"\x93")
+	io.WriteString(w, named(t, "Shift-JIS").Encode(t, "東京,2\n")+"\x93")
 	for _, want := range []string{"x", "東京"} {
 		if row, err := d.Read(); err != nil || row.Values[0].Text != want {
 			t.Fatalf("%v, %v, want %s", row, err, want)
