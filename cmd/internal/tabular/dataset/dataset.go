@@ -24,6 +24,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -116,7 +117,7 @@ const (
 
 // Reader reads a file. It is not safe for concurrent use.
 type Reader struct {
-	lines       *lines
+	lines       *textinput.Lines
 	format      Format
 	spelling    cell.Spelling
 	named       bool
@@ -136,31 +137,33 @@ type Reader struct {
 
 // Open starts to read a file. Once the context is done, reading fails with its cause.
 func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
-	in := newInput(ctx, r)
-	in.recording = o.Fallback.applies(o) && (o.Name == "" || in.pipe != nil)
+	in := textinput.NewInput(ctx, r)
+	if o.Fallback.applies(o) && (o.Name == "" || in.Pipe()) {
+		in.StartRecording()
+	}
 	d, err := open(in, o)
-	if in.recording && o.Fallback.stream != in {
-		in.stopRecording()
+	if in.Recording() && o.Fallback.stream != in {
+		in.StopRecording()
 	}
 	return d, err
 }
 
-func open(in *input, o Options) (*Reader, error) {
-	lines, err := openLines(in)
+func open(in *textinput.Input, o Options) (*Reader, error) {
+	lines, err := textinput.Open(in)
 	if err != nil {
 		return nil, err
 	}
 	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}}
-	switch magic := peekMagic(lines.text); {
+	switch magic := lines.Magic(); {
 	case o.Format.hasTexts():
 	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):
 		return nil, errNoEnvelope
-	case o.Format == Parquet || string(magic) == "PAR1" && lines.binary():
+	case o.Format == Parquet || string(magic) == "PAR1" && lines.Binary():
 		d.format = Parquet
 		return d, d.openParquet(in.Reader, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
-		in.stopRecording()
+		in.StopRecording()
 		return d, d.openWorkbook(in.Reader, o)
 	case o.Sheet != "":
 		return nil, errors.New("--sheet is for a workbook, which this file is not")
@@ -172,22 +175,22 @@ func open(in *input, o Options) (*Reader, error) {
 func (d *Reader) openText(o Options) error {
 	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
 	parse := func(text string) charset.Sample { return sampleParser{text: text, file: d, options: o} }
-	if err := d.lines.decodeAs(charset.File{Encoding: o.Encoding, Notes: &d.notes, Parse: parse}); err != nil {
+	if err := d.lines.DecodeAs(charset.File{Encoding: o.Encoding, Notes: &d.notes, Parse: parse}); err != nil {
 		return err
 	}
 
-	d.lines.eager = d.format.hasTexts()
+	d.lines.Eager = d.format.hasTexts()
 
-	start, err := d.lines.sample(o.Skip)
+	start, err := d.lines.Sample(o.Skip)
 	switch {
 	case err != nil:
 		return err
 	case len(bytes.TrimSpace(start)) == 0:
 		return rowdata.ErrEmpty
-	case isBinary(start):
+	case textinput.IsBinary(start):
 		return errBinary
 	case d.format == "":
-		d.format = guessFormat(o.Name, d.lines.of(start))
+		d.format = guessFormat(o.Name, d.lines.Of(start))
 	}
 	if o.Record.Path != "" && !o.Record.Optional && d.format != JSON {
 		return errNoEnvelope
@@ -220,11 +223,11 @@ func (d *Reader) Read() (Row, error) { return d.next() }
 // Await waits at most for a time until another line has arrived or the input has ended, and
 // reports whether that has happened. Only pipes and terminals make it wait.
 func (d *Reader) Await(limit time.Duration) bool {
-	return d.buffered != nil && d.buffered() || d.lines.await(limit)
+	return d.buffered != nil && d.buffered() || d.lines.Await(limit)
 }
 
 // Pipe reports whether rows arrive over time.
-func (d *Reader) Pipe() bool { return d.lines.input.pipe != nil }
+func (d *Reader) Pipe() bool { return d.lines.Input().Pipe() }
 
 // Format returns the format.
 func (d *Reader) Format() Format { return d.format }
@@ -257,9 +260,9 @@ func (d *Reader) Separator() byte { return d.separatedBy }
 // Offset returns how much of the file has been read, in bytes.
 func (d *Reader) Offset() int64 {
 	if d.chain != nil {
-		return d.chain.read + d.lines.input.offset
+		return d.chain.read + d.lines.Input().Offset()
 	}
-	return d.lines.input.offset
+	return d.lines.Input().Offset()
 }
 
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
@@ -267,7 +270,7 @@ func (d *Reader) Notes() []string {
 	if d.chain != nil {
 		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
-	return slices.Concat(d.lines.decoder.Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
+	return slices.Concat(d.lines.Decoder().Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
 }
 
 // AddNotes adds sentences to the result of Notes.

@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
@@ -201,39 +199,6 @@ func TestUnusualValues(t *testing.T) {
 		got, err := render(strings.NewReader(test.text), test.options)
 		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {
 			t.Errorf("%q: %v (-want +got)\n%s", test.text, err, diff)
-		}
-	}
-}
-
-// Rows are there as soon as their lines have arrived, and a context ends the wait for more.
-func TestPipe(t *testing.T) {
-	t.Parallel()
-	for _, text := range [][2]string{{"a,b\n1,2\n3,", "4\n"}, {"{\"a\": 1}\n{\"a\":", " 3}\n"}} {
-		r, w, err := os.Pipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer r.Close()
-		defer w.Close()
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		io.WriteString(w, text[0])
-		d, err := Open(ctx, r, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, more := range []string{text[1], ""} {
-			if !d.Await(time.Minute) {
-				t.Fatalf("%q: no row", text)
-			}
-			if row, err := d.Read(); err != nil || len(row.Values) == 0 || d.Await(0) {
-				t.Fatalf("%q: %v, %v, or another row", text, row, err)
-			}
-			io.WriteString(w, more)
-		}
-		cancel()
-		if _, err := d.Read(); !errors.Is(err, context.Canceled) {
-			t.Errorf("%q: %v after the end of the context", text, err)
 		}
 	}
 }

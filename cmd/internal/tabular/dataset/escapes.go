@@ -118,12 +118,12 @@ func closesEscapedValue(text string) bool {
 
 // decideEscape examines the first line of a record and those after it, unless it has done so recently.
 func (r *records) decideEscape(line string) {
-	if r.number <= r.examined || r.escape != undecided && !r.contradictsGuess(line) {
+	if r.lines.Number() <= r.examined || r.escape != undecided && !r.contradictsGuess(line) {
 		return
 	}
-	ahead := r.upcoming()
+	ahead := r.lines.Upcoming()
 	r.escape = guessEscape(line+"\n"+ahead, r.separator)
-	r.examined = r.number + strings.Count(ahead, string(r.end))/2 // the last records may be incomplete
+	r.examined = r.lines.Number() + strings.Count(ahead, string(r.lines.End()))/2 // the last records may be incomplete
 }
 
 // contradictsGuess reports whether backslash escapes were guessed, but a line is a whole row only without them.

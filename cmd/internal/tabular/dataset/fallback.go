@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
 )
 
@@ -19,12 +20,12 @@ type Fallback struct {
 	OnlyAdvises bool // whether messages name the format, but it is never guessed
 
 	examined  bool
-	names     []string // as in Options
-	format    Format   // that the input resembles; empty for none
-	doubtful  bool     // like OnlyAdvises, because of the input
-	inFolders bool     // whether the user has named only folders
-	labeled   bool     // whether these could be a folder for each label
-	stream    *input   // the recorded input, if it cannot be opened again
+	names     []string         // as in Options
+	format    Format           // that the input resembles; empty for none
+	doubtful  bool             // like OnlyAdvises, because of the input
+	inFolders bool             // whether the user has named only folders
+	labeled   bool             // whether these could be a folder for each label
+	stream    *textinput.Input // the recorded input, if it cannot be opened again
 	accepted  bool
 }
 
@@ -51,7 +52,7 @@ func (f *Fallback) Accept(d *Reader) {
 	}
 	f.accepted = true
 	if f.stream != nil {
-		f.stream.stopRecording()
+		f.stream.StopRecording()
 	}
 
 	switch {
@@ -68,7 +69,7 @@ func (f *Fallback) Replay(o Options) (d *Reader, recorded bool, err error) {
 	if f.stream == nil {
 		return nil, false, nil
 	}
-	if err := f.stream.rewind(); err != nil {
+	if err := f.stream.Rewind(); err != nil {
 		return nil, true, f.Explain(err)
 	}
 	d, err = open(f.stream, o)
@@ -98,7 +99,7 @@ func (f *Fallback) known(o Options) texts.Known { return texts.Known{Names: o.Na
 
 // examine finds what the sample of the first file resembles.
 func (f *Fallback) examine(d *Reader, start []byte, o Options) {
-	lines := firstLines(d.lines.of(start))
+	lines := firstLines(d.lines.Of(start))
 	switch {
 	case d.format.Sparse():
 	case texts.AreFastText(lines):
@@ -115,15 +116,15 @@ func (f *Fallback) examine(d *Reader, start []byte, o Options) {
 	f.doubtful = f.doubtful || namesFormat
 	f.examined = true
 	f.names = o.Names
-	if f.Format() != "" && d.lines.input.recording {
-		f.stream = d.lines.input
+	if f.Format() != "" && d.lines.Input().Recording() {
+		f.stream = d.lines.Input()
 	}
 }
 
 // firstLines returns those from which the format is guessed, without blank ones.
-func firstLines(sample *lines) (all []string) {
+func firstLines(sample *textinput.Lines) (all []string) {
 	for len(all) < 100 {
-		line, err := sample.read()
+		line, err := sample.Read()
 		if err != nil {
 			break // the text is read again, with errors
 		}

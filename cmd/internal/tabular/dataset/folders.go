@@ -102,7 +102,7 @@ func (n *commonNotes) add(kind, path, text string) {
 
 // take moves the notes of a file's reader here.
 func (n *commonNotes) take(path string, r *Reader) {
-	warnings, encoding := r.lines.decoder.TakeWarnings()
+	warnings, encoding := r.lines.Decoder().TakeWarnings()
 	for _, warning := range warnings {
 		n.add(encoding, path, warning)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
 
 var extensions = map[string]Format{
@@ -68,12 +69,12 @@ func isParquet(path string) bool {
 }
 
 // guessFormat returns the format of a file with a name and first lines.
-func guessFormat(name string, start *lines) Format {
+func guessFormat(name string, start *textinput.Lines) Format {
 	if f, ok := extensions[extension(name)]; ok {
 		return f
 	}
 	for {
-		line, err := start.read()
+		line, err := start.Read()
 		switch line = strings.TrimSpace(line); {
 		case err != nil:
 			return CSV

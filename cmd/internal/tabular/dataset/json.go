@@ -46,8 +46,8 @@ type objects struct {
 
 func (d *Reader) openJSON(start []byte, options Options) {
 	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields, record: options.Record}
-	byLine := o.lenient && d.lines.end == '\n' && isJSONLines(start)
-	o.values = splitter{text: d.lines.text, decoder: &d.lines.decoder, line: d.lines.number + 1, notes: &d.notes, byLine: byLine}
+	byLine := o.lenient && d.lines.End() == '\n' && isJSONLines(start)
+	o.values = splitter{text: d.lines.Text(), decoder: d.lines.Decoder(), line: d.lines.Number() + 1, notes: &d.notes, byLine: byLine}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
 }
 

@@ -2,7 +2,6 @@ package dataset
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -127,7 +126,7 @@ func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 // next implements Reader.Read. The line of a row is its number.
 func (c *columnar) next() (row Row, err error) {
 	defer rowdata.RecoverAs(&err)
-	if err := context.Cause(c.lines.input.ctx); err != nil {
+	if err := c.lines.Input().Err(); err != nil {
 		return row, err
 	}
 	if err := c.seekRow(); err != nil {
@@ -136,7 +135,8 @@ func (c *columnar) next() (row Row, err error) {
 
 	c.read++
 	row.Values = c.values[:0]
-	row.Line, c.lines.input.offset = c.read, int64(float64(c.size)*float64(c.read)/float64(max(c.all, 1)))+1
+	row.Line = c.read
+	c.lines.Input().SetOffset(int64(float64(c.size)*float64(c.read)/float64(max(c.all, 1))) + 1)
 	clear(c.keys)
 	if c.fields > 0 {
 		row.Fields = make([]string, c.fields)

@@ -257,7 +257,7 @@ func (c *chain) encodingsSoFar() []string {
 	if c.current == nil {
 		return c.encodings
 	}
-	return c.withNotes(c.encodings, c.current.lines.decoder.Warnings())
+	return c.withNotes(c.encodings, c.current.lines.Decoder().Warnings())
 }
 
 // withNotes returns the first of some earlier notes and those of the current part.

@@ -7,12 +7,13 @@ import (
 	"unicode/utf8"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
 
 // records divides lines into fields, as RFC 4180 says. Package encoding/csv either refuses a stray
 // quotation mark, or reads the following rows into its field.
 type records struct {
-	*lines
+	lines     *textinput.Lines
 	separator byte
 	quotes    bool
 	escape    Escape
@@ -28,14 +29,14 @@ var (
 
 // read returns the next record, or io.EOF.
 func (r *records) read() (rowdata.Record, error) {
-	line, err := r.lines.read()
+	line, err := r.lines.Read()
 	if err != nil {
 		return rowdata.Record{}, err
 	}
 	if len(line) >= rowdata.MaxColumns && strings.Count(line, string(r.separator)) >= rowdata.MaxColumns && r.separator != ' ' {
-		return rowdata.Record{}, rowdata.AtLine(r.number, rowdata.ErrColumns)
+		return rowdata.Record{}, rowdata.AtLine(r.lines.Number(), rowdata.ErrColumns)
 	}
-	x := rowdata.Record{Line: r.number, Text: line}
+	x := rowdata.Record{Line: r.lines.Number(), Text: line}
 	if !r.quotes || !strings.Contains(line, `"`) {
 		x.Fields = r.plain(line)
 		return x, nil
@@ -90,7 +91,7 @@ func (r *records) unquote(x *rowdata.Record) error {
 			return nil
 		}
 	}
-	r.unread(more)
+	r.lines.Unread(more)
 	if x.Fields = r.plain(x.Text); r.separator != '\t' || r.width > 0 && len(x.Fields) != r.width {
 		x.Fields, x.Broken = nil, errOpenQuote
 	}
@@ -100,7 +101,7 @@ func (r *records) unquote(x *rowdata.Record) error {
 // continuation reads the lines after one that ends within quotes, until that is no longer so.
 func (r *records) continuation(first string) (more []string, err error) {
 	for size, open := len(first), true; open && size <= rowdata.MaxRecord && !r.literal(first, more); {
-		line, err := r.lines.read()
+		line, err := r.lines.Read()
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {

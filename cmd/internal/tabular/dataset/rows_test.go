@@ -1,14 +1,10 @@
 package dataset
 
 import (
-	"context"
-	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
@@ -79,25 +75,5 @@ func TestTitleAboveTableWithMargins(t *testing.T) {
 				t.Errorf("%q: %v\n%s", text, err, got)
 			}
 		}
-	}
-}
-
-func TestPipeWithCarriageReturns(t *testing.T) {
-	t.Parallel()
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	defer w.Close()
-	io.WriteString(w, "a,b\r1,2\r")
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	d, err := Open(ctx, r, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if row, err := d.Read(); err != nil || len(row.Values) != 2 {
-		t.Errorf("%v, %v", row, err)
 	}
 }

@@ -2,7 +2,6 @@ package dataset
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"strconv"
@@ -151,13 +150,13 @@ func (d *Reader) openSheet(s *sheet, o Options) error {
 	if o.Skip >= len(s.rows) {
 		return fmt.Errorf("--skip: the file has only %d lines", len(s.rows))
 	}
-	in, next := d.lines.input, s.records(o.Skip)
-	size := in.offset
+	in, next := d.lines.Input(), s.records(o.Skip)
+	size := in.Offset()
 	t := d.newTable(o)
 	t.separator, t.source = ',', func() (rowdata.Record, error) {
 		x, err := next()
-		in.offset = size*int64(x.Line)/int64(len(s.rows)) + 1
-		return x, cmp.Or(context.Cause(in.ctx), err)
+		in.SetOffset(size*int64(x.Line)/int64(len(s.rows)) + 1)
+		return x, cmp.Or(in.Err(), err)
 	}
 	return t.begin(guessLayout(s.records(o.Skip).First(), s.width, o))
 }

@@ -2,17 +2,17 @@ package dataset
 
 import (
 	"bytes"
-	"errors"
 	"strings"
 	"testing"
 
-	"github.com/klauspost/compress/zstd"
 	"github.com/parquet-go/parquet-go"
 	"pgregory.net/rapid"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
 
 func TestEscapesAreRecognized(t *testing.T) {
-	long := strings.Repeat("\"one, two\",1\n", sample/5)
+	long := strings.Repeat("\"one, two\",1\n", textinput.SampleSize/5)
 	for _, test := range []struct{ field, want string }{
 		{`"said \"no\", and left"`, `said "no", and left`},
 		{`"27\""`, `27"`},
@@ -55,33 +55,12 @@ func TestInchMarkDoesNotClosePath(t *testing.T) {
 }
 
 func TestGuessedEscapeIsRevised(t *testing.T) {
-	start := "note,n\n" + `"a \"b\" c",1` + strings.Repeat("\nan ordinary row,1", sample/10)
+	start := "note,n\n" + `"a \"b\" c",1` + strings.Repeat("\nan ordinary row,1", textinput.SampleSize/10)
 	for field, want := range map[string]string{`"C:\"`: `C:\`, `"a"", ""b"`: `a", "b`} {
 		got, err := render(strings.NewReader(start+"\n"+field+",2\n"), Options{})
 		if err != nil || !strings.HasSuffix(got, "note="+want+" n=2\n") {
 			t.Errorf("%s is not read as %s: %v", field, want, err)
 		}
-	}
-}
-
-func TestZstd(t *testing.T) {
-	encoder, err := zstd.NewWriter(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	frames := encoder.EncodeAll([]byte("\"3\"\t4\n"), encoder.EncodeAll([]byte("a\tb\n1\t2\n"), nil))
-	if got, err := render(bytes.NewReader(frames), Options{Name: "t.tsv.zst"}); err != nil || got != "a=1 b=2\na=3 b=4\n" {
-		t.Errorf("got %q, %v", got, err)
-	}
-
-	long := encoder.EncodeAll([]byte("a,b\n"+strings.Repeat("\"1\",2\n", sample)), nil)
-	if _, err := render(bytes.NewReader(long[:len(long)-6]), Options{}); err == nil {
-		t.Error("a truncated file is read")
-	}
-
-	const gigabyteWindow = "\x28\xb5\x2f\xfd\x00\xa0\x01\x00\x00"
-	if _, err := render(strings.NewReader(gigabyteWindow), Options{}); !errors.Is(err, zstd.ErrWindowSizeExceeded) {
-		t.Errorf("a large window: %v", err)
 	}
 }
 

@@ -19,7 +19,7 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 	d.sparse = row
 	d.next = func() (Row, error) {
 		for {
-			line, err := d.lines.read()
+			line, err := d.lines.Read()
 			if err != nil {
 				return Row{}, err
 			}
@@ -29,14 +29,14 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 			row.values, row.tag = row.values[:0], ""
 			switch err := parse(line, row); {
 			case err == nil && row.tag != "" && !o.NoFields:
-				return Row{Line: d.lines.number, Values: row.finish(), Fields: []string{row.tag}}, nil
+				return Row{Line: d.lines.Number(), Values: row.finish(), Fields: []string{row.tag}}, nil
 			case err == nil:
-				return Row{Line: d.lines.number, Values: row.finish()}, nil
+				return Row{Line: d.lines.Number(), Values: row.finish()}, nil
 			case o.SkipBadLines:
 				row.finish()
-				d.notes.Add(rowdata.Malformed, d.lines.number, line)
+				d.notes.Add(rowdata.Malformed, d.lines.Number(), line)
 			default:
-				return Row{}, rowdata.AtLine(d.lines.number, err)
+				return Row{}, rowdata.AtLine(d.lines.Number(), err)
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func (d *Reader) vw(line string, row *sparseRow) error {
 	}
 	if len(words) > 1 {
 		if weight, err := strconv.ParseFloat(words[1], 64); err == nil && weight != 1 {
-			d.notes.Add(rowdata.Importance, d.lines.number, "")
+			d.notes.Add(rowdata.Importance, d.lines.Number(), "")
 		}
 	}
 	for part := range strings.SplitSeq(rest, "|") {

@@ -41,10 +41,10 @@ func (d *Reader) newTable(o Options) *table {
 func (d *Reader) openTable(start []byte, o Options) error {
 	t := d.newTable(o)
 	sampled := t.records
-	sampled.lines = d.lines.of(start)
-	if line, _ := sampled.lines.read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
+	sampled.lines = d.lines.Of(start)
+	if line, _ := sampled.lines.Read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
 		t.separator, start = line[4], start[min(len(line)+1, len(start)):]
-		if _, err := d.lines.read(); err != nil {
+		if _, err := d.lines.Read(); err != nil {
 			return err
 		}
 	}
@@ -99,20 +99,20 @@ func (t *table) begin(l layout) error {
 
 // sample returns the first records of a text.
 func (r records) sample(start []byte) []rowdata.Record {
-	r.lines = r.of(start)
+	r.lines = r.lines.Of(start)
 	return rowdata.Source(r.read).First()
 }
 
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
 	if t.lazy && t.started && t.held == nil && len(t.expected) == 0 {
-		line, err := t.records.lines.read()
+		line, err := t.records.lines.Read()
 		if err != nil {
 			return Row{}, err
 		} else if t.isPlain(line) {
-			return Row{Line: t.number, Plain: line}, nil
+			return Row{Line: t.records.lines.Number(), Plain: line}, nil
 		}
-		t.unread([]string{line})
+		t.records.lines.Unread([]string{line})
 	}
 	for {
 		x, err := t.record()

@@ -39,15 +39,15 @@ func (d *Reader) openTexts(start []byte, o Options) error {
 // nextText returns the row of the next line. If rows have Fields, a blank line is one, too, so that an output has the
 // lines of its input.
 func (d *Reader) nextText(o Options) (Row, error) {
-	line, err := d.lines.read()
+	line, err := d.lines.Read()
 	for err == nil && o.NoFields && !rowdata.IsFilled(line) {
-		line, err = d.lines.read()
+		line, err = d.lines.Read()
 	}
 	if err != nil {
 		return Row{}, err
 	}
 	if d.format == Lines {
-		return d.textRow(d.lines.number, line, "", o), nil
+		return d.textRow(d.lines.Number(), line, "", o), nil
 	}
 
 	labels, text := texts.ParseFastText(line)
@@ -56,9 +56,9 @@ func (d *Reader) nextText(o Options) (Row, error) {
 		label = labels[0]
 	}
 	if len(labels) > 1 {
-		d.notes.Add(rowdata.SeveralLabels, d.lines.number, line)
+		d.notes.Add(rowdata.SeveralLabels, d.lines.Number(), line)
 	}
-	return d.textRow(d.lines.number, text, label, o), nil
+	return d.textRow(d.lines.Number(), text, label, o), nil
 }
 
 // textRow returns the row with a text and a label. Either may be empty.
@@ -85,7 +85,7 @@ func (d *Reader) openDocument(start []byte, o Options) error {
 		return errBinary
 	}
 
-	content, err := io.ReadAll(io.LimitReader(d.lines.text, maxDocument+1))
+	content, err := io.ReadAll(io.LimitReader(d.lines.Text(), maxDocument+1))
 	if err != nil {
 		return fmt.Errorf("read: %w", err)
 	}
@@ -96,9 +96,10 @@ func (d *Reader) openDocument(start []byte, o Options) error {
 
 	var text strings.Builder
 	text.Grow(len(content))
-	for line := range strings.SplitSeq(string(content), string(d.lines.end)) {
-		d.lines.number++
-		text.WriteString(d.lines.decoder.Convert(strings.Trim(line, "\r\n"), d.lines.number))
+	number := d.lines.Number()
+	for line := range strings.SplitSeq(string(content), string(d.lines.End())) {
+		number++
+		text.WriteString(d.lines.Decoder().Convert(strings.Trim(line, "\r\n"), number))
 		text.WriteByte('\n')
 	}
 

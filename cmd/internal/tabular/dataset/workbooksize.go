@@ -31,7 +31,7 @@ func (d *Reader) readWorkbook(source io.Reader) ([]byte, error) {
 		}
 	}
 
-	content, err := io.ReadAll(io.LimitReader(d.lines.text, maxWorkbook+1))
+	content, err := io.ReadAll(io.LimitReader(d.lines.Text(), maxWorkbook+1))
 	if err != nil {
 		return nil, fmt.Errorf("read: %w", err)
 	}

@@ -22,7 +22,7 @@ func (d *Reader) openWorkbook(source io.Reader, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	d.lines.input.pipe = nil // all rows have arrived
+	d.lines.Input().MarkComplete()
 	file, err := excelize.OpenReader(bytes.NewReader(content), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
 	if err == nil && len(file.GetSheetList()) == 0 {
 		err = errNoSheets

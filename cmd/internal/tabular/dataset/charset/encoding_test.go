@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
 
 func named(t *testing.T, name string) *charset.Encoding {
@@ -62,7 +63,7 @@ func TestJapaneseFiles(t *testing.T) {
 }
 
 func TestGuessesAreNamed(t *testing.T) {
-	long := "a,n\n" + strings.Repeat("東", 32<<10) + ",1\n"
+	long := "a,n\n" + strings.Repeat("東", textinput.SampleSize/2) + ",1\n"
 	for _, test := range []struct{ file, text, note string }{
 		{"stra\xdfe,n\nM\xfcnchen,1\n", "straße,n\nMünchen,1\n", `the file is not in UTF-8, and is read as Windows-1252, as in "straße"`},
 		{"a,n\n5 \x80,1\n", "a,n\n5 €,1\n", "Windows-1252"},

@@ -1,4 +1,4 @@
-package dataset
+package textinput
 
 import (
 	"bufio"
@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	// sample is how many bytes at the start of a file determine its format.
-	sample = 64 << 10
+	// SampleSize is how many bytes at the start of a file determine its format.
+	SampleSize = 64 << 10
 	// samplePause is how long to wait for them once two lines have arrived through a pipe.
 	samplePause = 500 * time.Millisecond
 )
 
-// lines reads a text line by line.
-type lines struct {
-	input  *input
+// Lines reads a text line by line.
+type Lines struct {
+	input  *Input
 	text   *bufio.Reader
 	end    byte            // of each line
 	number int             // of the line that was read last
@@ -32,34 +32,56 @@ type lines struct {
 
 	decoder charset.Decoder
 
-	// eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
+	// Eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
 	// another one to the pipe.
-	eager bool
+	Eager bool
 }
 
-func openLines(in *input) (*lines, error) {
-	text, err := decompress(bufio.NewReaderSize(in, sample))
+// Open returns the lines of an input, which may be compressed with gzip or zstd.
+func Open(in *Input) (*Lines, error) {
+	text, err := decompress(bufio.NewReaderSize(in, SampleSize))
 	if err != nil {
 		return nil, fmt.Errorf("decompress: %w", err)
 	}
-	return &lines{input: in, text: text, end: '\n'}, nil
+	return &Lines{input: in, text: text, end: '\n'}, nil
 }
 
-// of returns the lines of a sample.
-func (l *lines) of(start []byte) *lines {
+// None returns the lines of a reader that has no file. They must not be read.
+func None() *Lines { return &Lines{input: &Input{}} }
+
+// Input returns the file that has the lines.
+func (l *Lines) Input() *Input { return l.input }
+
+// Text returns the rest of the decompressed file, for a format that is not read line by line.
+func (l *Lines) Text() *bufio.Reader { return l.text }
+
+// Decoder returns the decoder that converts the lines.
+func (l *Lines) Decoder() *charset.Decoder { return &l.decoder }
+
+// End returns the byte that ends each line.
+func (l *Lines) End() byte { return l.end }
+
+// Number returns the number of the line that was read last, from 1.
+func (l *Lines) Number() int { return l.number }
+
+// Magic returns the first four bytes, which show the type of a file, without reading them.
+func (l *Lines) Magic() []byte { return peekMagic(l.text) }
+
+// Of returns the lines of a sample.
+func (l *Lines) Of(start []byte) *Lines {
 	text := bufio.NewReaderSize(bytes.NewReader(start), len(start))
-	return &lines{input: &input{}, text: text, end: l.end, number: l.number, decoder: l.decoder.ForSample()}
+	return &Lines{input: &Input{}, text: text, end: l.end, number: l.number, decoder: l.decoder.ForSample()}
 }
 
-// sample skips some lines, and returns the start of the rest without reading it. That ends with a
+// Sample skips some lines, and returns the start of the rest without reading it. That ends with a
 // line, unless the first line is longer.
-func (l *lines) sample(skip int) ([]byte, error) {
+func (l *Lines) Sample(skip int) ([]byte, error) {
 	start, err := l.peek(2 + skip)
 	if breaks := bytes.Count(start, []byte("\n")); bytes.Count(start, []byte("\r")) > 2*breaks {
 		l.end = '\r'
 	}
 	for ; skip > 0 && (err == nil || errors.Is(err, io.EOF)); skip-- {
-		if _, err = l.read(); skip == 1 && err == nil {
+		if _, err = l.Read(); skip == 1 && err == nil {
 			start, err = l.peek(2)
 		} else if errors.Is(err, io.EOF) {
 			return nil, fmt.Errorf("--skip: the file has only %d lines", l.number)
@@ -78,19 +100,19 @@ func (l *lines) sample(skip int) ([]byte, error) {
 }
 
 // peek returns a full buffer, or less if a pipe pauses after some lines or a JSON object.
-func (l *lines) peek(some int) ([]byte, error) {
+func (l *Lines) peek(some int) ([]byte, error) {
 	var end time.Time
 	for {
 		start, _ := l.text.Peek(l.text.Buffered())
 		breaks := max(bytes.Count(start, []byte("\n")), bytes.Count(start, []byte("\r")))
-		if l.eager && l.input.pipe != nil && hasFilledLine(start) {
+		if l.Eager && l.input.pipe != nil && hasFilledLine(start) {
 			return start, nil
 		}
 
 		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
 			end = time.Now().Add(samplePause)
 		}
-		if len(start) == sample || !end.IsZero() && l.input.pipe != nil && !l.arrives(end) {
+		if len(start) == SampleSize || !end.IsZero() && l.input.pipe != nil && !l.arrives(end) {
 			return start, nil
 		}
 		if start, err := l.text.Peek(len(start) + 1); errors.Is(err, io.EOF) {
@@ -107,31 +129,31 @@ func hasFilledLine(text []byte) bool {
 	return len(bytes.TrimSpace(complete)) > 0
 }
 
-// binary reports whether the bytes that have arrived are no text.
-func (l *lines) binary() bool {
+// Binary reports whether the bytes that have arrived are no text.
+func (l *Lines) Binary() bool {
 	start, _ := l.text.Peek(l.text.Buffered())
 	return bytes.IndexByte(start, 0) >= 0
 }
 
-// isBinary reports whether a sample has more zero bytes than some exports leave in their texts.
-func isBinary(start []byte) bool {
+// IsBinary reports whether a sample has more zero bytes than some exports leave in their texts.
+func IsBinary(start []byte) bool {
 	first, _, _ := bytes.Cut(start, []byte("\n"))
 	return bytes.IndexByte(first, 0) >= 0 || 20*bytes.Count(start, []byte{0}) > len(start)
 }
 
 // arrives reports whether there is more to read before a time.
-func (l *lines) arrives(end time.Time) bool {
+func (l *Lines) arrives(end time.Time) bool {
 	return time.Now().Before(end) && l.input.ready(time.Until(end))
 }
 
-// await implements Reader.Await.
-func (l *lines) await(limit time.Duration) bool {
+// Await implements Reader.Await.
+func (l *Lines) Await(limit time.Duration) bool {
 	if l.input.pipe == nil || len(l.again) > 0 {
 		return true
 	}
 	for end := time.Now().Add(limit); ; {
 		text, _ := l.text.Peek(l.text.Buffered())
-		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, rowdata.Separators+"\r\n"), l.end) >= 0 {
+		if len(text) == SampleSize || bytes.IndexByte(bytes.TrimLeft(text, rowdata.Separators+"\r\n"), l.end) >= 0 {
 			return true
 		}
 		if !l.input.ready(time.Until(end)) {
@@ -143,8 +165,8 @@ func (l *lines) await(limit time.Duration) bool {
 	}
 }
 
-// read returns the next line in UTF-8, without its end, or io.EOF.
-func (l *lines) read() (string, error) {
+// Read returns the next line in UTF-8, without its end, or io.EOF.
+func (l *Lines) Read() (string, error) {
 	if last := len(l.again) - 1; last >= 0 {
 		line := l.again[last]
 		l.again = l.again[:last]
@@ -173,7 +195,7 @@ func (l *lines) read() (string, error) {
 	}
 	if l.block.Cap()-l.block.Len() < len(line) {
 		l.block.Reset()
-		l.block.Grow(max(len(line), sample))
+		l.block.Grow(max(len(line), SampleSize))
 	}
 	l.block.Write(line)
 	// A byte order mark remains where files were joined.
@@ -181,8 +203,8 @@ func (l *lines) read() (string, error) {
 	return l.decoder.Convert(text, l.number), nil
 }
 
-// upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
-func (l *lines) upcoming() string {
+// Upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
+func (l *Lines) Upcoming() string {
 	var b strings.Builder
 	for _, line := range slices.Backward(l.again) {
 		b.WriteString(line + string(l.end))
@@ -204,7 +226,7 @@ func (l *lines) upcoming() string {
 
 // ahead returns the next bytes that fit into the buffer, without reading them or waiting for a pipe.
 // complete is whether the file ends with them.
-func (l *lines) ahead() (text []byte, complete bool) {
+func (l *Lines) ahead() (text []byte, complete bool) {
 	size := l.text.Size()
 	if l.input.pipe != nil {
 		size = l.text.Buffered()
@@ -213,10 +235,18 @@ func (l *lines) ahead() (text []byte, complete bool) {
 	return text, errors.Is(err, io.EOF)
 }
 
-// unread makes the lines that were read last the next ones.
-func (l *lines) unread(all []string) {
+// Unread makes the lines that were read last the next ones.
+func (l *Lines) Unread(all []string) {
 	for _, line := range slices.Backward(all) {
 		l.again = append(l.again, line)
 	}
 	l.number -= len(all)
+}
+
+// DecodeAs gives the lines the decoder of their file, and removes a byte order mark.
+func (l *Lines) DecodeAs(f charset.File) (err error) {
+	f.Ahead = l.ahead
+	l.decoder = charset.NewDecoder(f)
+	l.text, err = l.decoder.Transcode(l.text, peekMagic(l.text))
+	return err
 }

@@ -1,4 +1,6 @@
-package dataset
+// Package textinput reads the lines of a file or a pipe. It decompresses them, converts them to UTF-8, shows a sample of
+// them in advance, and can record a pipe so that it is read twice.
+package textinput
 
 import (
 	"bufio"
@@ -12,12 +14,10 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
-
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
-// input counts the bytes that are read from a file, and ends a read when its context is done.
-type input struct {
+// Input counts the bytes that are read from a file, and ends a read when its context is done.
+type Input struct {
 	io.Reader
 	ctx    context.Context
 	pipe   *os.File // the Reader, unless that never waits
@@ -29,8 +29,9 @@ type input struct {
 	pending   []byte // what remains to be read again after rewind
 }
 
-func newInput(ctx context.Context, r io.Reader) *input {
-	in := &input{Reader: r, ctx: ctx}
+// NewInput returns the input for a file. Once the context is done, reading fails with its cause.
+func NewInput(ctx context.Context, r io.Reader) *Input {
+	in := &Input{Reader: r, ctx: ctx}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 			in.pipe = f
@@ -39,10 +40,26 @@ func newInput(ctx context.Context, r io.Reader) *input {
 	return in
 }
 
+// Err returns the cause of the end of the input's context, or nil.
+func (in *Input) Err() error { return context.Cause(in.ctx) }
+
+// Pipe reports whether the bytes arrive over time.
+func (in *Input) Pipe() bool { return in.pipe != nil }
+
+// MarkComplete records that all bytes have arrived, so that the input no longer counts as a pipe.
+func (in *Input) MarkComplete() { in.pipe = nil }
+
+// Offset returns how many bytes have been read.
+func (in *Input) Offset() int64 { return in.offset }
+
+// SetOffset sets the result of Offset, for a reader that does not take its rows from the input in order.
+func (in *Input) SetOffset(offset int64) { in.offset = offset }
+
 // pollPeriod is how often a read that waits looks at its context.
 const pollPeriod = 100 * time.Millisecond
 
-func (in *input) Read(p []byte) (int, error) {
+// Read implements io.Reader.
+func (in *Input) Read(p []byte) (int, error) {
 	for ready := false; ; ready = in.ready(pollPeriod) {
 		if err := context.Cause(in.ctx); err != nil {
 			return 0, err
@@ -58,7 +75,7 @@ func (in *input) Read(p []byte) (int, error) {
 // maxRecorded is more than a table in memory can have.
 const maxRecorded = 320 << 20
 
-func (in *input) readReady(p []byte) (int, error) {
+func (in *Input) readReady(p []byte) (int, error) {
 	if len(in.pending) > 0 {
 		n := copy(p, in.pending)
 		in.pending = in.pending[n:]
@@ -72,7 +89,7 @@ func (in *input) readReady(p []byte) (int, error) {
 	n, err := in.Reader.Read(p)
 	in.ended = errors.Is(err, io.EOF)
 	if len(in.recorded)+n > maxRecorded {
-		in.stopRecording()
+		in.StopRecording()
 	}
 	if in.recording {
 		in.recorded = append(in.recorded, p[:n]...)
@@ -80,20 +97,27 @@ func (in *input) readReady(p []byte) (int, error) {
 	return n, err
 }
 
-func (in *input) stopRecording() { in.recording, in.recorded = false, nil }
+// StartRecording keeps all bytes that are read from now on, for Rewind.
+func (in *Input) StartRecording() { in.recording = true }
 
-// rewind makes the recorded bytes the next ones.
-func (in *input) rewind() error {
+// Recording reports whether Rewind would succeed.
+func (in *Input) Recording() bool { return in.recording }
+
+// StopRecording drops the recorded bytes.
+func (in *Input) StopRecording() { in.recording, in.recorded = false, nil }
+
+// Rewind makes the recorded bytes the next ones.
+func (in *Input) Rewind() error {
 	if !in.recording {
 		return errors.New("the input is no table, and too long to be read again")
 	}
 	in.pending, in.offset = in.recorded, 0
-	in.stopRecording()
+	in.StopRecording()
 	return nil
 }
 
 // ready waits at most for a time until a read would return at once, and reports whether it would.
-func (in *input) ready(limit time.Duration) bool {
+func (in *Input) ready(limit time.Duration) bool {
 	if in.pipe == nil || in.ended || len(in.pending) > 0 {
 		return true
 	}
@@ -138,13 +162,5 @@ func decompress(file *bufio.Reader) (_ *bufio.Reader, err error) {
 	default:
 		return file, nil
 	}
-	return bufio.NewReaderSize(content, sample), err
-}
-
-// decodeAs gives the lines the decoder of their file, and removes a byte order mark.
-func (l *lines) decodeAs(f charset.File) (err error) {
-	f.Ahead = l.ahead
-	l.decoder = charset.NewDecoder(f)
-	l.text, err = l.decoder.Transcode(l.text, peekMagic(l.text))
-	return err
+	return bufio.NewReaderSize(content, SampleSize), err
 }
