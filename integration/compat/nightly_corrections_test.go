@@ -26,10 +26,10 @@ var (
 	likeCodes       = proof{"cmd/internal/tabular/dates/codes_test.go", "TestLikeCodes"}
 	japaneseText    = proof{"cmd/internal/tabular/dataset/charset/encoding_test.go", "TestJapaneseFiles"}
 	chineseWarning  = proof{"cmd/internal/commands/learn/encoding_test.go", "TestWarningNamesChineseAndKorean"}
-	subheaders      = proof{"cmd/internal/tabular/dataset/layout_test.go", "TestSubheaders"}
-	gapInFirstRow   = proof{"cmd/internal/tabular/dataset/layout_test.go", "TestEmptyFieldInFirstRow"}
+	subheaders      = proof{"cmd/internal/tabular/dataset/layout/layout_test.go", "TestSubheaders"}
+	gapInFirstRow   = proof{"cmd/internal/tabular/dataset/layout/layout_test.go", "TestEmptyFieldInFirstRow"}
 	rowOfUnits      = proof{"cmd/internal/tabular/dataset/dataset_test.go", "TestForms"}
-	numbersAsNames  = proof{"cmd/internal/tabular/dataset/evidence_test.go", "TestNumbersAsNames"}
+	numbersAsNames  = proof{"cmd/internal/tabular/dataset/layout/evidence_test.go", "TestNumbersAsNames"}
 )
 
 // otherKeys are the differences if a release has taken the wrong row for the header. A server refuses a model with other keys.

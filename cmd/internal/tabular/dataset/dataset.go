@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -95,6 +96,11 @@ type Options struct {
 	SkipBadLines bool   // instead of failing at a line that is malformed
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
 	Lazy         bool   // rows may have Plain instead of Values and Fields
+}
+
+// hints returns the options that affect the layout of a table.
+func (o Options) hints() layout.Hints {
+	return layout.Hints{Names: o.Names, Label: o.Label, Header: o.Header, Skip: o.Skip}
 }
 
 // Completer adds values to a row that has no Plain.

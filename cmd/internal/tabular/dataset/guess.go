@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
@@ -98,9 +98,9 @@ func guessSeparator(r records, start []byte) byte {
 	for _, r.separator = range []byte(rowdata.Separators) {
 		all := r.sample(start)
 		if r.separator != ' ' {
-			all = afterPreamble(all)
+			all = layout.AfterPreamble(all)
 		}
-		width, same := usualWidth(all), 0
+		width, same := layout.UsualWidth(all), 0
 		for _, x := range all {
 			if width > 1 && len(x.Fields) == width {
 				same++
@@ -112,39 +112,4 @@ func guessSeparator(r records, start []byte) byte {
 		}
 	}
 	return best
-}
-
-// afterPreamble returns the last records if they are a table with a header, below a text with at least as
-// many lines, all of which have fewer fields. Otherwise it returns all records.
-func afterPreamble(all []rowdata.Record) []rowdata.Record {
-	const minWidth, minRecords = 3, 3
-	if len(all) == 0 {
-		return all
-	}
-
-	width := len(all[len(all)-1].Fields)
-	start := slices.IndexFunc(all, func(x rowdata.Record) bool { return len(x.Fields) >= width })
-	table := all[start:]
-	if width < minWidth || len(table) < minRecords || len(table) > start {
-		return all
-	}
-
-	ragged := slices.ContainsFunc(table, func(x rowdata.Record) bool { return len(x.Fields) != width })
-	header, rows := table[0].Fields, table[1:]
-	if ragged || usualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, nil) {
-		return all
-	}
-	return table
-}
-
-// usualWidth returns the most frequent number of fields, and of several the largest.
-func usualWidth(all []rowdata.Record) (width int) {
-	counts := map[int]int{}
-	for _, x := range all {
-		n := len(x.Fields)
-		if counts[n]++; n > 0 && (width == 0 || counts[n] > counts[width] || counts[n] == counts[width] && n > width) {
-			width = n
-		}
-	}
-	return width
 }

@@ -62,18 +62,3 @@ func TestEmptyRows(t *testing.T) {
 	}
 	expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), Options{}, "a=1 b=2\n\na=3 b=4\n")
 }
-
-func TestTitleAboveTableWithMargins(t *testing.T) {
-	for _, text := range []string{
-		"Sales,,,,\nitem,qty,price,,\na,1,2,,\nb,3,4,,checked\na,5,6,,\n",
-		"Sales,,,,draft\nitem,qty,price,,\na,1,2,,\nb,3,4,,\na,5,6,,\n",
-		",,Sales,,\n,,item,qty,price\n,,a,1,2\n,,b,3,4\n,,a,5,6\n",
-	} {
-		for _, known := range [][]string{nil, {"price"}} {
-			got, err := render(strings.NewReader(text), Options{Names: known})
-			if err != nil || !strings.HasPrefix(got, "item=a qty=1 price=2\n") || !strings.HasSuffix(got, string(rowdata.BeforeTable)+"\n") {
-				t.Errorf("%q: %v\n%s", text, err, got)
-			}
-		}
-	}
-}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
@@ -158,5 +159,5 @@ func (d *Reader) openSheet(s *sheet, o Options) error {
 		in.SetOffset(size*int64(x.Line)/int64(len(s.rows)) + 1)
 		return x, cmp.Or(in.Err(), err)
 	}
-	return t.begin(guessLayout(s.records(o.Skip).First(), s.width, o))
+	return t.begin(layout.Guess(s.records(o.Skip).First(), s.width, o.hints()))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -56,38 +57,38 @@ func (d *Reader) openTable(start []byte, o Options) error {
 		t.separator = guessSeparator(t.records, start)
 	}
 	t.lazy, t.fallback = o.Lazy, o.Fallback
-	t.source, t.width = t.records.read, usualWidth(afterPreamble(t.records.sample(start)))
-	return t.begin(guessLayout(t.records.sample(start), t.width, o))
+	t.source, t.width = t.records.read, layout.UsualWidth(layout.AfterPreamble(t.records.sample(start)))
+	return t.begin(layout.Guess(t.records.sample(start), t.width, o.hints()))
 }
 
 // begin reads the records before the first row.
-func (t *table) begin(l layout) error {
-	t.width, t.separatedBy = l.width, t.separator
+func (t *table) begin(l layout.Layout) error {
+	t.width, t.separatedBy = l.Width, t.separator
 	t.Reader.next, t.buffered = t.next, func() bool { return t.held != nil }
-	for i := range l.skipped + l.header + l.units + l.further {
+	for i := range l.Skipped + l.Header + l.Units + l.Further {
 		x, err := t.source.Filled()
 		switch {
 		case err != nil:
 			return err
-		case i < l.skipped:
+		case i < l.Skipped:
 			t.notes.Add(rowdata.BeforeTable, x.Line, x.Text)
-		case i > l.skipped+l.units:
+		case i > l.Skipped+l.Units:
 			t.notes.Add(rowdata.Subheader, x.Line, x.Text)
 			t.below = append(t.below, x.Fields)
-		case i > l.skipped:
+		case i > l.Skipped:
 			t.notes.Add(rowdata.Units, x.Line, x.Text)
 			t.below = append(t.below, x.Fields)
 		case x.Broken != nil:
 			return rowdata.AtLine(x.Line, x.Broken)
 		default:
 			t.header, t.named = x.Fields, true
-			if l.rowNames {
+			if l.RowNames {
 				t.notes.Add(rowdata.RowNames, x.Line, "")
 			}
 		}
 	}
 	names := t.header
-	if l.rowNames {
+	if l.RowNames {
 		names = append([]string{"row"}, names...)
 	}
 	if !t.named {

@@ -1,4 +1,6 @@
-package dataset
+// Package layout guesses how a table begins, from its first records: which of them are titles, which has the names of the
+// columns, and which are further rows of the header.
+package layout
 
 import (
 	"slices"
@@ -9,59 +11,67 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// layout is how a table begins. It has numbers of records, which are in this order.
-type layout struct {
-	skipped  int // titles and comments
-	header   int // 0 or 1
-	units    int // 0 or 1
-	further  int // subheaders
-	rowNames bool
-	width    int // the number of columns
+// Layout is how a table begins. It has numbers of records, which are in this order.
+type Layout struct {
+	Skipped  int // titles and comments
+	Header   int // 0 or 1
+	Units    int // 0 or 1
+	Further  int // subheaders
+	RowNames bool
+	Width    int // the number of columns
 }
 
-// guessLayout returns the layout of a table with these first records, most of which have width fields.
-func guessLayout(all []rowdata.Record, width int, o Options) layout {
-	l := layout{width: width}
-	for o.Skip == 0 && l.skipped+1 < len(all) && isTitle(all[l.skipped:], width, o) {
-		l.skipped++
+// Hints are what the user and the model say about a table. The zero value is that nothing is known.
+type Hints struct {
+	Names  []string // that some of its columns probably have; an empty one stands for an unknown label
+	Label  string   // the name that the user has given for the label's column; may be empty
+	Header string   // "yes" or "no" says whether the first line has the names of the columns
+	Skip   int      // lines that the user has skipped before the table
+}
+
+// Guess returns the layout of a table with these first records, most of which have width fields.
+func Guess(all []rowdata.Record, width int, h Hints) Layout {
+	l := Layout{Width: width}
+	for h.Skip == 0 && l.Skipped+1 < len(all) && isTitle(all[l.Skipped:], width, h) {
+		l.Skipped++
 	}
-	all = all[l.skipped:]
-	if len(all) == 0 || o.Header == "no" {
+	all = all[l.Skipped:]
+	if len(all) == 0 || h.Header == "no" {
 		return l
 	}
 	first, rows := all[0].Fields, all[1:]
-	if o.Header == "yes" || !rowdata.IsComment(all[0].Text) || len(first) == width {
-		l.rowNames = hasRowNames(all, width)
+	if h.Header == "yes" || !rowdata.IsComment(all[0].Text) || len(first) == width {
+		l.RowNames = hasRowNames(all, width)
 	}
-	if l.rowNames {
+	if l.RowNames {
 		first = append([]string{""}, first...)
 	}
 
 	further := countSubheaders(first, rows)
-	aboveSubheaders := further > 0 && !knownByPosition(first, o.Names) && isHeader(first, rows[further:], o.Names)
-	named := o.Header == "yes" || aboveSubheaders || isHeader(first, rows, o.Names) || namesLabel(first, rows, o)
+	aboveSubheaders := further > 0 && !knownByPosition(first, h.Names) && isHeader(first, rows[further:], h.Names)
+	named := h.Header == "yes" || aboveSubheaders || isHeader(first, rows, h.Names) || namesLabel(first, rows, h)
 	if !named {
-		l.rowNames = false
+		l.RowNames = false
 		return l
 	}
-	l.header, l.width = 1, len(first)
+	l.Header, l.Width = 1, len(first)
 
 	// The weather agency of Japan has stations above quantities. Either row can name the columns.
-	hasKnown := func(x rowdata.Record) bool { return hasKnownName(x.Fields, rows[further:], o.Names) }
-	if i := slices.IndexFunc(all[:1+further], hasKnown); i > 0 && !l.rowNames {
-		l.skipped += i
+	hasKnown := func(x rowdata.Record) bool { return hasKnownName(x.Fields, rows[further:], h.Names) }
+	if i := slices.IndexFunc(all[:1+further], hasKnown); i > 0 && !l.RowNames {
+		l.Skipped += i
 		further -= i
 		rows = rows[i:]
 	}
 	if len(rows) > 0 && areUnits(rows[0].Fields, rows[1:]) {
-		l.units = 1
+		l.Units = 1
 	}
-	l.further = max(further-l.units, 0)
+	l.Further = max(further-l.Units, 0)
 	return l
 }
 
 // isTitle reports whether the first record is text above the table, or names groups of its columns.
-func isTitle(all []rowdata.Record, width int, o Options) bool {
+func isTitle(all []rowdata.Record, width int, h Hints) bool {
 	first := all[0]
 	if first.Broken != nil {
 		return false
@@ -69,26 +79,26 @@ func isTitle(all []rowdata.Record, width int, o Options) bool {
 	if len(first.Fields) != width && rowdata.IsComment(first.Text) {
 		return true
 	}
-	if describesLogger(all, o) {
+	if describesLogger(all, h) {
 		return true
 	}
 	if len(first.Fields) == width && rowdata.CountFilled(first.Fields) == width {
-		return o.Header != "no" && namesGroups(first.Fields, all[1].Fields, all[2:], o.Names)
+		return h.Header != "no" && namesGroups(first.Fields, all[1].Fields, all[2:], h.Names)
 	}
-	if len(first.Fields) > width && !isHeaderBelow(all, width, o) {
+	if len(first.Fields) > width && !isHeaderBelow(all, width, h) {
 		return false
 	}
 	lone := width > 2 && rowdata.CountFilled(first.Fields) == 1 && !isNumber(first.Fields[0])
-	return lone && len(first.Fields) < width || isHeaderBelow(all, width, o)
+	return lone && len(first.Fields) < width || isHeaderBelow(all, width, h)
 }
 
 // describesLogger reports whether the first record is the one above the names in Campbell Scientific's format TOA5.
-func describesLogger(all []rowdata.Record, o Options) bool {
+func describesLogger(all []rowdata.Record, h Hints) bool {
 	first := all[0].Fields
-	if len(first) == 0 || first[0] != "TOA5" || o.Header == "no" {
+	if len(first) == 0 || first[0] != "TOA5" || h.Header == "no" {
 		return false
 	}
-	return !hasKnownName(first, all[1:], o.Names) && !knownByPosition(first, o.Names)
+	return !hasKnownName(first, all[1:], h.Names) && !knownByPosition(first, h.Names)
 }
 
 // namesGroups reports whether the first of two rows of names has those of groups of columns.
@@ -101,7 +111,7 @@ func namesGroups(first, second []string, rows []rowdata.Record, known []string) 
 // isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
 // after the first record, and is certainly a header. It need not have those of columns that most records
 // leave empty, such as a margin or one with a remark.
-func isHeaderBelow(all []rowdata.Record, width int, o Options) bool {
+func isHeaderBelow(all []rowdata.Record, width int, h Hints) bool {
 	counts := make([]int, width)
 	for _, x := range all {
 		for i, field := range x.Fields[:min(len(x.Fields), width)] {
@@ -118,13 +128,13 @@ func isHeaderBelow(all []rowdata.Record, width int, o Options) bool {
 		}
 		return !(rowdata.IsComment(x.Text) && rowdata.CountFilled(x.Fields) == 1)
 	}
-	return o.Header != "no" && slices.ContainsFunc([]int{0, len(all)/2 + 1}, func(least int) bool {
+	return h.Header != "no" && slices.ContainsFunc([]int{0, len(all)/2 + 1}, func(least int) bool {
 		i := slices.IndexFunc(all, func(x rowdata.Record) bool { return len(x.Fields) == width && complete(x, least) })
 		if i <= 0 {
 			return false
 		}
 		header, rows := all[i].Fields, all[i+1:]
-		if isProbableHeader(header, rows, o.Names) {
+		if isProbableHeader(header, rows, h.Names) {
 			return true
 		}
 

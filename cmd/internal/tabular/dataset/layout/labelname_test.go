@@ -1,8 +1,10 @@
-package dataset
+package layout_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
 
 func TestLabelNamedLikeValue(t *testing.T) {
@@ -20,7 +22,7 @@ func TestLabelNamedLikeValue(t *testing.T) {
 		{"unknown,?,spam\n" + numbers, nil, false},
 		{"hello,spam\n" + mails, []string{"text"}, false},
 	} {
-		d, err := Open(t.Context(), strings.NewReader(test.text), Options{Label: "spam", Names: append(test.known, "spam")})
+		d, err := dataset.Open(t.Context(), strings.NewReader(test.text), dataset.Options{Label: "spam", Names: append(test.known, "spam")})
 		if err != nil || d.Named() != test.want {
 			t.Errorf("%q: the columns are %q; %v", test.text, d.Names(), err)
 		}

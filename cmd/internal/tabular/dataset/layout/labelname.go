@@ -1,4 +1,4 @@
-package dataset
+package layout
 
 import (
 	"slices"
@@ -9,14 +9,14 @@ import (
 
 // namesLabel reports whether fields are a header such as "text,spam", in which the name of the label's column is also one
 // of its values. That name proves nothing, so all other fields must look like names.
-func namesLabel(fields []string, rows []rowdata.Record, o Options) bool {
+func namesLabel(fields []string, rows []rowdata.Record, h Hints) bool {
 	// If further names are known, from a model or an earlier file, a header would have these.
-	knowsOthers := slices.ContainsFunc(o.Names, func(name string) bool { return name != o.Label })
-	if o.Label == "" || isNumber(o.Label) || knowsOthers {
+	knowsOthers := slices.ContainsFunc(h.Names, func(name string) bool { return name != h.Label })
+	if h.Label == "" || isNumber(h.Label) || knowsOthers {
 		return false
 	}
 
-	label := slices.IndexFunc(fields, func(field string) bool { return strings.EqualFold(strings.TrimSpace(field), o.Label) })
+	label := slices.IndexFunc(fields, func(field string) bool { return strings.EqualFold(strings.TrimSpace(field), h.Label) })
 	if label < 0 || rowdata.CountFilled(fields) < 2 {
 		return false
 	}

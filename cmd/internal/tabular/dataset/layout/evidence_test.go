@@ -1,10 +1,12 @@
-package dataset
+package layout_test
 
 import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
 
 // randomRows returns rows in which I counts from 0, N is a name of its own, G one of three groups, B is 0 or 1, D a digit
@@ -29,7 +31,7 @@ func randomRows(row string, rows int) string {
 // hasHeader reports whether a table is read with a header, if some names are known.
 func hasHeader(t *testing.T, text string, known ...string) bool {
 	t.Helper()
-	d, err := Open(t.Context(), strings.NewReader(text), Options{Names: known})
+	d, err := dataset.Open(t.Context(), strings.NewReader(text), dataset.Options{Names: known})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,9 +1,13 @@
-package dataset
+package layout_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // numbered returns rows in which # is a different number of two digits, and ~ one of two words.
@@ -18,7 +22,7 @@ func numbered(row string, rows int) string {
 // checkStart checks the name of a table's second column and the line of its first row, and returns the notes.
 func checkStart(t *testing.T, text, label, name string, line int) string {
 	t.Helper()
-	d, err := Open(t.Context(), strings.NewReader(text), Options{Names: []string{label}})
+	d, err := dataset.Open(t.Context(), strings.NewReader(text), dataset.Options{Names: []string{label}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +114,7 @@ func TestUnusualFirstRowsAreData(t *testing.T) {
 func TestRepeatedSubheaders(t *testing.T) {
 	part := logger + numbered("2020-01-01 10:#:00,#,#.5,x", 40)
 	for _, lazy := range []bool{false, true} {
-		got, err := render(strings.NewReader(part+part), Options{Lazy: lazy})
+		got, err := datasettest.Render(strings.NewReader(part+part), dataset.Options{Lazy: lazy})
 		if rows, _, _ := strings.Cut(got, "! "); err != nil || strings.Count(rows, "\n") != 80 {
 			t.Errorf("%v\n%s", err, got)
 		}
@@ -121,5 +125,20 @@ func TestPreambleLongerThanTable(t *testing.T) {
 	for _, separator := range []string{",", ";"} {
 		table := strings.ReplaceAll("shop,amount,paid\n"+numbered("s#,#,~", 3), ",", separator)
 		checkStart(t, numbered("Notice #", 10)+table, "", "amount", 12)
+	}
+}
+
+func TestTitleAboveTableWithMargins(t *testing.T) {
+	for _, text := range []string{
+		"Sales,,,,\nitem,qty,price,,\na,1,2,,\nb,3,4,,checked\na,5,6,,\n",
+		"Sales,,,,draft\nitem,qty,price,,\na,1,2,,\nb,3,4,,\na,5,6,,\n",
+		",,Sales,,\n,,item,qty,price\n,,a,1,2\n,,b,3,4\n,,a,5,6\n",
+	} {
+		for _, known := range [][]string{nil, {"price"}} {
+			got, err := datasettest.Render(strings.NewReader(text), dataset.Options{Names: known})
+			if err != nil || !strings.HasPrefix(got, "item=a qty=1 price=2\n") || !strings.HasSuffix(got, string(rowdata.BeforeTable)+"\n") {
+				t.Errorf("%q: %v\n%s", text, err, got)
+			}
+		}
 	}
 }

@@ -1,0 +1,42 @@
+package layout
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+)
+
+// AfterPreamble returns the last records if they are a table with a header, below a text with at least as
+// many lines, all of which have fewer fields. Otherwise it returns all records.
+func AfterPreamble(all []rowdata.Record) []rowdata.Record {
+	const minWidth, minRecords = 3, 3
+	if len(all) == 0 {
+		return all
+	}
+
+	width := len(all[len(all)-1].Fields)
+	start := slices.IndexFunc(all, func(x rowdata.Record) bool { return len(x.Fields) >= width })
+	table := all[start:]
+	if width < minWidth || len(table) < minRecords || len(table) > start {
+		return all
+	}
+
+	ragged := slices.ContainsFunc(table, func(x rowdata.Record) bool { return len(x.Fields) != width })
+	header, rows := table[0].Fields, table[1:]
+	if ragged || UsualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, nil) {
+		return all
+	}
+	return table
+}
+
+// UsualWidth returns the most frequent number of fields, and of several the largest.
+func UsualWidth(all []rowdata.Record) (width int) {
+	counts := map[int]int{}
+	for _, x := range all {
+		n := len(x.Fields)
+		if counts[n]++; n > 0 && (width == 0 || counts[n] > counts[width] || counts[n] == counts[width] && n > width) {
+			width = n
+		}
+	}
+	return width
+}
