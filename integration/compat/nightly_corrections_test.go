@@ -28,7 +28,7 @@ var (
 	chineseWarning  = proof{"cmd/internal/commands/learn/encoding_test.go", "TestWarningNamesChineseAndKorean"}
 	subheaders      = proof{"cmd/internal/tabular/dataset/layout/layout_test.go", "TestSubheaders"}
 	gapInFirstRow   = proof{"cmd/internal/tabular/dataset/layout/layout_test.go", "TestEmptyFieldInFirstRow"}
-	rowOfUnits      = proof{"cmd/internal/tabular/dataset/dataset_test.go", "TestForms"}
+	rowOfUnits      = proof{"cmd/internal/tabular/dataset/delimited/table_test.go", "TestForms"}
 	numbersAsNames  = proof{"cmd/internal/tabular/dataset/layout/evidence_test.go", "TestNumbersAsNames"}
 )
 

@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
@@ -48,7 +49,7 @@ var choices = [][]string{
 	{"header", "yes", "no"}, {"quotes", "double", "backslash", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"},
 }
 
-var escapes = map[string]dataset.Escape{"double": dataset.Doubled, "backslash": dataset.Backslash}
+var escapes = map[string]delimited.Escape{"double": delimited.Doubled, "backslash": delimited.Backslash}
 
 // ParseFile reads the options of FileFlags.
 func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {

@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -87,20 +87,15 @@ type Options struct {
 	label               string    // of one such file
 
 	// For tables.
-	Header       string // "yes" or "no" says whether the first line has the names of the columns
-	Sheet        string // of a workbook
-	Separator    byte   // a blank stands for any number of blanks and tabs
-	Skip         int    // lines before the table
-	NoQuotes     bool   // quotation marks are ordinary characters
-	Escape       Escape // if it is not to be guessed
-	SkipBadLines bool   // instead of failing at a line that is malformed
-	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
-	Lazy         bool   // rows may have Plain instead of Values and Fields
-}
-
-// hints returns the options that affect the layout of a table.
-func (o Options) hints() layout.Hints {
-	return layout.Hints{Names: o.Names, Label: o.Label, Header: o.Header, Skip: o.Skip}
+	Header       string           // "yes" or "no" says whether the first line has the names of the columns
+	Sheet        string           // of a workbook
+	Separator    byte             // a blank stands for any number of blanks and tabs
+	Skip         int              // lines before the table
+	NoQuotes     bool             // quotation marks are ordinary characters
+	Escape       delimited.Escape // if it is not to be guessed
+	SkipBadLines bool             // instead of failing at a line that is malformed
+	NoFields     bool             // rows need no Fields, which saves time, and empty ones are left out
+	Lazy         bool             // rows may have Plain instead of Values and Fields
 }
 
 // Completer adds values to a row that has no Plain.
@@ -135,10 +130,11 @@ type Reader struct {
 	complete    Completer // may be nil
 	categorical map[int32]bool
 	zones       map[int32]*time.Location
-	sparse      *sparseRow  // nil for other formats
-	chain       *chain      // nil for a single file
-	messages    *objects    // nil unless the rows are from messages
-	buffered    func() bool // whether next has a row without reading; may be nil
+	table       *delimited.Table // nil for other formats
+	sparse      *sparseRow       // nil for other formats
+	chain       *chain           // nil for a single file
+	messages    *objects         // nil unless the rows are from messages
+	buffered    func() bool      // whether next has a row without reading; may be nil
 }
 
 // Open starts to read a file. Once the context is done, reading fails with its cause.
@@ -210,7 +206,7 @@ func (d *Reader) openText(o Options) error {
 	case Lines, FastText, Folders:
 		err = d.openTexts(start, o)
 	case CSV, TSV:
-		err = d.openTable(start, o)
+		err = d.openDelimited(start, o)
 	case JSON:
 		d.openJSON(start, o)
 	case LIBSVM:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
@@ -108,48 +109,6 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// Each form of a table gives the rows of the clean one, and notes that begin with these texts.
-func TestForms(t *testing.T) {
-	const head, body = "n,color,y\n", "1,red,a\n2,blue,b\n3,red,a\n"
-	const want = "n=1 color=red y=a\nn=2 color=blue y=b\nn=3 color=red y=a\n"
-	with := func(separator string) string { return strings.ReplaceAll(head+body, ",", separator) }
-	for _, test := range []struct {
-		text    string
-		options Options
-		notes   []string
-	}{
-		{strings.ReplaceAll(head+body, "\n", "\r"), Options{}, nil},
-		{with("   "), Options{}, nil},
-		{with(" , "), Options{}, nil},
-		{with(":"), Options{Separator: ':'}, nil},
-		{head + "  \n" + body + ",,\n,,\n", Options{NoFields: true}, nil},
-		{head + "  \n" + body + ",,\n,,\n\n", Options{}, []string{"line 6: " + string(rowdata.EmptyEnd)}},
-		{head + strings.ReplaceAll(body, "\n", ",\n"), Options{}, nil},
-		{"Sales report\n\n" + head + body, Options{}, []string{`line 1 ("Sales report"): skipped before the table`}},
-		{"Sales, by color\nExported:,2024-05-01\n" + head + body, Options{}, []string{`line 1 ("Sales, by color"): skipped before the table; also line 2`}},
-		{"Report,,\n,,\n" + head + body, Options{}, []string{`line 1 ("Report,,")`}},
-		{"Size,Looks,\n" + head + body, Options{}, []string{`line 1 ("Size,Looks,")`}},
-		{"# 5\" pipes, all\n" + head + body + "# end\n", Options{}, []string{"line 1", `line 6 ("# end"): skipped as a comment`}},
-		{"```csv\n" + head + body + "```\n", Options{}, []string{"line 1", "line 6"}},
-		{"a,b,c\n" + head + body, Options{Skip: 1}, nil},
-		{head + "kg,,\n" + body, Options{}, []string{`line 2 ("kg,,"): skipped as units`}},
-		{head + body[:8] + "\ufeff" + head + body[8:], Options{}, []string{"line 3: skipped, because it repeats the names"}},
-		{head + body + "4,red, dark,a\n5,\"x,a\n", Options{SkipBadLines: true}, []string{`line 5 ("4,red, dark,a"): skipped, because it is malformed; also line 6`}},
-	} {
-		got, err := render(strings.NewReader(test.text), test.options)
-		rows, notes, _ := strings.Cut(got, "! ")
-		if err != nil || rows != want || strings.Count(got, "! ") != len(test.notes) {
-			t.Errorf("%q: %v\n%s", test.text, err, got)
-			continue
-		}
-		for i, note := range test.notes {
-			if !strings.HasPrefix(strings.Split(notes, "! ")[i], note) {
-				t.Errorf("%q: notes %q, want %q", test.text, notes, note)
-			}
-		}
-	}
-}
-
 func TestUnusualValues(t *testing.T) {
 	for _, test := range []struct {
 		text    string
@@ -208,8 +167,8 @@ func TestErrors(t *testing.T) {
 	for _, test := range []struct{ name, text, want string }{
 		{"x.csv", " \n", "the file is empty"},
 		{"x.xls", "\xd0\xcf\x11\xe0\x00", "the file is not text; save spreadsheets as xlsx or CSV, and extract archives first"},
-		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", rowdata.MaxRecord/1000), "line 2: " + errOpenQuote.Error() + skip},
-		{"x.csv", "a,b\n1,x\n2,\"y\n3,z\n4,\"w\"\n", "line 3: " + errOpenQuote.Error() + skip},
+		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", rowdata.MaxRecord/1000), "line 2: " + delimited.ErrOpenQuote.Error() + skip},
+		{"x.csv", "a,b\n1,x\n2,\"y\n3,z\n4,\"w\"\n", "line 3: " + delimited.ErrOpenQuote.Error() + skip},
 		{"x.csv", "a,b\n1,x\n\n2,y,z\n3,x\n", "line 4: there are 3 fields, but the table has 2 columns. A value with ',' needs quotes; --separator sets another separator" + skip},
 		{"x.vw", "1 |a " + strings.Repeat("x", 2*rowdata.MaxRecord), "line 1: a row has more than 16 MB"},
 		{"x.json", `{} {"a": "` + strings.Repeat("x", rowdata.MaxRecord), "line 1: a row has more than 16 MB"},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/texts"
@@ -90,7 +91,7 @@ func (f *Fallback) advice() string {
 
 // applies reports whether the input has yet to be examined, and no option says that it is a table.
 func (f *Fallback) applies(o Options) bool {
-	describesTable := o.Header != "" || o.NoQuotes || o.Escape != undecided || o.SkipBadLines || o.Record.Path != ""
+	describesTable := o.Header != "" || o.NoQuotes || o.Escape != delimited.Undecided || o.SkipBadLines || o.Record.Path != ""
 	return f != nil && !f.examined && o.Format == "" && !describesTable
 }
 

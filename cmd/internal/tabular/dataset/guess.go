@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
@@ -89,27 +88,4 @@ func guessFormat(name string, start *textinput.Lines) Format {
 			return CSV
 		}
 	}
-}
-
-// guessSeparator returns the separator that divides the first lines into the same
-// number of fields. With decimal commas, several do: the rarer one is right.
-func guessSeparator(r records, start []byte) byte {
-	best, top := byte(','), 0.0
-	for _, r.separator = range []byte(rowdata.Separators) {
-		all := r.sample(start)
-		if r.separator != ' ' {
-			all = layout.AfterPreamble(all)
-		}
-		width, same := layout.UsualWidth(all), 0
-		for _, x := range all {
-			if width > 1 && len(x.Fields) == width {
-				same++
-			}
-		}
-		share := float64(same) / float64(max(len(all), 1))
-		if share > top+0.1 && (r.separator != ' ' || top < 0.5 && share > 0.8) { // texts have blanks, too
-			best, top = r.separator, share
-		}
-	}
-	return best
 }

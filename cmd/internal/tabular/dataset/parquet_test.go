@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -182,5 +183,41 @@ func TestPageWithoutBytes(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect(t, bytes.NewReader(b.Bytes()), Options{}, "a=1\na=2\n")
+	}
+}
+
+func TestSparkVectors(t *testing.T) {
+	type fields struct {
+		Type    int8      `parquet:"type"`
+		Size    int32     `parquet:"size,optional"`
+		Indices []int32   `parquet:"indices,list"`
+		Values  []float64 `parquet:"values,list"`
+	}
+	type row struct {
+		V fields `parquet:"v"`
+	}
+	for _, test := range []struct {
+		vector  fields
+		learned map[string]bool
+		want    string
+	}{
+		{fields{1, 0, nil, []float64{0, 5, 0}}, nil, "v[0]:0 v[1]:5 v[2]:0\n"},
+		{fields{0, 3, []int32{1}, []float64{5}}, nil, "v[0]:0 v[1]:5 v[2]:0\n"},
+		{fields{0, 2, nil, nil}, nil, "v[0]:0 v[1]:0\n"},
+		{fields{0, 1 << 30, []int32{70312}, []float64{5}}, nil, "v/70312:5\n"},
+		{fields{0, 3, []int32{3}, []float64{5}}, nil, "row 1: the indices"},
+		{fields{0, 3, []int32{1}, []float64{5}}, map[string]bool{"v/values[0]": true}, "v/type=0 v/size=3 v/indices[0]=1 v/values[0]:5\n! \"v\" seems"},
+	} {
+		var file bytes.Buffer
+		if err := parquet.Write(&file, []row{{test.vector}}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := render(bytes.NewReader(file.Bytes()), Options{Learned: test.learned})
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.HasPrefix(got, test.want) {
+			t.Errorf("%v: got %q, want %q", test.vector, got, test.want)
+		}
 	}
 }

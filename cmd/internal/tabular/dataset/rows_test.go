@@ -51,14 +51,17 @@ func TestBadLinesOfJSON(t *testing.T) {
 	expect(t, strings.NewReader("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n"), skip, "a:1\na:2\n")
 }
 
-func TestEmptyRows(t *testing.T) {
-	for text, want := range map[string]string{
-		"a,b\n1,2\n,\n\n\"\",\"\"\n3,4\n\n\n": "a=1 b=2\n\n\na=3 b=4\n",
-		"a\tb\n\t\n1\t2\n":                    "\na=1 b=2\n",
-		"a\n1\n\n2\n\"\"\n3\n\"\"\n\n":        "a=1\n\na=2\n\na=3\n\n",
-	} {
-		expect(t, strings.NewReader(text), Options{}, want)
-		expect(t, strings.NewReader(text), Options{NoFields: true}, strings.Join(strings.FieldsFunc(want, func(r rune) bool { return r == '\n' }), "\n")+"\n")
+func TestJSONStatesTypes(t *testing.T) {
+	const object = `{"s": "12", "n": 1, "n": 12, "u": {"id": 921282716561251189}, "big": 1e18}` + "\n"
+	r, err := Open(t.Context(), strings.NewReader(object+object), Options{})
+	if err != nil {
+		t.Fatal(err)
 	}
-	expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), Options{}, "a=1 b=2\n\na=3 b=4\n")
+	want := []Value{{Text: "12", Kind: String}, {Number: 12, Kind: Number, Column: 1},
+		{Text: "921282716561251189", Number: 921282716561251189, Kind: Number, Column: 2}, {Number: 1e18, Kind: Number, Column: 3}}
+	for line := 1; line <= 2; line++ {
+		if row, err := r.Read(); err != nil || row.Line != line || !slices.Equal(row.Values, want) {
+			t.Errorf("%+v, %v; want %v in line %d", row, err, want, line)
+		}
+	}
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
@@ -153,11 +153,16 @@ func (d *Reader) openSheet(s *sheet, o Options) error {
 	}
 	in, next := d.lines.Input(), s.records(o.Skip)
 	size := in.Offset()
-	t := d.newTable(o)
-	t.separator, t.source = ',', func() (rowdata.Record, error) {
+	source := func() (rowdata.Record, error) {
 		x, err := next()
 		in.SetOffset(size*int64(x.Line)/int64(len(s.rows)) + 1)
 		return x, cmp.Or(in.Err(), err)
 	}
-	return t.begin(layout.Guess(s.records(o.Skip).First(), s.width, o.hints()))
+
+	t, err := delimited.OpenRecords(source, s.records(o.Skip).First(), s.width, d.tableOptions(o))
+	if err != nil {
+		return err
+	}
+	d.useTable(t)
+	return nil
 }

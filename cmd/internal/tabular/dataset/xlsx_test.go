@@ -178,3 +178,7 @@ func TestSpellingsOfCells(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyRowsOfSheets(t *testing.T) {
+	expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), Options{}, "a=1 b=2\n\na=3 b=4\n")
+}

@@ -1,4 +1,4 @@
-package dataset
+package delimited
 
 import "strings"
 
@@ -7,7 +7,7 @@ type Escape uint8
 
 // The escapes. With the zero value, the text decides.
 const (
-	undecided Escape = iota
+	Undecided Escape = iota
 	Doubled          // "", as in RFC 4180
 	Backslash        // \", and \\ for a backslash, as Spark writes
 )
@@ -83,17 +83,17 @@ func (e Escape) check(text string, separator byte) quoting {
 // is no proof by itself, because a value such as "C:\" ends with one.
 func guessEscape(text string, separator byte) Escape {
 	if !strings.Contains(text, `\"`) {
-		return undecided
+		return Undecided
 	}
 	switch doubled, backslash := Doubled.check(text, separator), Backslash.check(text, separator); {
 	case backslash > doubled && backslashesEndValues(text, separator):
-		return undecided // an inch mark in a later row only seems to close such a value
+		return Undecided // an inch mark in a later row only seems to close such a value
 	case backslash > doubled && (backslash == wellQuoted || closesEscapedValue(text)):
 		return Backslash
 	case doubled > backslash && backslash == strayQuote:
 		return Doubled
 	}
-	return undecided
+	return Undecided
 }
 
 // needsDoubled reports whether a line is a complete record in RFC 4180, but not with backslash escapes.
@@ -118,7 +118,7 @@ func closesEscapedValue(text string) bool {
 
 // decideEscape examines the first line of a record and those after it, unless it has done so recently.
 func (r *records) decideEscape(line string) {
-	if r.lines.Number() <= r.examined || r.escape != undecided && !r.contradictsGuess(line) {
+	if r.lines.Number() <= r.examined || r.escape != Undecided && !r.contradictsGuess(line) {
 		return
 	}
 	ahead := r.lines.Upcoming()

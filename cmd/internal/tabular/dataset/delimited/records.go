@@ -1,4 +1,4 @@
-package dataset
+package delimited
 
 import (
 	"errors"
@@ -23,9 +23,8 @@ type records struct {
 	spare []string // memory for the fields of the next record; may be nil
 }
 
-var (
-	errOpenQuote = errors.New("a quotation mark begins a value, but none ends it. If these marks are ordinary characters, add --quotes no")
-)
+// ErrOpenQuote is the error for a value in quotes that has no end.
+var ErrOpenQuote = errors.New("a quotation mark begins a value, but none ends it. If these marks are ordinary characters, add --quotes no")
 
 // read returns the next record, or io.EOF.
 func (r *records) read() (rowdata.Record, error) {
@@ -93,7 +92,7 @@ func (r *records) unquote(x *rowdata.Record) error {
 	}
 	r.lines.Unread(more)
 	if x.Fields = r.plain(x.Text); r.separator != '\t' || r.width > 0 && len(x.Fields) != r.width {
-		x.Fields, x.Broken = nil, errOpenQuote
+		x.Fields, x.Broken = nil, ErrOpenQuote
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package dataset
+package delimited
 
 import (
 	"encoding/binary"
@@ -15,21 +15,21 @@ import (
 // error. Such a line is the most compact form of its row, and is divided only when its values are needed.
 
 // Split returns the values of a Row's Plain, in the memory of spare, which may be nil.
-func (d *Reader) Split(line string, spare []Value) []Value {
-	values, n, start, column := slices.Grow(spare[:0], d.names.Len())[:d.names.Len()], 0, 0, int32(0)
-	usual := d.spelling.Missing == nil
+func (t *Table) Split(line string, spare []rowdata.Value) []rowdata.Value {
+	values, n, start, column := slices.Grow(spare[:0], t.names.Len())[:t.names.Len()], 0, 0, int32(0)
+	usual := t.spelling.Missing == nil
 	for at := 0; at <= len(line); at += 64 {
-		for ends := fieldEnds(line[at:], d.separatedBy); ends != 0; ends &= ends - 1 {
+		for ends := fieldEnds(line[at:], t.separator); ends != 0; ends &= ends - 1 {
 			end := at + bits.TrailingZeros64(ends)
 			field := line[start:end]
 			start, column = end+1, column+1
 			if !usual || !isClean(field) {
-				if field = strings.TrimSpace(field); d.spelling.IsMissing(field) {
+				if field = strings.TrimSpace(field); t.spelling.IsMissing(field) {
 					continue
 				}
 			}
 			v := &values[n]
-			v.Text, v.Number, v.Column, v.Kind = field, 0, column-1, Unknown
+			v.Text, v.Number, v.Column, v.Kind = field, 0, column-1, rowdata.Unknown
 			n++
 		}
 	}
@@ -57,24 +57,24 @@ func fieldEnds(text string, separator byte) (ends uint64) {
 }
 
 // SplitOne is Split for a single column, and faster.
-func (d *Reader) SplitOne(line string, column int, spare []Value) []Value {
-	if after := d.names.Len() - 1 - column; after < column {
+func (t *Table) SplitOne(line string, column int, spare []rowdata.Value) []rowdata.Value {
+	if after := t.names.Len() - 1 - column; after < column {
 		for range after {
-			line = line[:strings.LastIndexByte(line, d.separatedBy)]
+			line = line[:strings.LastIndexByte(line, t.separator)]
 		}
-		line = line[strings.LastIndexByte(line, d.separatedBy)+1:]
+		line = line[strings.LastIndexByte(line, t.separator)+1:]
 	} else {
 		for range column {
-			line = line[strings.IndexByte(line, d.separatedBy)+1:]
+			line = line[strings.IndexByte(line, t.separator)+1:]
 		}
 		if after > 0 {
-			line = line[:strings.IndexByte(line, d.separatedBy)]
+			line = line[:strings.IndexByte(line, t.separator)]
 		}
 	}
-	if line = strings.TrimSpace(line); d.spelling.IsMissing(line) {
+	if line = strings.TrimSpace(line); t.spelling.IsMissing(line) {
 		return spare[:0]
 	}
-	return append(spare[:0], Value{Text: line, Column: int32(column)})
+	return append(spare[:0], rowdata.Value{Text: line, Column: int32(column)})
 }
 
 // isClean reports whether a field certainly has a value and no blanks around it. The usual marks for
@@ -88,7 +88,7 @@ func isClean(field string) bool {
 }
 
 // isPlain reports whether a line is certainly a plain row.
-func (t *table) isPlain(line string) bool {
+func (t *Table) isPlain(line string) bool {
 	separator := rune(t.separator)
 	if separator == ' ' || separator >= utf8.RuneSelf || t.quotes && strings.Contains(line, `"`) || rowdata.IsComment(line) ||
 		strings.Count(line, string(separator)) != t.width-1 {

@@ -1,4 +1,4 @@
-package dataset
+package delimited_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
@@ -26,15 +27,15 @@ func TestLazyRows(t *testing.T) {
 				text += strings.Join(rapid.SliceOfN(fields, n, n).Draw(rt, "row"), separator) + "\n"
 			}
 		}
-		o := Options{Format: CSV, Header: "yes", Separator: separator[0], NoFields: true, SkipBadLines: rapid.Bool().Draw(rt, "skip"),
+		o := dataset.Options{Format: dataset.CSV, Header: "yes", Separator: separator[0], NoFields: true, SkipBadLines: rapid.Bool().Draw(rt, "skip"),
 			Missing: rapid.SampledFrom([][]string{nil, {"-999", "a"}}).Draw(rt, "missing")}
 		read := func() (all []string) {
-			r, err := Open(t.Context(), strings.NewReader(text), o)
+			r, err := dataset.Open(t.Context(), strings.NewReader(text), o)
 			for err == nil {
-				var row Row
+				var row dataset.Row
 				if row, err = r.Read(); row.Plain != "" {
 					row.Values, plain = r.Split(row.Plain, nil), plain+1
-					var single []Value
+					var single []dataset.Value
 					for i := range r.Names() {
 						single = append(single, r.SplitOne(row.Plain, i, nil)...)
 					}
@@ -54,20 +55,5 @@ func TestLazyRows(t *testing.T) {
 	})
 	if plain == 0 {
 		t.Error("no row was plain")
-	}
-}
-
-func TestJSONStatesTypes(t *testing.T) {
-	const object = `{"s": "12", "n": 1, "n": 12, "u": {"id": 921282716561251189}, "big": 1e18}` + "\n"
-	r, err := Open(t.Context(), strings.NewReader(object+object), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := []Value{{Text: "12", Kind: String}, {Number: 12, Kind: Number, Column: 1},
-		{Text: "921282716561251189", Number: 921282716561251189, Kind: Number, Column: 2}, {Number: 1e18, Kind: Number, Column: 3}}
-	for line := 1; line <= 2; line++ {
-		if row, err := r.Read(); err != nil || row.Line != line || !slices.Equal(row.Values, want) {
-			t.Errorf("%+v, %v; want %v in line %d", row, err, want, line)
-		}
 	}
 }

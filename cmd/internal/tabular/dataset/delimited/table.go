@@ -1,4 +1,8 @@
-package dataset
+// Package delimited reads tables from text with separators, such as CSV and TSV. It guesses the separator and the way in
+// which quotation marks are escaped, and adds a note for each line that it skips.
+//
+// The rows of a sheet have the same titles, headers and gaps, so OpenRecords reads them by the same rules.
+package delimited
 
 import (
 	"errors"
@@ -9,13 +13,36 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// table reads the rows of a table, from a text with separators or from a sheet.
-type table struct {
-	*Reader
+// Options say how to read a table.
+type Options struct {
+	Separator    byte   // 0 if it is to be guessed; a blank stands for any number of blanks and tabs
+	NoQuotes     bool   // quotation marks are ordinary characters
+	Escape       Escape // if it is not to be guessed
+	SkipBadLines bool   // instead of failing at a line that is malformed
+	NoFields     bool   // rows need no Fields, and empty ones are left out
+	Lazy         bool   // rows may have Plain instead of Values and Fields
+	Spelling     cell.Spelling
+	Hints        layout.Hints
+
+	// TakesWhole, unless it is nil, reports whether a malformed line of a table with one column is that column's value.
+	TakesWhole func(line string) bool
+
+	Names *rowdata.Names // gets the columns
+	Notes *rowdata.Notes // gets the notes
+}
+
+// Table reads the rows of a table, from a text with separators or from a sheet.
+type Table struct {
 	records
+	names    *rowdata.Names
+	notes    *rowdata.Notes
+	spelling cell.Spelling
+
+	named   bool // whether the names are from a header
 	source  rowdata.Source
 	header  []string // nil if there is none
 	started bool
@@ -23,48 +50,71 @@ type table struct {
 	bare    bool // rows have no Fields
 	lazy    bool // plain rows have neither Values nor Fields
 
-	fallback *Fallback // may be nil
+	takesWhole func(line string) bool // may be nil
 
 	below    [][]string // the rows of the header below the names
 	expected [][]string // those of them that may follow, because the names have been repeated
 
-	values    []Value         // of the last row
+	values    []rowdata.Value // of the last row
 	held      *rowdata.Record // follows empty rows that have not been returned yet
 	empty     int             // their number
 	emptyLine int             // of the first of them
 }
 
-func (d *Reader) newTable(o Options) *table {
-	return &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes, escape: o.Escape}, lenient: o.SkipBadLines, bare: o.NoFields}
+func newTable(o Options) *Table {
+	return &Table{
+		records:  records{separator: o.Separator, quotes: !o.NoQuotes, escape: o.Escape},
+		names:    o.Names,
+		notes:    o.Notes,
+		spelling: o.Spelling,
+		lenient:  o.SkipBadLines,
+		bare:     o.NoFields,
+	}
 }
 
-// openTable reads up to the first row.
-func (d *Reader) openTable(start []byte, o Options) error {
-	t := d.newTable(o)
-	sampled := t.records
-	sampled.lines = d.lines.Of(start)
-	if line, _ := sampled.lines.Read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
+// Open reads a text up to the first row of its table. start is the sample of the lines.
+func Open(lines *textinput.Lines, start []byte, o Options) (*Table, error) {
+	t := newTable(o)
+	t.lines = lines
+	t.lazy = o.Lazy
+	t.takesWhole = o.TakesWhole
+
+	if line, _ := lines.Of(start).Read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
 		t.separator, start = line[4], start[min(len(line)+1, len(start)):]
-		if _, err := d.lines.Read(); err != nil {
-			return err
+		if _, err := lines.Read(); err != nil {
+			return nil, err
 		}
 	}
-	switch {
-	case t.separator != 0:
-	case d.format == TSV:
-		t.separator = '\t'
-	default:
+	if t.separator == 0 {
 		t.separator = guessSeparator(t.records, start)
 	}
-	t.lazy, t.fallback = o.Lazy, o.Fallback
-	t.source, t.width = t.records.read, layout.UsualWidth(layout.AfterPreamble(t.records.sample(start)))
-	return t.begin(layout.Guess(t.records.sample(start), t.width, o.hints()))
+
+	t.source = t.records.read
+	t.width = layout.UsualWidth(layout.AfterPreamble(t.records.sample(start)))
+	return t, t.begin(layout.Guess(t.records.sample(start), t.width, o.Hints))
 }
 
+// OpenRecords is like Open for records that are divided already, and have width fields each. first is a copy of the first
+// ones, as rowdata.Source.First returns them.
+func OpenRecords(source rowdata.Source, first []rowdata.Record, width int, o Options) (*Table, error) {
+	t := newTable(o)
+	t.separator = ','
+	t.source = source
+	return t, t.begin(layout.Guess(first, width, o.Hints))
+}
+
+// Named reports whether the names of the columns are from a header.
+func (t *Table) Named() bool { return t.named }
+
+// Separator returns the byte between the fields.
+func (t *Table) Separator() byte { return t.separator }
+
+// Buffered reports whether Read has a row without reading.
+func (t *Table) Buffered() bool { return t.held != nil }
+
 // begin reads the records before the first row.
-func (t *table) begin(l layout.Layout) error {
-	t.width, t.separatedBy = l.Width, t.separator
-	t.Reader.next, t.buffered = t.next, func() bool { return t.held != nil }
+func (t *Table) begin(l layout.Layout) error {
+	t.width = l.Width
 	for i := range l.Skipped + l.Header + l.Units + l.Further {
 		x, err := t.source.Filled()
 		switch {
@@ -104,23 +154,23 @@ func (r records) sample(start []byte) []rowdata.Record {
 	return rowdata.Source(r.read).First()
 }
 
-// next implements Reader.Read.
-func (t *table) next() (Row, error) {
+// Read returns the next row, or io.EOF. The slice of its Values is valid until the next call.
+func (t *Table) Read() (rowdata.Row, error) {
 	if t.lazy && t.started && t.held == nil && len(t.expected) == 0 {
-		line, err := t.records.lines.Read()
+		line, err := t.lines.Read()
 		if err != nil {
-			return Row{}, err
+			return rowdata.Row{}, err
 		} else if t.isPlain(line) {
-			return Row{Line: t.records.lines.Number(), Plain: line}, nil
+			return rowdata.Row{Line: t.lines.Number(), Plain: line}, nil
 		}
-		t.records.lines.Unread([]string{line})
+		t.lines.Unread([]string{line})
 	}
 	for {
 		x, err := t.record()
 		if err != nil {
-			return Row{}, err
+			return rowdata.Row{}, err
 		} else if x.IsEmpty() {
-			return Row{Line: x.Line}, nil
+			return rowdata.Row{Line: x.Line}, nil
 		}
 		if !t.named && !t.started && len(x.Fields) > t.width { // it may be longer than the sample, or than other rows
 			err, t.width = t.names.AddUnique(make([]string, len(x.Fields)-t.width)), len(x.Fields)
@@ -130,20 +180,20 @@ func (t *table) next() (Row, error) {
 			x.Broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
 				len(x.Fields), t.width, t.separator)
 		}
-		if x.Broken != nil && t.width == 1 && t.fallback.takesWhole(x.Text) {
+		if x.Broken != nil && t.width == 1 && t.takesWhole != nil && t.takesWhole(x.Text) {
 			x.Fields, x.Broken = []string{x.Text}, nil
 		}
 		switch {
 		case err != nil:
-			return Row{}, err
+			return rowdata.Row{}, err
 		case rowdata.IsComment(x.Text) && (len(x.Fields) != t.width || t.width > 2 && rowdata.CountFilled(x.Fields) == 1):
 			t.notes.Add(rowdata.Comment, x.Line, x.Text)
 		case x.Broken != nil && t.lenient:
 			t.notes.Add(rowdata.Malformed, x.Line, x.Text)
 		case x.Broken != nil && t.quotes && t.escape != Backslash && strings.Contains(x.Text, `\"`):
-			return Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. If backslashes escape quotation marks, as in Spark, add --quotes backslash", x.Broken))
+			return rowdata.Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. If backslashes escape quotation marks, as in Spark, add --quotes backslash", x.Broken))
 		case x.Broken != nil:
-			return Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.Broken))
+			return rowdata.Row{}, rowdata.AtLine(x.Line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.Broken))
 		case t.named && slices.Equal(x.Fields, t.header):
 			t.notes.Add(rowdata.HeaderAgain, x.Line, "")
 			t.expected = t.below
@@ -159,7 +209,7 @@ func (t *table) next() (Row, error) {
 
 // record returns the next record. If rows have Fields, the empty ones count, too, so that an output has
 // the rows of its input. They are held back until another follows, because spreadsheets pad tables with them.
-func (t *table) record() (rowdata.Record, error) {
+func (t *Table) record() (rowdata.Record, error) {
 	for t.held == nil {
 		x, err := t.source()
 		switch {
@@ -190,25 +240,25 @@ func (t *table) record() (rowdata.Record, error) {
 }
 
 // row returns the values of a record.
-func (t *table) row(x rowdata.Record) Row {
+func (t *Table) row(x rowdata.Record) rowdata.Row {
 	if len(x.Fields) < t.width {
 		t.notes.Add(rowdata.FewerFields, x.Line, x.Text)
 	}
 	if x.Joined {
 		t.notes.Add(rowdata.RowsInQuotes, x.Line, x.Text)
 	}
-	row := Row{Line: x.Line, Fields: x.Fields[:min(len(x.Fields), t.width)]}
+	row := rowdata.Row{Line: x.Line, Fields: x.Fields[:min(len(x.Fields), t.width)]}
 	row.Values = slices.Grow(t.values[:0], len(row.Fields))
 	for i, field := range row.Fields {
 		switch field = strings.TrimSpace(field); {
 		case t.spelling.IsMissing(field):
-		case x.Kinds != nil && x.Kinds[i] == Number:
+		case x.Kinds != nil && x.Kinds[i] == rowdata.Number:
 			number, _ := cell.Point.Parse(field)
-			row.Values = append(row.Values, Value{Number: number, Kind: Number, Column: int32(i)})
+			row.Values = append(row.Values, rowdata.Value{Number: number, Kind: rowdata.Number, Column: int32(i)})
 		case x.Kinds != nil:
-			row.Values = append(row.Values, Value{Text: field, Kind: x.Kinds[i], Column: int32(i)})
+			row.Values = append(row.Values, rowdata.Value{Text: field, Kind: x.Kinds[i], Column: int32(i)})
 		default:
-			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
+			row.Values = append(row.Values, rowdata.Value{Text: field, Column: int32(i)})
 		}
 	}
 	t.values = row.Values

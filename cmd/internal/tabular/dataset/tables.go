@@ -1,0 +1,55 @@
+package dataset
+
+import (
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
+)
+
+// This file connects a Reader to the packages that read tables.
+
+// openDelimited reads CSV or TSV up to the first row. start is the sample of the lines.
+func (d *Reader) openDelimited(start []byte, o Options) error {
+	if o.Separator == 0 && d.format == TSV {
+		o.Separator = '\t'
+	}
+
+	t, err := delimited.Open(d.lines, start, d.tableOptions(o))
+	if err != nil {
+		return err
+	}
+	d.useTable(t)
+	return nil
+}
+
+func (d *Reader) tableOptions(o Options) delimited.Options {
+	return delimited.Options{
+		Separator:    o.Separator,
+		NoQuotes:     o.NoQuotes,
+		Escape:       o.Escape,
+		SkipBadLines: o.SkipBadLines,
+		NoFields:     o.NoFields,
+		Lazy:         o.Lazy,
+		Spelling:     d.spelling,
+		Hints:        layout.Hints{Names: o.Names, Label: o.Label, Header: o.Header, Skip: o.Skip},
+		TakesWhole:   o.Fallback.takesWhole,
+		Names:        &d.names,
+		Notes:        &d.notes,
+	}
+}
+
+// useTable makes the reader return the rows of a table.
+func (d *Reader) useTable(t *delimited.Table) {
+	d.table = t
+	d.named = t.Named()
+	d.separatedBy = t.Separator()
+	d.next = t.Read
+	d.buffered = t.Buffered
+}
+
+// Split returns the values of a Row's Plain, in the memory of spare, which may be nil.
+func (d *Reader) Split(line string, spare []Value) []Value { return d.table.Split(line, spare) }
+
+// SplitOne is Split for a single column, and faster.
+func (d *Reader) SplitOne(line string, column int, spare []Value) []Value {
+	return d.table.SplitOne(line, column, spare)
+}
