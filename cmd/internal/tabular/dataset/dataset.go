@@ -166,7 +166,7 @@ func open(in *textinput.Input, o Options) (*Reader, error) {
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
 		in.StopRecording()
-		return d, d.openWorkbook(in.Reader, o)
+		return d, d.openWorkbook(in, o)
 	case o.Sheet != "":
 		return nil, errors.New("--sheet is for a workbook, which this file is not")
 	}

@@ -261,3 +261,12 @@ func BenchmarkRead(b *testing.B) {
 		})
 	}
 }
+
+// expect checks what render returns for a file.
+func expect(t *testing.T, file io.Reader, o Options, want string) {
+	t.Helper()
+	got, err := render(file, o)
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("%v (-want +got)\n%s", err, diff)
+	}
+}

@@ -1,7 +1,6 @@
 package dataset
 
 import (
-	"archive/zip"
 	"bytes"
 	"errors"
 	"fmt"
@@ -84,35 +83,4 @@ func TestListsAcrossBuffersAndRowGroups(t *testing.T) {
 	}
 
 	expect(t, listFile(t, parquet.String(), rows, rows), Options{}, strings.Repeat(want.String(), 2))
-}
-
-// The parts have sizes but no content, so extracting them would give another error.
-func TestALargeArchiveIsRefusedBeforeItIsExtracted(t *testing.T) {
-	for first, want := range map[string]error{"[Content_Types].xml": errWorkbook, "table.csv": errNoSheets} {
-		var b bytes.Buffer
-		w := zip.NewWriter(&b)
-		for _, name := range []string{first, "other"} {
-			if _, err := w.CreateRaw(&zip.FileHeader{Name: name, UncompressedSize64: maxWorkbook/2 + 1}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := w.Close(); err != nil {
-			t.Fatal(err)
-		}
-
-		if _, err := render(&b, Options{}); !errors.Is(err, want) {
-			t.Errorf("%s: got %v, want %v", first, err, want)
-		}
-	}
-}
-
-func TestTheLimitOfCellsIsNamed(t *testing.T) {
-	book := sheetOf(t, []any{"x"})
-	if err := book.SetCellValue("Sheet1", "XFD9000", 1); err != nil {
-		t.Fatal(err)
-	}
-
-	if _, err := render(saved(t, book), Options{}); !errors.Is(err, errSheet) {
-		t.Errorf("got %v", err)
-	}
 }

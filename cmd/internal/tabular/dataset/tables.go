@@ -1,8 +1,14 @@
 package dataset
 
 import (
+	"cmp"
+	"fmt"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/xlsx"
 )
 
 // This file connects a Reader to the packages that read tables.
@@ -14,6 +20,38 @@ func (d *Reader) openDelimited(start []byte, o Options) error {
 	}
 
 	t, err := delimited.Open(d.lines, start, d.tableOptions(o))
+	if err != nil {
+		return err
+	}
+	d.useTable(t)
+	return nil
+}
+
+// openWorkbook reads a sheet like any table, up to the first row.
+func (d *Reader) openWorkbook(in *textinput.Input, o Options) (err error) {
+	defer rowdata.RecoverAs(&err)
+	s, err := xlsx.Read(in.Reader, d.lines.Text(), o.Sheet, &d.notes)
+	if err != nil {
+		return err
+	}
+	in.MarkComplete()
+
+	if o.Sheet == "" && len(s.Later()) > 0 {
+		d.general = append(d.general, fmt.Sprintf("only the first sheet was read; --sheet chooses one of %q", s.Later()))
+	}
+	if o.Skip >= s.Rows() {
+		return fmt.Errorf("--skip: the file has only %d lines", s.Rows())
+	}
+
+	// The whole file has been read, so the progress follows from the number of the row.
+	size, next := in.Offset(), s.Records(o.Skip)
+	source := func() (rowdata.Record, error) {
+		x, err := next()
+		in.SetOffset(size*int64(x.Line)/int64(s.Rows()) + 1)
+		return x, cmp.Or(in.Err(), err)
+	}
+
+	t, err := delimited.OpenRecords(source, s.Records(o.Skip).First(), s.Width(), d.tableOptions(o))
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package dataset
+package xlsx
 
 import (
 	"cmp"
@@ -7,18 +7,28 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// sheet is the cells of a sheet, up to the last row that has any.
-type sheet struct {
+// Sheet is the cells of a sheet, up to the last row that has any.
+type Sheet struct {
 	rows  [][]sheetCell
 	width int          // of the longest row
 	omit  map[int]bool // the numbers of the rows with totals
 
 	cells, bytes int // in rows
+
+	later []string // the names of the sheets after this one
 }
+
+// Rows returns the number of the last row.
+func (s *Sheet) Rows() int { return len(s.rows) }
+
+// Width returns the number of fields that each record has.
+func (s *Sheet) Width() int { return s.width }
+
+// Later returns the names of the sheets after this one.
+func (s *Sheet) Later() []string { return s.later }
 
 // maxCells limits the cells that a sheet holds in memory, including empty ones before others.
 const maxCells = maxWorkbook / 16
@@ -31,12 +41,12 @@ var errSheet = fmt.Errorf("the sheet has more than %d cells, including empty one
 
 type sheetCell struct {
 	text string
-	kind Kind // Number only if its text alone would be ambiguous
+	kind rowdata.Kind // Number only if its text alone would be ambiguous
 }
 
 // sheet reads the sheet with an index.
-func (b book) sheet(index int, n *rowdata.Notes) (*sheet, error) {
-	s, part := &sheet{omit: map[int]bool{}}, b.sheetPart(index)
+func (b book) sheet(index int, n *rowdata.Notes) (*Sheet, error) {
+	s, part := &Sheet{omit: map[int]bool{}}, b.sheetPart(index)
 	if part == "" {
 		return s, nil
 	}
@@ -54,7 +64,7 @@ func (b book) sheet(index int, n *rowdata.Notes) (*sheet, error) {
 }
 
 // put stores the text of a cell, and returns the cell.
-func (s *sheet) put(tag cellTag) (*sheetCell, error) {
+func (s *Sheet) put(tag cellTag) (*sheetCell, error) {
 	s.rows = append(s.rows, make([][]sheetCell, max(tag.row-len(s.rows), 0))...)
 	row := &s.rows[tag.row-1]
 	more := max(tag.column-len(*row), 0)
@@ -69,7 +79,7 @@ func (s *sheet) put(tag cellTag) (*sheetCell, error) {
 
 // load reads the stored values, converts them by the types and the formats of their cells, and adds notes
 // about formulas that were never calculated.
-func (s *sheet) load(b book, part string, n *rowdata.Notes) error {
+func (s *Sheet) load(b book, part string, n *rowdata.Notes) error {
 	formats, from1904 := b.formats(), b.WorkBook.WorkbookPr != nil && b.WorkBook.WorkbookPr.Date1904
 	calculation, _ := b.GetCalcProps()
 	// XlsxWriter stores 0 for every formula, and asks for a calculation when the workbook is opened.
@@ -109,10 +119,10 @@ func (s *sheet) load(b book, part string, n *rowdata.Notes) error {
 			}
 			var ambiguous bool
 			if c.text, ambiguous = format.text(strings.TrimSpace(c.text), from1904); ambiguous {
-				c.kind = Number
+				c.kind = rowdata.Number
 			}
 		case "s", "str", "inlineStr":
-			c.kind = String
+			c.kind = rowdata.String
 		}
 		return nil
 	})
@@ -125,8 +135,8 @@ func (s *sheet) load(b book, part string, n *rowdata.Notes) error {
 var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
 
 // record returns the row with a number, with a field for each column.
-func (s *sheet) record(line int) rowdata.Record {
-	x := rowdata.Record{Line: line, Fields: make([]string, s.width), Kinds: make([]Kind, s.width)}
+func (s *Sheet) record(line int) rowdata.Record {
+	x := rowdata.Record{Line: line, Fields: make([]string, s.width), Kinds: make([]rowdata.Kind, s.width)}
 	for i, c := range s.rows[line-1] {
 		x.Fields[i], x.Kinds[i] = c.text, c.kind
 	}
@@ -134,8 +144,8 @@ func (s *sheet) record(line int) rowdata.Record {
 	return x
 }
 
-// records returns a function that reads the rows after a line.
-func (s *sheet) records(line int) rowdata.Source {
+// Records returns a function that reads the rows after a line.
+func (s *Sheet) Records(line int) rowdata.Source {
 	return func() (rowdata.Record, error) {
 		for line++; s.omit[line]; line++ {
 		}
@@ -144,25 +154,4 @@ func (s *sheet) records(line int) rowdata.Source {
 		}
 		return s.record(line), nil
 	}
-}
-
-// openSheet reads a sheet like any table, up to the first row.
-func (d *Reader) openSheet(s *sheet, o Options) error {
-	if o.Skip >= len(s.rows) {
-		return fmt.Errorf("--skip: the file has only %d lines", len(s.rows))
-	}
-	in, next := d.lines.Input(), s.records(o.Skip)
-	size := in.Offset()
-	source := func() (rowdata.Record, error) {
-		x, err := next()
-		in.SetOffset(size*int64(x.Line)/int64(len(s.rows)) + 1)
-		return x, cmp.Or(in.Err(), err)
-	}
-
-	t, err := delimited.OpenRecords(source, s.records(o.Skip).First(), s.width, d.tableOptions(o))
-	if err != nil {
-		return err
-	}
-	d.useTable(t)
-	return nil
 }

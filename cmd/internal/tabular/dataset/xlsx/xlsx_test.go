@@ -1,4 +1,4 @@
-package dataset
+package xlsx_test
 
 import (
 	"archive/zip"
@@ -9,10 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/xuri/excelize/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/xlsx"
 )
 
 // sheetOf returns a workbook with some rows.
@@ -49,15 +51,6 @@ func saved(t *testing.T, book *excelize.File, replace ...string) io.Reader {
 		t.Fatal(err)
 	}
 	return &b
-}
-
-// expect checks what render returns for a file.
-func expect(t *testing.T, file io.Reader, o Options, want string) {
-	t.Helper()
-	got, err := render(file, o)
-	if diff := cmp.Diff(want, got); diff != "" || err != nil {
-		t.Errorf("%v (-want +got)\n%s", err, diff)
-	}
 }
 
 func TestNumberFormats(t *testing.T) {
@@ -105,7 +98,7 @@ func TestNumberFormats(t *testing.T) {
 				if err := errors.Join(err, book.SetCellStyle("Sheet1", "A2", "A2", id)); err != nil {
 					t.Fatal(err)
 				}
-				expect(t, saved(t, book), Options{Header: "yes"}, "v"+test.want+"\n")
+				datasettest.Expect(t, saved(t, book), dataset.Options{Header: "yes"}, "v"+test.want+"\n")
 			})
 		}
 	}
@@ -117,8 +110,8 @@ func TestDatesFrom1904(t *testing.T) {
 	if err := errors.Join(err, book.SetCellStyle("Sheet1", "A2", "A2", id), book.SetWorkbookProps(&excelize.WorkbookPropsOptions{Date1904: new(true)})); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, saved(t, book), Options{}, "v=2024-03-05\n")
-	expect(t, saved(t, book, ` r="A1"`, "", ` r="A2"`, "", ` r="1"`, "", ` r="2"`, ""), Options{}, "v=2024-03-05\n")
+	datasettest.Expect(t, saved(t, book), dataset.Options{}, "v=2024-03-05\n")
+	datasettest.Expect(t, saved(t, book, ` r="A1"`, "", ` r="A2"`, "", ` r="1"`, "", ` r="2"`, ""), dataset.Options{}, "v=2024-03-05\n")
 }
 
 func TestFormulaResults(t *testing.T) {
@@ -139,7 +132,7 @@ func TestFormulaResults(t *testing.T) {
 		if err := book.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: &test.calculate}); err != nil {
 			t.Fatal(err)
 		}
-		expect(t, saved(t, book, first, test.first, second, test.second), Options{}, test.want)
+		datasettest.Expect(t, saved(t, book, first, test.first, second, test.second), dataset.Options{}, test.want)
 	}
 }
 
@@ -148,13 +141,13 @@ func TestTotalsAreLeftOut(t *testing.T) {
 	if err := book.AddTable("Sheet1", &excelize.Table{Range: "A1:B4"}); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, saved(t, book), Options{}, "a=x b=1\na=y b=2\na=Total b=3\na=z b=4\n")
-	expect(t, saved(t, book, "<table ", `<table totalsRowCount="1" `), Options{}, "a=x b=1\na=y b=2\na=z b=4\n! line 4: "+string(rowdata.Totals)+"\n")
+	datasettest.Expect(t, saved(t, book), dataset.Options{}, "a=x b=1\na=y b=2\na=Total b=3\na=z b=4\n")
+	datasettest.Expect(t, saved(t, book, "<table ", `<table totalsRowCount="1" `), dataset.Options{}, "a=x b=1\na=y b=2\na=z b=4\n! line 4: "+string(rowdata.Totals)+"\n")
 }
 
 func TestLinesOfSheetsAreRows(t *testing.T) {
 	book := sheetOf(t, []any{"two\nlines"}, []any{"a", "b"}, []any{"x\ny", 1}, []any{"a", "b"}, []any{"z", 2})
-	expect(t, saved(t, book), Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(rowdata.HeaderAgain)+"\n")
+	datasettest.Expect(t, saved(t, book), dataset.Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(rowdata.HeaderAgain)+"\n")
 }
 
 // A cell is read whatever its spelling, or is an error with its line.
@@ -170,15 +163,46 @@ func TestSpellingsOfCells(t *testing.T) {
 		`<c r="B3" s="" t="s"><v>0</v></c><c r="A3"><v>8</v></c>`:            "n=8 w=n",
 		`<c s=""/><c t="inlineStr"><is><t>y</t><rPh><t>z</t></rPh></is></c>`: "w=y",
 	} {
-		expect(t, file(cell), Options{Header: "yes"}, "n=5 w=a\tb\n"+want+"\n")
+		datasettest.Expect(t, file(cell), dataset.Options{Header: "yes"}, "n=5 w=a\tb\n"+want+"\n")
 	}
 	for _, cell := range []string{`<c s="x"><v>8</v></c>`, `<c t="s"><v>99</v></c>`, `<c t="s"><v>x</v></c>`, `<c r="3"><v>8</v></c>`, `<c><v>8&</v></c>`} {
-		if _, err := render(file(cell), Options{}); err == nil || !strings.Contains(err.Error(), "line 3: ") {
+		if _, err := datasettest.Render(file(cell), dataset.Options{}); err == nil || !strings.Contains(err.Error(), "line 3: ") {
 			t.Errorf("%s: %v", cell, err)
 		}
 	}
 }
 
 func TestEmptyRowsOfSheets(t *testing.T) {
-	expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), Options{}, "a=1 b=2\n\na=3 b=4\n")
+	datasettest.Expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), dataset.Options{}, "a=1 b=2\n\na=3 b=4\n")
+}
+
+// The parts have sizes but no content, so extracting them would give another error.
+func TestALargeArchiveIsRefusedBeforeItIsExtracted(t *testing.T) {
+	for first, want := range map[string]error{"[Content_Types].xml": xlsx.ErrWorkbook, "table.csv": xlsx.ErrNoSheets} {
+		var b bytes.Buffer
+		w := zip.NewWriter(&b)
+		for _, name := range []string{first, "other"} {
+			if _, err := w.CreateRaw(&zip.FileHeader{Name: name, UncompressedSize64: xlsx.MaxWorkbook/2 + 1}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := datasettest.Render(&b, dataset.Options{}); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", first, err, want)
+		}
+	}
+}
+
+func TestTheLimitOfCellsIsNamed(t *testing.T) {
+	book := sheetOf(t, []any{"x"})
+	if err := book.SetCellValue("Sheet1", "XFD9000", 1); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := datasettest.Render(saved(t, book), dataset.Options{}); !errors.Is(err, xlsx.ErrSheet) {
+		t.Errorf("got %v", err)
+	}
 }

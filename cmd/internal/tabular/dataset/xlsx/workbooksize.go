@@ -1,4 +1,4 @@
-package dataset
+package xlsx
 
 import (
 	"archive/zip"
@@ -24,14 +24,14 @@ func notWorkbook(reason error) error {
 }
 
 // readWorkbook returns the archive in a source, unless it is too large. No part of it is extracted.
-func (d *Reader) readWorkbook(source io.Reader) ([]byte, error) {
+func readWorkbook(source, decompressed io.Reader) ([]byte, error) {
 	if file, ok := source.(fs.File); ok {
 		if info, err := file.Stat(); err == nil && info.Size() > maxWorkbook {
 			return nil, errWorkbook
 		}
 	}
 
-	content, err := io.ReadAll(io.LimitReader(d.lines.Text(), maxWorkbook+1))
+	content, err := io.ReadAll(io.LimitReader(decompressed, maxWorkbook+1))
 	if err != nil {
 		return nil, fmt.Errorf("read: %w", err)
 	}

@@ -1,4 +1,6 @@
-package dataset
+// Package xlsx reads a sheet of an Excel workbook as records of text. The format of a cell decides whether its number is a
+// date, a duration, a percentage or a code.
+package xlsx
 
 import (
 	"bytes"
@@ -15,47 +17,47 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// openWorkbook reads a sheet of a workbook. The default is the first visible one that is not empty.
-func (d *Reader) openWorkbook(source io.Reader, o Options) (err error) {
-	defer rowdata.RecoverAs(&err)
-	content, err := d.readWorkbook(source)
+// Read returns the sheet with a name. If that is empty, it returns the first visible sheet that has rows. source is the file,
+// and content is what it has after decompression. A damaged file can cause a panic, which rowdata.RecoverAs handles.
+func Read(source, content io.Reader, wanted string, notes *rowdata.Notes) (*Sheet, error) {
+	archive, err := readWorkbook(source, content)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	d.lines.Input().MarkComplete()
-	file, err := excelize.OpenReader(bytes.NewReader(content), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
+
+	file, err := excelize.OpenReader(bytes.NewReader(archive), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
 	if err == nil && len(file.GetSheetList()) == 0 {
 		err = errNoSheets
 	}
 	if err != nil {
-		return notWorkbook(err)
+		return nil, notWorkbook(err)
 	}
 	defer file.Close()
+
 	names := file.GetSheetList()
-	if o.Sheet != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, o.Sheet) }) {
-		return fmt.Errorf("there is no sheet %q; the sheets are %q", o.Sheet, names)
+	if wanted != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, wanted) }) {
+		return nil, fmt.Errorf("there is no sheet %q; the sheets are %q", wanted, names)
 	}
+
 	b := book{File: file}
 	if b.strings, err = readStrings(b.decoder(b.stringsPart())); err != nil {
-		return err
+		return nil, err
 	}
 	for i, name := range names {
-		if visible, _ := file.GetSheetVisible(name); !strings.EqualFold(name, o.Sheet) && (o.Sheet != "" || !visible) {
+		if visible, _ := file.GetSheetVisible(name); !strings.EqualFold(name, wanted) && (wanted != "" || !visible) {
 			continue
 		}
-		s, err := b.sheet(i, &d.notes)
+
+		s, err := b.sheet(i, notes)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if len(s.rows) == 0 {
-			continue
+		if len(s.rows) > 0 {
+			s.later = names[i+1:]
+			return s, nil
 		}
-		if others := names[i+1:]; o.Sheet == "" && len(others) > 0 {
-			d.general = append(d.general, fmt.Sprintf("only the first sheet was read; --sheet chooses one of %q", others))
-		}
-		return d.openSheet(s, o)
 	}
-	return rowdata.ErrEmpty
+	return nil, rowdata.ErrEmpty
 }
 
 // book reads the parts of a workbook that excelize does not offer without loading all cells of a sheet.

@@ -1,0 +1,9 @@
+package xlsx
+
+const MaxWorkbook = maxWorkbook
+
+var (
+	ErrWorkbook = errWorkbook
+	ErrNoSheets = errNoSheets
+	ErrSheet    = errSheet
+)
