@@ -1,4 +1,4 @@
-package dataset
+package dataset_test
 
 import (
 	"bytes"
@@ -11,6 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/parquet-go/parquet-go"
 	"github.com/xuri/excelize/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 )
 
 func workbook(t testing.TB) []byte {
@@ -64,23 +67,23 @@ func columns(t testing.TB) []byte {
 func TestBinaryFormats(t *testing.T) {
 	for _, test := range []struct {
 		content []byte
-		options Options
+		options dataset.Options
 		want    string
 	}{
-		{workbook(t), Options{}, `price=1234.5678 day=2024-05-01 zip=01234 paid=TRUE note=a, "b"
+		{workbook(t), dataset.Options{}, `price=1234.5678 day=2024-05-01 zip=01234 paid=TRUE note=a, "b"
 price=-2 day=2024-05-02T10:30:00 zip=99999 paid=FALSE
 ! only the first sheet was read; --sheet chooses one of ["Other"]
 ! line 1 ("Sales report,,,,"): skipped before the table
 `},
-		{workbook(t), Options{Sheet: "other"}, "x=1\n"},
-		{workbook(t), Options{Sheet: "third"}, `there is no sheet "third"; the sheets are ["Sheet1" "Other"]`},
-		{columns(t), Options{}, `id=9007199254740993 size:0.1 price:-12.5 day=2024-05-01 at=2024-05-01T10:30:00Z tags[0]=a tags[1]=b user/age=-31 paid=true
+		{workbook(t), dataset.Options{Sheet: "other"}, "x=1\n"},
+		{workbook(t), dataset.Options{Sheet: "third"}, `there is no sheet "third"; the sheets are ["Sheet1" "Other"]`},
+		{columns(t), dataset.Options{}, `id=9007199254740993 size:0.1 price:-12.5 day=2024-05-01 at=2024-05-01T10:30:00Z tags[0]=a tags[1]=b user/age=-31 paid=true
 id=0 price:0 day=1970-01-01 at=2024-05-01T10:30:00Z paid=false
 `},
-		{columns(t)[:100], Options{}, "not a Parquet file"},
-		{workbook(t)[:100], Options{}, "the file is no workbook of Excel"},
+		{columns(t)[:100], dataset.Options{}, "not a Parquet file"},
+		{workbook(t)[:100], dataset.Options{}, "the file is no workbook of Excel"},
 	} {
-		got, err := render(bytes.NewReader(test.content), test.options)
+		got, err := datasettest.Render(bytes.NewReader(test.content), test.options)
 		if err != nil && strings.HasPrefix(err.Error(), test.want) {
 			continue
 		}

@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
@@ -162,7 +163,7 @@ func open(in *textinput.Input, o Options) (*Reader, error) {
 		return nil, errNoEnvelope
 	case o.Format == Parquet || string(magic) == "PAR1" && lines.Binary():
 		d.format = Parquet
-		return d, d.openParquet(in.Reader, o)
+		return d, d.openParquet(in, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
 		in.StopRecording()
@@ -273,6 +274,18 @@ func (d *Reader) Notes() []string {
 		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
 	return slices.Concat(d.lines.Decoder().Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
+}
+
+// vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
+func (d *Reader) vectorNotes() []string {
+	for _, name := range d.names.All() {
+		vector, ok := strings.CutSuffix(name, "/indices[0]")
+		if ok && slices.Contains(d.names.All(), vector+"/size") {
+			return []string{fmt.Sprintf("%q seems to be a sparse vector of Spark ML, but its indices are read as quantities. "+
+				"A new model of the recommended method learns it as a vector from Parquet", rowdata.Short(vector))}
+		}
+	}
+	return nil
 }
 
 // AddNotes adds sentences to the result of Notes.

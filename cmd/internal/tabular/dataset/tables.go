@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/parquetfile"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/xlsx"
@@ -56,6 +57,28 @@ func (d *Reader) openWorkbook(in *textinput.Input, o Options) (err error) {
 		return err
 	}
 	d.useTable(t)
+	return nil
+}
+
+// openParquet reads the schema of a Parquet file.
+func (d *Reader) openParquet(in *textinput.Input, o Options) error {
+	file, err := parquetfile.Open(in, parquetfile.Options{
+		NoFields:       o.NoFields,
+		Spelling:       d.spelling,
+		Learned:        o.Learned,
+		MayLackColumns: o.Record.Forms.mayLackColumns(),
+		Names:          &d.names,
+		Notes:          &d.notes,
+	})
+	if err != nil {
+		return err
+	}
+
+	d.named = true
+	d.next = file.Read
+	d.categorical = file.Categorical()
+	d.zones = file.Zones()
+	d.AddNotes(file.Warnings())
 	return nil
 }
 

@@ -1,4 +1,4 @@
-package dataset
+package dataset_test
 
 import (
 	"fmt"
@@ -8,23 +8,25 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 func TestTexts(t *testing.T) {
 	for _, test := range []struct {
 		name, text string
-		options    Options
+		options    dataset.Options
 		want       string
 	}{
-		{"lines", "\xef\xbb\xbfa, b\r\n\r\n# \"c\r\nNA\r\n \r\n", Options{Format: Lines}, "text=\"a, b\"\n\ntext=\"# \\\"c\"\ntext=\"NA\"\n\n"},
-		{"lines to learn", "a\n\nb", Options{Format: Lines, NoFields: true, TextName: "body"}, "body=\"a\"\nbody=\"b\"\n"},
-		{"lines like a workbook", "PK\x03\x04 is its magic", Options{Format: Lines}, "text=\"PK\\x03\\x04 is its magic\"\n"},
-		{"fastText", zipped("__label__NA a\nb __label__1 __label__2\nc\n"), Options{Format: FastText},
+		{"lines", "\xef\xbb\xbfa, b\r\n\r\n# \"c\r\nNA\r\n \r\n", dataset.Options{Format: dataset.Lines}, "text=\"a, b\"\n\ntext=\"# \\\"c\"\ntext=\"NA\"\n\n"},
+		{"lines to learn", "a\n\nb", dataset.Options{Format: dataset.Lines, NoFields: true, TextName: "body"}, "body=\"a\"\nbody=\"b\"\n"},
+		{"lines like a workbook", "PK\x03\x04 is its magic", dataset.Options{Format: dataset.Lines}, "text=\"PK\\x03\\x04 is its magic\"\n"},
+		{"fastText", zipped("__label__NA a\nb __label__1 __label__2\nc\n"), dataset.Options{Format: dataset.FastText},
 			"text=\"a\" label=NA\ntext=\"b\" label=1\ntext=\"c\"\n! line 2 (\"b __label__1 __label__2\"): " + string(rowdata.SeveralLabels) + "\n"},
-		{"document", utf16("größe,\r\n\r\nb\r\n"), Options{Format: Folders, label: "x"}, "text=\"größe,\\n\\nb\" label=x\n"},
+		{"document", datasettest.UTF16("größe,\r\n\r\nb\r\n"), dataset.Options{Format: dataset.Folders}.WithLabel("x"), "text=\"größe,\\n\\nb\" label=x\n"},
 	} {
-		got, err := render(strings.NewReader(test.text), test.options)
+		got, err := datasettest.Render(strings.NewReader(test.text), test.options)
 		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {
 			t.Errorf("%s: %v (-want +got)\n%s", test.name, err, diff)
 		}
@@ -32,14 +34,14 @@ func TestTexts(t *testing.T) {
 }
 
 func TestLongDocumentIsCut(t *testing.T) {
-	d, err := Open(t.Context(), strings.NewReader(strings.Repeat("語", maxDocument)), Options{Format: Folders})
+	d, err := dataset.Open(t.Context(), strings.NewReader(strings.Repeat("語", dataset.MaxDocument)), dataset.Options{Format: dataset.Folders})
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	row, err := d.Read()
 	text := row.Values[0].Text
-	if err != nil || utf8.RuneCountInString(text) != maxDocument/len("語") || strings.Trim(text, "語") != "" {
+	if err != nil || utf8.RuneCountInString(text) != dataset.MaxDocument/len("語") || strings.Trim(text, "語") != "" {
 		t.Errorf("the text has %d bytes, and begins with %q; %v", len(text), rowdata.Short(text), err)
 	}
 	if notes := d.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "only the first") {
@@ -55,14 +57,14 @@ func TestLateCommasInOneColumn(t *testing.T) {
 	}
 
 	for late, isText := range map[string]bool{"please, wake me": true, "text,label": false} {
-		o := Options{Names: []string{"text", "label"}, Fallback: &Fallback{Lines: true}}
-		d, err := Open(t.Context(), strings.NewReader(lines+late), o)
+		o := dataset.Options{Names: []string{"text", "label"}, Fallback: &dataset.Fallback{Lines: true}}
+		d, err := dataset.Open(t.Context(), strings.NewReader(lines+late), o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		o.Fallback.Accept(d)
 
-		var row Row
+		var row dataset.Row
 		for range sampled + 1 {
 			row, err = d.Read()
 		}

@@ -1,11 +1,10 @@
-package dataset
+package parquetfile_test
 
 import (
 	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"io"
-	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,8 @@ import (
 	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
@@ -101,19 +102,12 @@ func TestParquetTypes(t *testing.T) {
 		"uuid":             {parquet.UUID(), nil, []any{id}, "v=00000000-0000-0000-1122-10f47de98115\n"},
 		"bytes":            {parquet.Leaf(parquet.ByteArrayType), nil, []any{"abc", "\xff"}, "v=abc\n\n! line 2 (\"v\"): " + string(rowdata.BinaryValue) + "\n"},
 	} {
-		t.Run(name, func(t *testing.T) { expect(t, stored(t, test.node, test.arrow, test.values...), Options{}, test.want) })
+		t.Run(name, func(t *testing.T) {
+			datasettest.Expect(t, stored(t, test.node, test.arrow, test.values...), dataset.Options{}, test.want)
+		})
 	}
 	if _, err := time.LoadLocation("Asia/Tokyo"); err == nil {
-		expect(t, stored(t, instant, zone("Asia/Tokyo"), at...), Options{}, "v=2024-06-24T09:00:00+09:00\n")
-	}
-}
-
-// Numbers of half precision stay different and in order.
-func TestFloat16(t *testing.T) {
-	for bits := range uint16(0x7bff) {
-		if x, next := float16(bits), float16(bits+1); !(x < next) || float16(bits|0x8000) != -x || math.IsInf(next, 0) {
-			t.Fatalf("%#x is %v, and the next %v", bits, x, next)
-		}
+		datasettest.Expect(t, stored(t, instant, zone("Asia/Tokyo"), at...), dataset.Options{}, "v=2024-06-24T09:00:00+09:00\n")
 	}
 }
 
@@ -137,7 +131,7 @@ func TestParquetNamesAreThoseOfJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(t, bytes.NewReader(b.Bytes()), Options{}, `mp/a=x mp/b=y mm/p/7:0.5 mm/q/8:1.5 ll[0][0]=a ll[0][1]=b ll[2][0]=c
+	datasettest.Expect(t, bytes.NewReader(b.Bytes()), dataset.Options{}, `mp/a=x mp/b=y mm/p/7:0.5 mm/q/8:1.5 ll[0][0]=a ll[0][1]=b ll[2][0]=c
 mp/b=z parts[1]/a=v parts[0]/b[0]=u parts[1]/b[0]=w parts[1]/b[1]=x list[0]/a=y
 `)
 }
@@ -153,7 +147,7 @@ func TestParquetStatesTypes(t *testing.T) {
 	if err := parquet.Write(&b, []row{{3, 1}}, parquet.KeyValueMetadata("ARROW:schema", schema)); err != nil {
 		t.Fatal(err)
 	}
-	r, err := Open(t.Context(), bytes.NewReader(b.Bytes()), Options{})
+	r, err := dataset.Open(t.Context(), bytes.NewReader(b.Bytes()), dataset.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +176,7 @@ func TestPageWithoutBytes(t *testing.T) {
 		if err := parquet.Write(&b, []row{{A: 1}, {A: 2}}, parquet.Compression(omittingCodec{codec}), parquet.DataPageVersion(2)); err != nil {
 			t.Fatal(err)
 		}
-		expect(t, bytes.NewReader(b.Bytes()), Options{}, "a=1\na=2\n")
+		datasettest.Expect(t, bytes.NewReader(b.Bytes()), dataset.Options{}, "a=1\na=2\n")
 	}
 }
 
@@ -212,7 +206,7 @@ func TestSparkVectors(t *testing.T) {
 		if err := parquet.Write(&file, []row{{test.vector}}); err != nil {
 			t.Fatal(err)
 		}
-		got, err := render(bytes.NewReader(file.Bytes()), Options{Learned: test.learned})
+		got, err := datasettest.Render(bytes.NewReader(file.Bytes()), dataset.Options{Learned: test.learned})
 		if err != nil {
 			got = err.Error()
 		}

@@ -1,4 +1,4 @@
-package dataset
+package parquetfile_test
 
 import (
 	"bytes"
@@ -12,6 +12,9 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/parquetfile"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
@@ -51,7 +54,7 @@ func TestALongListIsRefusedEarly(t *testing.T) {
 	need.Sequential(t)
 	long, short := listRow(1.0, 0.0, rowdata.MaxColumns+1), listRow(1.0, 0.0, 1)
 	for proof, rows := range map[string][]parquet.Row{"statistics": {long}, "page": {long, short}} {
-		d, err := Open(t.Context(), listFile(t, parquet.Leaf(parquet.DoubleType), rows), Options{})
+		d, err := dataset.Open(t.Context(), listFile(t, parquet.Leaf(parquet.DoubleType), rows), dataset.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,14 +69,14 @@ func TestMissingElementsAreNoColumns(t *testing.T) {
 	need.Sequential(t)
 	for _, missing := range []any{nil, math.NaN()} {
 		file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, missing, rowdata.MaxColumns+1)})
-		expect(t, file, Options{}, "v[0]:1\n")
+		datasettest.Expect(t, file, dataset.Options{}, "v[0]:1\n")
 	}
 }
 
 func TestListsAcrossBuffersAndRowGroups(t *testing.T) {
 	var rows []parquet.Row
 	var want strings.Builder
-	for _, n := range []int{chunkBuffer, 1, chunkBuffer - 1, 2*chunkBuffer + 1, 2} {
+	for _, n := range []int{parquetfile.ChunkBuffer, 1, parquetfile.ChunkBuffer - 1, 2*parquetfile.ChunkBuffer + 1, 2} {
 		rows = append(rows, listRow("a", "b", n))
 		want.WriteString("v[0]=a")
 		for i := 1; i < n; i++ {
@@ -82,5 +85,5 @@ func TestListsAcrossBuffersAndRowGroups(t *testing.T) {
 		want.WriteString("\n")
 	}
 
-	expect(t, listFile(t, parquet.String(), rows, rows), Options{}, strings.Repeat(want.String(), 2))
+	datasettest.Expect(t, listFile(t, parquet.String(), rows, rows), dataset.Options{}, strings.Repeat(want.String(), 2))
 }

@@ -1,4 +1,4 @@
-package dataset
+package dataset_test
 
 import (
 	"slices"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
@@ -24,12 +26,12 @@ func TestSingleObject(t *testing.T) {
 		{`{"user": {"age": 1}}`, "", "user/age:1\n"},
 		{`{}`, "", "\n"},
 	} {
-		expect(t, strings.NewReader(test.text), Options{Names: []string{test.known}}, test.want)
+		datasettest.Expect(t, strings.NewReader(test.text), dataset.Options{Names: []string{test.known}}, test.want)
 	}
 }
 
 func TestFieldsOfJSON(t *testing.T) {
-	d, err := Open(t.Context(), strings.NewReader(`{"n": 1.0, "\u00e9": {"t": ["a\"}", null, true], "b": {"$base64": "AA=="}}, "z": null, "s": "NA"}`), Options{})
+	d, err := dataset.Open(t.Context(), strings.NewReader(`{"n": 1.0, "\u00e9": {"t": ["a\"}", null, true], "b": {"$base64": "AA=="}}, "z": null, "s": "NA"}`), dataset.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,24 +43,24 @@ func TestFieldsOfJSON(t *testing.T) {
 
 func TestBadLinesOfJSON(t *testing.T) {
 	const good = "{\"a\": 1}\n"
-	skip := Options{Format: JSON, SkipBadLines: true}
+	skip := dataset.Options{Format: dataset.JSON, SkipBadLines: true}
 	for _, bad := range []string{`{'a': 1x}`, `{"a": 1,`, `{"a":`, `{"a": "x`, `{"a": 1e999}`, `Traceback {}`, `[1, 2]`, `5`} {
 		for line, text := range map[string]string{"1": bad + "\n" + good + good, "2": good + bad + "\n" + good, "3": good + good + bad} {
-			expect(t, strings.NewReader(text), skip, "a:1\na:1\n! line "+line+" ("+strconv.Quote(bad)+"): "+string(rowdata.Malformed)+"\n")
+			datasettest.Expect(t, strings.NewReader(text), skip, "a:1\na:1\n! line "+line+" ("+strconv.Quote(bad)+"): "+string(rowdata.Malformed)+"\n")
 		}
 	}
-	expect(t, strings.NewReader("[\n{\"a\": 1},\n{x},\n{\"a\": 2}\n]\n"), skip, "a:1\na:2\n! line 3 (\"{x}\"): "+string(rowdata.Malformed)+"\n")
-	expect(t, strings.NewReader("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n"), skip, "a:1\na:2\n")
+	datasettest.Expect(t, strings.NewReader("[\n{\"a\": 1},\n{x},\n{\"a\": 2}\n]\n"), skip, "a:1\na:2\n! line 3 (\"{x}\"): "+string(rowdata.Malformed)+"\n")
+	datasettest.Expect(t, strings.NewReader("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n"), skip, "a:1\na:2\n")
 }
 
 func TestJSONStatesTypes(t *testing.T) {
 	const object = `{"s": "12", "n": 1, "n": 12, "u": {"id": 921282716561251189}, "big": 1e18}` + "\n"
-	r, err := Open(t.Context(), strings.NewReader(object+object), Options{})
+	r, err := dataset.Open(t.Context(), strings.NewReader(object+object), dataset.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Value{{Text: "12", Kind: String}, {Number: 12, Kind: Number, Column: 1},
-		{Text: "921282716561251189", Number: 921282716561251189, Kind: Number, Column: 2}, {Number: 1e18, Kind: Number, Column: 3}}
+	want := []dataset.Value{{Text: "12", Kind: dataset.String}, {Number: 12, Kind: dataset.Number, Column: 1},
+		{Text: "921282716561251189", Number: 921282716561251189, Kind: dataset.Number, Column: 2}, {Number: 1e18, Kind: dataset.Number, Column: 3}}
 	for line := 1; line <= 2; line++ {
 		if row, err := r.Read(); err != nil || row.Line != line || !slices.Equal(row.Values, want) {
 			t.Errorf("%+v, %v; want %v in line %d", row, err, want, line)

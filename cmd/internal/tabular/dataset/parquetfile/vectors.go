@@ -1,4 +1,4 @@
-package dataset
+package parquetfile
 
 import (
 	"fmt"
@@ -48,19 +48,7 @@ func learnedAsStruct(field nesting, o Options) bool {
 			return true
 		}
 	}
-	return o.Record.Forms.mayLackColumns()
-}
-
-// vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
-func (d *Reader) vectorNotes() []string {
-	for _, name := range d.names.All() {
-		vector, ok := strings.CutSuffix(name, "/indices[0]")
-		if ok && slices.Contains(d.names.All(), vector+"/size") {
-			return []string{fmt.Sprintf("%q seems to be a sparse vector of Spark ML, but its indices are read as quantities. "+
-				"A new model of the recommended method learns it as a vector from Parquet", rowdata.Short(vector))}
-		}
-	}
-	return nil
+	return o.MayLackColumns
 }
 
 // vector is one of Spark ML.
@@ -121,14 +109,14 @@ func (v *vector) fill() bool {
 }
 
 // addVectors adds the collected vectors to a row: a dense one as a list, and a sparse one as a map from indices to values.
-func (c *columnar) addVectors(row *Row) error {
-	if len(c.vectors) == 0 {
+func (r *Reader) addVectors(row *rowdata.Row) error {
+	if len(r.vectors) == 0 {
 		return nil
 	}
-	defer clear(c.vectors)
+	defer clear(r.vectors)
 
-	for _, name := range slices.Sorted(maps.Keys(c.vectors)) {
-		v := c.vectors[name]
+	for _, name := range slices.Sorted(maps.Keys(r.vectors)) {
+		v := r.vectors[name]
 		if !v.fill() {
 			return fmt.Errorf("row %d: the indices of the sparse vector %q do not fit its size or its values", row.Line, rowdata.Short(name))
 		}
@@ -137,12 +125,12 @@ func (c *columnar) addVectors(row *Row) error {
 			if v.sparse {
 				element = name + "/" + strconv.Itoa(v.indices[i])
 			}
-			id, err := c.names.Add(element)
+			id, err := r.names.Add(element)
 			if err != nil {
 				return err
 			}
-			if x-x == 0 && !c.spelling.IsMissingNumber(x) {
-				row.Values = append(row.Values, Value{Number: x, Kind: Number, Column: id})
+			if x-x == 0 && !r.spelling.IsMissingNumber(x) {
+				row.Values = append(row.Values, rowdata.Value{Number: x, Kind: rowdata.Number, Column: id})
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package dataset
+package parquetfile
 
 import (
 	"encoding/binary"
@@ -18,7 +18,7 @@ import (
 )
 
 // scalar is a value of a Parquet file. A Number may be infinite or NaN, and may have its exact digits in Text.
-type scalar Value
+type scalar rowdata.Value
 
 // isFinite reports whether a value is a text or a finite number.
 func (v scalar) isFinite() bool { return v.Number-v.Number == 0 }
@@ -35,7 +35,7 @@ func (convert converter) uses(stored parquet.Value) bool {
 	return ok && v.isFinite()
 }
 
-func number(x float64) (scalar, bool) { return scalar{Number: x, Kind: Number}, true }
+func number(x float64) (scalar, bool) { return scalar{Number: x, Kind: rowdata.Number}, true }
 
 func text(s string) (scalar, bool) { return scalar{Text: s}, utf8.ValidString(s) }
 
@@ -88,7 +88,7 @@ func converterOf(t parquet.Type, perSecond float64, zone *time.Location) convert
 func physical(v parquet.Value) (scalar, bool) {
 	switch v.Kind() {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
-		return scalar{Text: string(v.ByteArray()), Kind: String}, utf8.Valid(v.ByteArray())
+		return scalar{Text: string(v.ByteArray()), Kind: rowdata.String}, utf8.Valid(v.ByteArray())
 	case parquet.Boolean:
 		return text(strconv.FormatBool(v.Boolean()))
 	case parquet.Double:
@@ -146,7 +146,7 @@ func decimal(v parquet.Value, scale int) (scalar, bool) {
 	digits := fmt.Sprintf("% 0*d", scale+2, n) // with a sign or a blank, and a digit before the point
 	digits = strings.TrimSpace(digits[:len(digits)-scale] + "." + digits[len(digits)-scale:])
 	x, _ := strconv.ParseFloat(digits, 64)
-	return scalar{Text: digits, Number: x, Kind: Number}, true
+	return scalar{Text: digits, Number: x, Kind: rowdata.Number}, true
 }
 
 // float16 returns the shortest decimal number that rounds to a number of half precision, or NaN if

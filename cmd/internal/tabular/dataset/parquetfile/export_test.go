@@ -1,0 +1,3 @@
+package parquetfile
+
+const ChunkBuffer = chunkBuffer
