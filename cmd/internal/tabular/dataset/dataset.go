@@ -10,6 +10,9 @@
 // The encoding, the format, the separator and the line with the names of the columns follow from the content.
 // A line that is left out or read in an unusual way gets a note, and an ambiguous one an error.
 // Rows are read one by one, so that a file may be larger than the memory, or a pipe without end.
+//
+// This package lists the files, chooses their format, and reads JSON, the sparse formats and plain text. The packages below
+// it read the other formats: delimited, xlsx and parquetfile. They share rowdata, textinput, charset and layout.
 package dataset
 
 import (
@@ -44,7 +47,7 @@ const (
 	Parquet Format = "parquet"
 
 	Lines    Format = "lines"    // a text in each line
-	FastText Format = "fasttext" // the same with a label
+	FastText Format = "fasttext" // a text and its label in each line
 	Folders  Format = "folders"  // a text in each file, whose folder is its label
 )
 
@@ -63,38 +66,38 @@ func (f Format) hasTexts() bool { return f == Lines || f.Labeled() }
 
 // Options say what is known about a file. The zero value is that nothing is.
 type Options struct {
-	Name    string   // of the file; its extension can determine the format
-	Format  Format   // if it is not to be guessed
-	Names   []string // that some of its columns probably have; an empty one stands for an unknown label
+	Name    string   // the file's name, whose extension can determine the format
+	Format  Format   // empty if the format is to be guessed
+	Names   []string // probable names of columns; an empty one stands for an unknown label
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
-	Encoding *charset.Encoding // of text; may be nil
-	Record   Record            // for JSON
+	Encoding *charset.Encoding // chooses the charset of a text file; may be nil
+	Record   Record            // where JSON objects have their rows
 
-	// Complete, unless it is nil, changes each row. It needs OpenAll or OpenMessages.
+	// Complete, unless it is nil, changes each row. Only OpenAll and OpenMessages use it.
 	Complete Completer
 
-	// For Vowpal Wabbit text, in which a is a:1. Learned has the columns of a model, with true for numbers and
-	// false for texts; they decide whether a feature is a number or a word. Unless the model is to learn
-	// the rows, which Learns says, the rows have no influence on that.
+	// Learned has the columns of a model, with true for numbers and false for texts. In Vowpal Wabbit text, where a is a:1, it
+	// decides whether a feature is a number or a word. The rows affect that decision only if Learns is set, which says that
+	// the model is to learn them.
 	Learned map[string]bool
 	Learns  bool
 
 	// For texts.
-	TextName, LabelName string    // of their columns; empty for "text" and "label"
+	TextName, LabelName string    // the names of the two columns; empty for "text" and "label"
 	Shuffle             bool      // whether the files of Folders are read in random order
 	Fallback            *Fallback // may be nil
-	label               string    // of one such file
+	label               string    // the label of one file of Folders
 
 	// For tables.
 	Header       string           // "yes" or "no" says whether the first line has the names of the columns
-	Sheet        string           // of a workbook
+	Sheet        string           // the name of a workbook's sheet; empty for the first
 	Separator    byte             // a blank stands for any number of blanks and tabs
 	Skip         int              // lines before the table
 	NoQuotes     bool             // quotation marks are ordinary characters
-	Escape       delimited.Escape // if it is not to be guessed
-	SkipBadLines bool             // instead of failing at a line that is malformed
+	Escape       delimited.Escape // delimited.Undecided if the escape is to be guessed
+	SkipBadLines bool             // malformed lines are skipped instead of being errors
 	NoFields     bool             // rows need no Fields, which saves time, and empty ones are left out
 	Lazy         bool             // rows may have Plain instead of Values and Fields
 }
@@ -135,7 +138,7 @@ type Reader struct {
 	sparse      *sparseRow       // nil for other formats
 	chain       *chain           // nil for a single file
 	messages    *objects         // nil unless the rows are from messages
-	buffered    func() bool      // whether next has a row without reading; may be nil
+	buffered    func() bool      // reports whether next has a row without reading; may be nil
 }
 
 // Open starts to read a file. Once the context is done, reading fails with its cause.
@@ -223,8 +226,8 @@ func (d *Reader) openText(o Options) error {
 // Read returns the next row, or io.EOF. The slice of its Values is valid until the next call.
 func (d *Reader) Read() (Row, error) { return d.next() }
 
-// Await waits at most for a time until another line has arrived or the input has ended, and
-// reports whether that has happened. Only pipes and terminals make it wait.
+// Await waits until another line has arrived or the input has ended, and reports whether that has happened within the
+// limit. Only pipes and terminals make it wait.
 func (d *Reader) Await(limit time.Duration) bool {
 	return d.buffered != nil && d.buffered() || d.lines.Await(limit)
 }
@@ -239,7 +242,7 @@ func (d *Reader) Format() Format { return d.format }
 // different from each other, except that a feature can have the name of the label.
 func (d *Reader) Names() []string { return d.names.All() }
 
-// Index returns that of a name in Names.
+// Index returns the position of a name in Names.
 func (d *Reader) Index(name string) (column int32, found bool) { return d.names.Index(name) }
 
 // AddColumn returns the column with a name, and adds it if no row has had it. The Reader must be from OpenAll or OpenMessages.
@@ -257,7 +260,7 @@ func (d *Reader) Categorical(column int) bool {
 // Zone returns the time zone that the file names for a column, or nil.
 func (d *Reader) Zone(column int) *time.Location { return d.zones[int32(column)] }
 
-// Separator returns that of a table, and 0 for other formats.
+// Separator returns the byte between the fields of a table, and 0 for other formats.
 func (d *Reader) Separator() byte { return d.separatedBy }
 
 // Offset returns how much of the file has been read, in bytes.
@@ -276,7 +279,7 @@ func (d *Reader) Notes() []string {
 	return slices.Concat(d.lines.Decoder().Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
 }
 
-// vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
+// vectorNotes returns a note if the columns include the indices of Spark's sparse vectors.
 func (d *Reader) vectorNotes() []string {
 	for _, name := range d.names.All() {
 		vector, ok := strings.CutSuffix(name, "/indices[0]")

@@ -150,7 +150,7 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// maxColumns limits the columns that a file can make a Reader allocate.
+// rowdata.MaxColumns limits the columns that a file can make a Reader allocate.
 func TestTooManyColumns(t *testing.T) {
 	need.CI(t)
 	need.Sequential(t)

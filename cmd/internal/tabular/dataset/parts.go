@@ -23,21 +23,21 @@ type chain struct {
 	ctx       context.Context
 	options   Options
 	parts     []Part
-	opened    int      // parts, of which the last is the current one
-	file      *os.File // of that
+	opened    int      // how many parts have been opened; the last of them is the current one
+	file      *os.File // the file of the current part
 	current   *Reader
-	columns   []int32  // of the chain, by those of the current part
+	columns   []int32  // the chain's column for each column of the current part
 	first     []string // the names of the first part when it was opened
-	firstPath string   // of that part, which is not empty
-	line      int      // of the latest row
+	firstPath string   // the path of the first part that is not empty
+	line      int      // the Line of the latest row
 	read      int64    // the bytes of the earlier parts
-	remarks   []string // the notes of these
+	remarks   []string // the notes about the earlier parts
 	encodings []string // the notes about their encodings, which must not displace the others
 
-	common commonNotes // instead of these two, for Folders
+	common commonNotes // replaces remarks and encodings for Folders
 }
 
-// OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
+// OpenAll is like Open for several files. Unless there is an error, the caller must call the Closer after reading.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
 	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
 	o.Lazy = false // a plain line has the columns of its own file
@@ -69,7 +69,7 @@ func (c *chain) open() error {
 			c.common.add("binary", path, "skipped, because it is not text")
 		case !errors.Is(err, rowdata.ErrEmpty):
 			return err
-		case isParquet(path): // which has a footer even without rows
+		case isParquet(path): // a Parquet file has a footer even without rows
 			c.Close()
 			return rowdata.ErrEmpty
 		}
@@ -117,8 +117,8 @@ func (c *chain) openNext() (err error) {
 	return c.compare(part.Path, r)
 }
 
-// dropUnlearnedPartitions is for a file without a header. Its columns are matched with a model's by position, so it keeps
-// only the partitions that the model has learned with such files.
+// dropUnlearnedPartitions removes the partitions of a file without a header, except those that the model has learned with
+// such files. The columns of such a file are matched with the model's by position.
 func (c *chain) dropUnlearnedPartitions(part *Part) {
 	known := c.options.Names
 	byPosition := slices.Contains(known, "column1") || slices.Contains(known, "column2") // one of them may be the label
@@ -139,7 +139,7 @@ func (c *chain) dropUnlearnedPartitions(part *Part) {
 func (c *chain) compare(path string, r *Reader) error {
 	first := c.firstPath
 	eitherSparse := r.format.Sparse() || c.format.Sparse()
-	jsonFields := !c.options.NoFields && (r.format == JSON || c.format == JSON) // which have names, unlike a table's
+	jsonFields := !c.options.NoFields && (r.format == JSON || c.format == JSON) // the Fields of JSON include names, unlike those of a table
 	needsOneFormat := eitherSparse || jsonFields
 	switch {
 	case needsOneFormat && r.format != c.format:
@@ -260,7 +260,7 @@ func (c *chain) encodingsSoFar() []string {
 	return c.withNotes(c.encodings, c.current.lines.Decoder().Warnings())
 }
 
-// withNotes returns the first of some earlier notes and those of the current part.
+// withNotes returns the earlier notes, followed by the current part's with its path. It limits their number.
 func (c *chain) withNotes(earlier, current []string) []string {
 	const most = 20
 	all := slices.Clone(earlier)
@@ -270,7 +270,8 @@ func (c *chain) withNotes(earlier, current []string) []string {
 	return all[:min(len(all), most)]
 }
 
-// Locate returns the file that has the Line of a row, and its line there. The file is empty if there is only one.
+// Locate converts the Line of a row to the path of its file and its line there. The path is empty if there is only one
+// file.
 func (d *Reader) Locate(line int) (file string, own int) {
 	if d.messages != nil {
 		return locateMessage(line)
@@ -283,7 +284,7 @@ func (d *Reader) Locate(line int) (file string, own int) {
 	return part.Path, line - part.before
 }
 
-// Where names the Line of a row in a message.
+// Where describes the Line of a row for a message.
 func (d *Reader) Where(line int) string {
 	if file, line := d.Locate(line); d.messages != nil {
 		return fmt.Sprint(file, " ", line)

@@ -81,7 +81,7 @@ const maxDocument = 1 << 20
 
 // openDocument reads a file that is one row.
 func (d *Reader) openDocument(start []byte, o Options) error {
-	if bytes.IndexByte(start, 0) >= 0 { // Compressed formats, such as PDF, have too few zeros for isBinary.
+	if bytes.IndexByte(start, 0) >= 0 { // Compressed formats, such as PDF, have too few zeros for textinput.IsBinary.
 		return errBinary
 	}
 

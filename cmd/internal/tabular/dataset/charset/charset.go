@@ -36,11 +36,11 @@ func (c *charset) decode(text string) string {
 	return decoded
 }
 
-// accentInWord matches a Western letter beside a small one of ASCII.
+// accentInWord matches an accented Western letter beside a lowercase letter of ASCII.
 var accentInWord = regexp.MustCompile(`[a-z][À-ÿ]|[À-ÿ][a-z]`)
 
-// isStrayUTF8 reports whether a text is in UTF-8 although its file has the charset. Validity does not prove
-// that in a Japanese file: the bytes of 店 in EUC-JP are those of Ź in UTF-8.
+// isStrayUTF8 reports whether a text is in UTF-8 although its file has the charset c. In a Japanese file, valid UTF-8 is
+// no proof: the bytes of 店 in EUC-JP are those of Ź in UTF-8.
 func (c *charset) isStrayUTF8(text string) bool {
 	switch {
 	case !utf8.ValidString(text):
@@ -72,7 +72,8 @@ func ToUTF8(text string) string {
 	return western.decode(text)
 }
 
-// IsASCII examines eight bytes at once, because it runs for each line of most files.
+// IsASCII reports whether a text has only ASCII. It examines eight bytes at once, because it runs for each line of most
+// files.
 func IsASCII[T string | []byte](text T) bool {
 	var bits uint64
 	for ; len(text) >= 8; text = text[8:] {

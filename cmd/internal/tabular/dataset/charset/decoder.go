@@ -12,10 +12,11 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// decoding is how the lines of a file become UTF-8. With the zero value, invalid ones are taken for Windows-1252.
+// decoding is how the lines of a file become UTF-8. With the zero value, lines that are not valid UTF-8 are taken for
+// Windows-1252.
 type decoding struct {
 	charset    *charset // nil until one is chosen
-	everyLine  bool     // whether it also applies to lines that are valid UTF-8 by chance
+	everyLine  bool     // whether the charset also applies to lines that are valid UTF-8 by chance
 	transcoded bool     // whether the whole stream has been converted, because the user has named the charset
 }
 
@@ -43,7 +44,7 @@ type Decoder struct {
 	decoding
 	file     *File    // nil for samples and messages, which cause no choice and no notes
 	seenUTF8 bool     // whether the first sample that is not in ASCII was in UTF-8
-	warnings []string // about the choice
+	warnings []string // sentences about the choice of the charset
 }
 
 // File is what a Decoder needs from the reader of its file.
@@ -107,8 +108,8 @@ func (d *Decoder) state(c *charset, start []byte) {
 	}
 }
 
-// Examine chooses the charset if a sample is the first that is not in UTF-8. The sample consists of the text that has
-// just been read, and the bytes ahead. complete is whether the file ends with these.
+// Examine chooses the charset, unless it has been chosen or the sample is valid UTF-8. The sample consists of the text
+// that has just been read, and the bytes ahead. complete is whether the file ends with those bytes.
 func (d *Decoder) Examine(text string, ahead []byte, complete bool) {
 	if d.charset != nil {
 		return
@@ -125,7 +126,7 @@ func (d *Decoder) Examine(text string, ahead []byte, complete bool) {
 	}
 }
 
-// examineAhead calls examine with the bytes that have arrived.
+// examineAhead calls Examine with the bytes that have arrived.
 func (d *Decoder) examineAhead(text string) {
 	if d.charset == nil {
 		ahead, complete := d.file.Ahead()
@@ -136,7 +137,7 @@ func (d *Decoder) examineAhead(text string) {
 // trustsUTF8 reports whether all text that is valid UTF-8 needs neither a conversion nor a note.
 func (d *Decoder) trustsUTF8() bool { return d.seenUTF8 || d.charset == western && !d.transcoded }
 
-// MayPass reports whether a text needs no call of convert, provided that it is valid UTF-8.
+// MayPass reports whether a text needs no call of Convert, provided that it is valid UTF-8.
 func (d *Decoder) MayPass(text []byte) bool { return d.trustsUTF8() || IsASCII(text) }
 
 // passes reports whether a text needs no conversion. Japanese bytes can be valid UTF-8 by chance, so only ASCII is always safe.
@@ -152,7 +153,7 @@ func wholeWords(text []byte) string {
 	return string(text[:bytes.LastIndexFunc(text, endsWord)+1])
 }
 
-// Convert returns the text that has just been read from a line in UTF-8.
+// Convert converts a text that has just been read to UTF-8. line is the number of its line, for notes.
 func (d *Decoder) Convert(text string, line int) string {
 	if d.passes(text) {
 		return text

@@ -24,34 +24,35 @@ type Encoding struct {
 	Given []string   // the names and values in the command's options
 	Model Vocabulary // may be nil
 
-	stated *charset // nil if it is to be guessed
+	stated *charset // the charset that the user has named, or nil
 	last   choice
 }
 
-// Vocabulary is the text that a model has learned. That may be garbled, because releases up to 1.6.0 read Japanese
-// files as Windows-1252. Such a model can answer only if these files are still read so.
+// Vocabulary is the text that a model has learned. The text may be garbled, because releases up to 1.6.0 read Japanese
+// files as Windows-1252. Such a model can answer only if these files are still read as Windows-1252.
 type Vocabulary interface {
 	// Texts returns the names, labels and values that the model lists.
 	Texts() []string
 	// Familiarity rates how well the model knows a reading. Only the order of the results has a meaning.
 	Familiarity(Reading) float64
-	// Response is like Familiarity for a model that has only hashes of its text. Other models do not call rows.
+	// Response is like Familiarity for a model that has only hashes of its text. For other models, it does not call the
+	// function rows.
 	Response(rows func() []Cells) float64
 }
 
 // Cells are the strings and numbers of a row, by the names of their columns.
 type Cells map[string]any
 
-// Sample reads the sample of a file in a charset.
+// Sample parses a part of a file in the encoding that each method is given.
 type Sample interface {
-	Names(*Encoding) []string // of the columns
+	Names(*Encoding) []string // the names of the columns
 	Rows(*Encoding) []Cells
 }
 
 // Reading is the sample of a file in one encoding.
 type Reading struct {
-	Names  []string // of the columns
-	Values []string // of any columns; all different, and not in ASCII
+	Names  []string // the names of the columns
+	Values []string // the distinct values of all columns that are not in ASCII
 }
 
 // ErrUnknownEncoding is the error of EncodingNamed.
@@ -92,7 +93,7 @@ func EncodingNamed(name string) (*Encoding, error) {
 // choice is the charset in which a file is read.
 type choice struct {
 	*charset
-	apparent *charset // the file's own, if it is garbled for a model; otherwise nil
+	apparent *charset // the file's real charset, if the file is read garbled to match a model; otherwise nil
 }
 
 // choose returns the charset for a sample that is not in UTF-8.
@@ -121,7 +122,8 @@ func candidates(sample string, guess *charset) []*charset {
 	return all
 }
 
-// bestKnown returns the candidate in which a sample has the texts of the model and the options, or else the guess.
+// bestKnown returns the candidate in which the model or the options know the sample's texts best. Without such evidence,
+// it returns guess, or Windows-1252 if their texts are garbled.
 func (e *Encoding) bestKnown(all []*charset, guess *charset, sample string, parsed Sample) *charset {
 	texts := e.Given
 	if e.Model != nil {
@@ -172,7 +174,8 @@ func highest(all []*charset, rate func(*charset) float64) *charset {
 	return nil
 }
 
-// valuesIn returns the Values of a Reading. It needs no format, because a sample can begin anywhere in a file.
+// valuesIn returns the Values of the Reading of a sample in a charset. It ignores the format, because a sample can begin
+// anywhere in a file.
 func valuesIn(sample string, c *charset) []string {
 	endsValue := func(r rune) bool { return strings.ContainsRune(",;|\"\t\r\n", r) }
 	return foreignParts(c.decode(invalidLines(sample)), endsValue, maxWords)

@@ -21,7 +21,7 @@ const (
 	voteMarkedKatakana = 3
 )
 
-// maxWords limits the words that vote.
+// maxWords limits how many words of a sample vote for a charset.
 const maxWords = 2000
 
 // guessCharset returns the charset of a sample that is not in UTF-8. likely, which may be nil, gets one more vote.
@@ -43,10 +43,10 @@ func guessCharset(sample string, likely *charset) *charset {
 	return best
 }
 
-// endsWord reports whether a character is one whose byte is never a part of another character.
+// endsWord reports whether a character separates words. The bytes below @ are never a part of a character with two bytes.
 func endsWord(r rune) bool { return r < '@' }
 
-// foreignParts divides a text, and returns up to limit different parts that are not in ASCII.
+// foreignParts splits a text at separators, and returns up to limit distinct parts that are not in ASCII.
 func foreignParts(text string, isSeparator func(rune) bool, limit int) (parts []string) {
 	seen := map[string]bool{}
 	for part := range strings.FieldsFuncSeq(text, isSeparator) {
@@ -100,7 +100,7 @@ var (
 
 func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
 
-// vote returns how much a word speaks for a Japanese charset.
+// vote returns how strongly a word indicates the Japanese charset c. A negative result is evidence against c.
 func (c *charset) vote(word string) int {
 	if utf8.ValidString(word) {
 		return 0
@@ -139,7 +139,7 @@ func isPlausiblyWestern(word, japanese string) bool {
 		return false
 	case oneCharacter || strings.ContainsFunc(japanese, isASCIILetter):
 		return true
-	case strings.ContainsFunc(text, isASCIILetter): // All of them are second bytes, as in "ŽR“c" for 山田.
+	case strings.ContainsFunc(text, isASCIILetter): // All these letters are second bytes, as in "ŽR“c" for 山田.
 		return strings.ContainsAny(text, `|\`) || halfWidth.MatchString(japanese)
 	}
 	return westernWithoutASCII.MatchString(foreign)
@@ -148,7 +148,7 @@ func isPlausiblyWestern(word, japanese string) bool {
 // hasMostlyRare reports whether rare characters outnumber the usual ones of full width. Kana, symbols and
 // the kanji of the first level are usual.
 func (c *charset) hasMostlyRare(text string) bool {
-	const secondLevel = "弌" // its first kanji
+	const secondLevel = "弌" // the first kanji of the second level
 	encoder := c.NewEncoder()
 	firstRare, _ := encoder.String(secondLevel)
 
@@ -164,8 +164,8 @@ func (c *charset) hasMostlyRare(text string) bool {
 	return lead > 0
 }
 
-// lookalikes returns a sentence for a warning if a sample in this charset could also be Chinese or Korean. Their usual
-// characters have the bytes of kanji in EUC-JP, so only kana prove that a text is Japanese.
+// lookalikes returns a sentence for a warning if a sample in the charset c could also be Chinese or Korean. The usual
+// characters of these languages have the bytes of kanji in EUC-JP, so only kana prove that a text is Japanese.
 func (c *charset) lookalikes(sample string) string {
 	if c != eucJP {
 		return ""

@@ -14,7 +14,7 @@ const (
 
 var backslashes = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
 
-// remove returns the value for the text between its quotes.
+// remove returns the value that a text between quotes stands for.
 func (e Escape) remove(text string) string {
 	if e == Backslash {
 		return backslashes.Replace(text)
@@ -53,7 +53,7 @@ const (
 	wellQuoted
 )
 
-// check rates a text that begins with a record.
+// check rates how well a text follows the rules for quotes with the escape e. The text begins with a record.
 func (e Escape) check(text string, separator byte) quoting {
 	isBoundary := func(i int) bool {
 		return i < 0 || i == len(text) || text[i] == separator || text[i] == '\n' || text[i] == '\r'
@@ -116,7 +116,8 @@ func closesEscapedValue(text string) bool {
 	return Backslash.closer(text[strings.Index(text, `\"`)+1:]) >= 0
 }
 
-// decideEscape examines the first line of a record and those after it, unless it has done so recently.
+// decideEscape guesses the escape from the first line of a record and the upcoming lines. It does nothing if the line has
+// been examined, or if it agrees with an escape that is known.
 func (r *records) decideEscape(line string) {
 	if r.lines.Number() <= r.examined || r.escape != Undecided && !r.contradictsGuess(line) {
 		return

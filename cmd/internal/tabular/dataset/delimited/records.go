@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
 
-// records divides lines into fields, as RFC 4180 says. Package encoding/csv either refuses a stray
-// quotation mark, or reads the following rows into its field.
+// records divides lines into fields, as RFC 4180 says. Package encoding/csv is not used, because it either refuses a stray
+// quotation mark, or reads the following rows into that field.
 type records struct {
 	lines     *textinput.Lines
 	separator byte
@@ -97,7 +97,7 @@ func (r *records) unquote(x *rowdata.Record) error {
 	return nil
 }
 
-// continuation reads the lines after one that ends within quotes, until that is no longer so.
+// continuation reads the lines that continue a value in quotes, which the line first has left open.
 func (r *records) continuation(first string) (more []string, err error) {
 	for size, open := len(first), true; open && size <= rowdata.MaxRecord && !r.literal(first, more); {
 		line, err := r.lines.Read()
@@ -115,8 +115,8 @@ func (r *records) continuation(first string) (more []string, err error) {
 	return more, nil
 }
 
-// literal reports whether quotes mean nothing in a line, because tabs divide it and the next one
-// into all columns. Values in TSV need no quotes.
+// literal reports whether the quotation marks in the line first are ordinary characters. They are if tabs divide that line
+// and the next one into all columns, because values in TSV need no quotes.
 func (r *records) literal(first string, more []string) bool {
 	return r.separator == '\t' && r.width > 1 && len(more) > 0 && r.areRows(first, more[:1])
 }
@@ -141,9 +141,9 @@ func (r *records) spills(whole string, fields []string) bool {
 type closing uint8
 
 const (
-	closesAtOnce      closing = iota // the first single one; if the field continues, its marks are ordinary characters
-	closesStrictly                   // the same, but such a field must not have several lines
-	closesAtSeparator                // the first one at the end of a field
+	closesAtOnce      closing = iota // the first unescaped mark; if the field continues after it, the marks are ordinary characters
+	closesStrictly                   // like closesAtOnce, but a field that continues must not have several lines
+	closesAtSeparator                // the first mark at the end of a field
 )
 
 // split divides a text into fields. If a value in quotes has no end, open is its position,

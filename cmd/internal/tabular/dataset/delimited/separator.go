@@ -5,8 +5,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// guessSeparator returns the separator that divides the first lines into the same
-// number of fields. With decimal commas, several do: the rarer one is right.
+// guessSeparator returns the separator that divides the first lines into the same number of fields. With decimal commas,
+// several separators do so, and the one that is rarer in ordinary text is right.
 func guessSeparator(r records, start []byte) byte {
 	best, top := byte(','), 0.0
 	for _, r.separator = range []byte(rowdata.Separators) {

@@ -21,8 +21,8 @@ import (
 type Options struct {
 	Separator    byte   // 0 if it is to be guessed; a blank stands for any number of blanks and tabs
 	NoQuotes     bool   // quotation marks are ordinary characters
-	Escape       Escape // if it is not to be guessed
-	SkipBadLines bool   // instead of failing at a line that is malformed
+	Escape       Escape // Undecided if the escape is to be guessed
+	SkipBadLines bool   // malformed lines are skipped instead of being errors
 	NoFields     bool   // rows need no Fields, and empty ones are left out
 	Lazy         bool   // rows may have Plain instead of Values and Fields
 	Spelling     cell.Spelling
@@ -44,7 +44,7 @@ type Table struct {
 
 	named   bool // whether the names are from a header
 	source  rowdata.Source
-	header  []string // nil if there is none
+	header  []string // the fields of the header; nil if there is none
 	started bool
 	lenient bool // malformed lines are skipped
 	bare    bool // rows have no Fields
@@ -53,12 +53,12 @@ type Table struct {
 	takesWhole func(line string) bool // may be nil
 
 	below    [][]string // the rows of the header below the names
-	expected [][]string // those of them that may follow, because the names have been repeated
+	expected [][]string // the rows of below that may come next, because the header has just been repeated
 
-	values    []rowdata.Value // of the last row
-	held      *rowdata.Record // follows empty rows that have not been returned yet
-	empty     int             // their number
-	emptyLine int             // of the first of them
+	values    []rowdata.Value // the values of the last row, whose memory the next row reuses
+	held      *rowdata.Record // the record after the empty rows that have not been returned yet
+	empty     int             // the number of these empty rows
+	emptyLine int             // the line of the first of these empty rows
 }
 
 func newTable(o Options) *Table {
@@ -144,7 +144,7 @@ func (t *Table) begin(l layout.Layout) error {
 	if !t.named {
 		names = make([]string, t.width)
 	}
-	t.width = len(names) // also if the header is longer than the sample
+	t.width = len(names) // the header can be longer than the sample
 	return t.names.AddUnique(names)
 }
 
@@ -172,7 +172,7 @@ func (t *Table) Read() (rowdata.Row, error) {
 		} else if x.IsEmpty() {
 			return rowdata.Row{Line: x.Line}, nil
 		}
-		if !t.named && !t.started && len(x.Fields) > t.width { // it may be longer than the sample, or than other rows
+		if !t.named && !t.started && len(x.Fields) > t.width { // the first row may be longer than the sample, or than other rows
 			err, t.width = t.names.AddUnique(make([]string, len(x.Fields)-t.width)), len(x.Fields)
 		}
 		t.started = true
@@ -207,8 +207,8 @@ func (t *Table) Read() (rowdata.Row, error) {
 	}
 }
 
-// record returns the next record. If rows have Fields, the empty ones count, too, so that an output has
-// the rows of its input. They are held back until another follows, because spreadsheets pad tables with them.
+// record returns the next record. If rows have Fields, it also returns empty records, so that an output has the rows of
+// its input. It holds them back until a filled one follows, because spreadsheets pad tables with empty rows.
 func (t *Table) record() (rowdata.Record, error) {
 	for t.held == nil {
 		x, err := t.source()

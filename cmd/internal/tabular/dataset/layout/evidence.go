@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// A first row with a gap is a header that leaves a column unnamed, or data with a missing value. If names are numbers, no single
-// field shows which. So this file adds up evidence for names, in bits: each says that a row of data would look so half as often.
+// A first row with a gap is a header that leaves a column unnamed, or data with a missing value. If the names are numbers,
+// no single field decides that. So this file adds up the evidence for a header, in bits. Each bit halves the chance that a
+// row of data would look like the first row.
 
 // convincingBits is the evidence that makes a header of a row.
 const convincingBits = 2.5
@@ -21,7 +22,7 @@ func weighsAsHeader(fields []string, rows []rowdata.Record) bool {
 	return gapEvidence(fields, rows)+contrastEvidence(fields, rows)+seriesEvidence(fields, rows) >= convincingBits
 }
 
-// gapEvidence weighs the place of the gap. pandas and R leave it above the index.
+// gapEvidence weighs the position of the empty field. pandas and R leave the field above the index empty.
 func gapEvidence(fields []string, rows []rowdata.Record) float64 {
 	index := profileOf(rows, 0, fields)
 	switch {
@@ -35,7 +36,7 @@ func gapEvidence(fields []string, rows []rowdata.Record) float64 {
 	return 0
 }
 
-// countsFromZero reports whether the first column begins to rise from 0, which leaves no number for an earlier row.
+// countsFromZero reports whether the first column ascends from 0, so that no earlier row can be data.
 func countsFromZero(rows []rowdata.Record) bool {
 	var index []float64
 	for _, x := range rows[:min(len(rows), enoughRows)] {
@@ -87,7 +88,7 @@ func contrastEvidence(fields []string, rows []rowdata.Record) float64 {
 	return bits + min(oddities, mostOddities)
 }
 
-// textEvidence weighs a text above the column.
+// textEvidence returns the bits of evidence that a text is the name of the column.
 func (p profile) textEvidence(text string) float64 {
 	switch {
 	case p.seen[text]:
@@ -103,7 +104,7 @@ func (p profile) textEvidence(text string) float64 {
 // longFraction matches a number that is measured or computed, because a name would be shorter.
 var longFraction = regexp.MustCompile(`^[-+]?\d*[.,]\d{5}`)
 
-// quantityEvidence weighs a number or a time above the column.
+// quantityEvidence returns the bits of evidence that a number or a time is the name of the column.
 func (p profile) quantityEvidence(field string) float64 {
 	kind := kindOfField(field)
 	hasKind := p.count(func(value string) bool { return kindOfField(value) == kind }) > 0
@@ -128,7 +129,7 @@ type fieldKind int
 const (
 	textField fieldKind = iota
 	integerField
-	quantityField // any other
+	quantityField // a number that is no integer, or a time
 )
 
 func kindOfField(field string) fieldKind {
@@ -163,7 +164,8 @@ func plainNumber(field string) (float64, bool) {
 	return x, err == nil && !math.IsNaN(x) && !math.IsInf(x, 0)
 }
 
-// seriesPatterns are what numbers have in common if they are names. Each has the evidence for n numbers, unless data look so, too.
+// seriesPatterns are the patterns that numbers follow if they are names. bits is the evidence if n numbers fit a pattern.
+// seriesEvidence lowers it if rows of data fit, too.
 var seriesPatterns = []struct {
 	fits func(numbers []float64) bool
 	bits func(n float64) float64

@@ -11,25 +11,25 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Layout is how a table begins. It has numbers of records, which are in this order.
+// Layout is how a table begins. Skipped, Header, Units and Further count its first records, in that order.
 type Layout struct {
-	Skipped  int // titles and comments
-	Header   int // 0 or 1
-	Units    int // 0 or 1
-	Further  int // subheaders
-	RowNames bool
-	Width    int // the number of columns
+	Skipped  int  // titles and comments
+	Header   int  // 1 if a record has the names of the columns
+	Units    int  // 1 if a record of units follows the names
+	Further  int  // further rows of the header
+	RowNames bool // whether each row begins with a name that the header lacks
+	Width    int  // the number of columns
 }
 
 // Hints are what the user and the model say about a table. The zero value is that nothing is known.
 type Hints struct {
-	Names  []string // that some of its columns probably have; an empty one stands for an unknown label
+	Names  []string // probable names of columns; an empty one stands for an unknown label
 	Label  string   // the name that the user has given for the label's column; may be empty
 	Header string   // "yes" or "no" says whether the first line has the names of the columns
 	Skip   int      // lines that the user has skipped before the table
 }
 
-// Guess returns the layout of a table with these first records, most of which have width fields.
+// Guess returns the layout of a table from its first records, most of which have width fields.
 func Guess(all []rowdata.Record, width int, h Hints) Layout {
 	l := Layout{Width: width}
 	for h.Skip == 0 && l.Skipped+1 < len(all) && isTitle(all[l.Skipped:], width, h) {
@@ -101,16 +101,16 @@ func describesLogger(all []rowdata.Record, h Hints) bool {
 	return !hasKnownName(first, all[1:], h.Names) && !knownByPosition(first, h.Names)
 }
 
-// namesGroups reports whether the first of two rows of names has those of groups of columns.
+// namesGroups reports whether the row first names groups of columns, and the row second the columns themselves.
 func namesGroups(first, second []string, rows []rowdata.Record, known []string) bool {
 	repeats := func(fields []string) bool { return len(slices.Compact(slices.Clone(fields))) < len(fields) }
 	return len(first) == len(second) && !slices.Equal(first, second) && areUnits(second, rows) &&
 		(repeats(first) && !repeats(second) || hasKnownName(second, rows, known) && !hasKnownName(first, rows, known))
 }
 
-// isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
-// after the first record, and is certainly a header. It need not have those of columns that most records
-// leave empty, such as a margin or one with a remark.
+// isHeaderBelow reports whether the header is certainly a later record than the first. The candidate is the first record
+// that has all its fields. It may lack the first field, and those of columns that most records leave empty, such as a
+// margin.
 func isHeaderBelow(all []rowdata.Record, width int, h Hints) bool {
 	counts := make([]int, width)
 	for _, x := range all {
@@ -158,7 +158,7 @@ func hasRowNames(all []rowdata.Record, width int) bool {
 	return len(all[0].Fields) == width-1 && slices.ContainsFunc(all[1:], last)
 }
 
-// profile is what some rows have in a column, apart from missing values.
+// profile summarizes the values that some rows have in one column. Missing values do not count.
 type profile struct {
 	numbers, texts int
 	seen           map[string]bool
@@ -185,11 +185,11 @@ func profileOf(rows []rowdata.Record, column int, header []string) profile {
 
 func (p profile) numeric() bool { return p.numbers > 9*p.texts }
 
-// repeats reports whether a value occurs again.
+// repeats reports whether some value occurs twice in the column.
 func (p profile) repeats() bool { return len(p.seen) < p.numbers+p.texts }
 
-// isHeader reports whether fields are the names of the columns of some rows: they are texts where the
-// rows have numbers, or do not occur again although other values do.
+// isHeader reports whether fields are the names of the columns of rows. Names are texts where the rows have numbers, or do
+// not occur again although the values of their column repeat.
 func isHeader(fields []string, rows []rowdata.Record, known []string) bool {
 	if isProbableHeader(fields, rows, known) {
 		return true
@@ -220,7 +220,7 @@ func firstOf(rows []rowdata.Record, column int) string {
 	return strings.TrimSpace(rows[0].Fields[column])
 }
 
-// hasKnownName reports whether a field is one of some names, and no value of its column.
+// hasKnownName reports whether one of the fields is among names, and is not also a value of its column.
 func hasKnownName(fields []string, rows []rowdata.Record, names []string) bool {
 	known := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -248,7 +248,7 @@ func namesNumbers(fields []string, rows []rowdata.Record) bool {
 	return found
 }
 
-// namesTexts reports whether a field for a column of texts has more than a dash or a remark in brackets.
+// namesTexts reports whether some column of texts has a name among the fields. A dash or a remark in brackets is no name.
 func namesTexts(fields []string, rows []rowdata.Record) bool {
 	for i, field := range fields {
 		if field = strings.TrimSpace(field); !profileOf(rows, i, fields).numeric() && !isMissing(field) && !strings.ContainsAny(field[:1], "([") {
@@ -258,8 +258,8 @@ func namesTexts(fields []string, rows []rowdata.Record) bool {
 	return false
 }
 
-// areUnits reports whether fields are texts for the columns of numbers, and no values of the others.
-// A row with one unreadable number, or with placeholders for numbers, and a new text is a row of data.
+// areUnits reports whether fields are a row of units: texts above the columns of numbers, and no values of the other
+// columns. A row with a new text is data if it has only one unreadable number, or placeholders for its numbers.
 func areUnits(fields []string, rows []rowdata.Record) bool {
 	numeric := 0
 	for i, field := range fields {
@@ -291,5 +291,5 @@ func isNumber(field string) bool {
 	return amount && (unit == "" || !isLetter(field[len(field)-len(unit)]) || strings.Contains(field, " ")) || time
 }
 
-// isLetter reports whether a byte is a letter of ASCII. Names such as "3d" begin with digits, too.
+// isLetter reports whether a byte is a letter of ASCII.
 func isLetter(b byte) bool { return b|0x20-'a' < 26 }

@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// AfterPreamble returns the last records if they are a table with a header, below a text with at least as
-// many lines, all of which have fewer fields. Otherwise it returns all records.
+// AfterPreamble returns the records of a short table below a long text, or else all records. The table must have a header.
+// The text must have at least as many lines as the table, each with fewer fields.
 func AfterPreamble(all []rowdata.Record) []rowdata.Record {
 	const minWidth, minRecords = 3, 3
 	if len(all) == 0 {
@@ -29,7 +29,7 @@ func AfterPreamble(all []rowdata.Record) []rowdata.Record {
 	return table
 }
 
-// UsualWidth returns the most frequent number of fields, and of several the largest.
+// UsualWidth returns the most frequent number of fields. In a tie, it returns the largest.
 func UsualWidth(all []rowdata.Record) (width int) {
 	counts := map[int]int{}
 	for _, x := range all {

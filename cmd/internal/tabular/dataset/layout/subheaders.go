@@ -13,7 +13,7 @@ import (
 
 const (
 	maxSubheaders = 5
-	enoughRows    = 5 // to show that a column has ids
+	enoughRows    = 5 // the fewest rows that show that a column has ids
 )
 
 // countSubheaders returns how many of the rows below a header belong to it.
@@ -41,7 +41,8 @@ func countSubheaders(header []string, rows []rowdata.Record) int {
 // importID matches a field in the last row of a header from Qualtrics.
 var importID = regexp.MustCompile(`^\{["']ImportId["']:`)
 
-// withoutQuantities returns how many of the first rows could be subheaders, without regard to the others. One row remains.
+// withoutQuantities returns how many of the first rows have no number or time, and so could be subheaders. It never counts
+// the last row.
 func withoutQuantities(header []string, rows []rowdata.Record) (n int) {
 	for n < min(len(rows)-1, maxSubheaders) {
 		fields := rows[n].Fields
@@ -53,8 +54,8 @@ func withoutQuantities(header []string, rows []rowdata.Record) (n int) {
 	return n
 }
 
-// namesAnswers reports whether fields are the second row of an export from SurveyMonkey. That lacks the respondent's id,
-// and has one word above several questions. Above a check box, it has the only value of the column.
+// namesAnswers reports whether fields are the second row of an export from SurveyMonkey. That row lacks the respondent's
+// id, and repeats one word above several questions. Above a check box, it has the only value of the column.
 func namesAnswers(header, fields []string, rows []rowdata.Record) bool {
 	if len(fields) != len(header) || len(fields) == 0 || rowdata.IsFilled(fields[0]) {
 		return false
@@ -91,7 +92,7 @@ type contrast struct {
 	values     int      // fields that occur in their columns
 	captions   []string // texts above numbers or times
 	newTexts   int      // texts above other texts
-	questions  int      // those of them that ask for the categories below
+	questions  int      // the newTexts that are questions above a few categories
 	lacksKey   bool     // whether the other rows have an id or a time
 	namesTimes bool     // whether the row is complete, with a caption above times
 }
@@ -123,7 +124,8 @@ func contrastOf(fields []string, rows []rowdata.Record) (c contrast) {
 	return c
 }
 
-// showsSubheader reports whether a row without values is no data. follows is whether another such row precedes it.
+// showsSubheader reports whether a row is a subheader, given that none of its fields is a value of its column. follows is
+// whether another such row precedes it.
 func (c contrast) showsSubheader(follows bool) bool {
 	different := len(slices.Compact(slices.Sorted(slices.Values(c.captions))))
 	namesOthers := c.questions > 0 || c.newTexts > 2 // A text in place of a time is not enough, because it may be a remark.
@@ -140,7 +142,7 @@ func isQuestion(text string) bool {
 	return strings.HasSuffix(text, "?") || strings.HasSuffix(text, "？")
 }
 
-// count returns how many different values have a property.
+// count returns for how many of the column's distinct values has is true.
 func (p profile) count(has func(string) bool) (n int) {
 	for value := range p.seen {
 		if has(value) {
@@ -150,12 +152,12 @@ func (p profile) count(has func(string) bool) (n int) {
 	return n
 }
 
-// hasTimes reports whether nearly all of some rows have a time in the column.
+// hasTimes reports whether the column has a time in nearly all rows, given their number.
 func (p profile) hasTimes(rows int) bool {
 	return 10*(p.numbers+p.texts) > 9*rows && 10*p.count(dateLike.MatchString) > 9*len(p.seen)
 }
 
-// hasIDs reports whether each of some rows has an integer or a time of its own in the column.
+// hasIDs reports whether the column has a distinct integer or time in each row, given the number of rows.
 func (p profile) hasIDs(rows int) bool { return rows >= enoughRows && p.numeric() && p.isIndex(rows) }
 
 // hasFewValues reports whether the values repeat so often that a new one is a surprise.

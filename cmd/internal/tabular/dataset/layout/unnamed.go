@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// isProbableHeader reports whether fields have known names. If the label is not known, which an empty name
-// stands for, it suffices that they look like a header that leaves a column unnamed.
+// isProbableHeader reports whether fields have known names. An empty known name means that the label is unknown. Then it
+// suffices that the fields look like a header that leaves a column unnamed.
 func isProbableHeader(fields []string, rows []rowdata.Record, known []string) bool {
 	if hasKnownName(fields, rows, known) {
 		return true
@@ -27,8 +27,8 @@ func isProbableHeader(fields []string, rows []rowdata.Record, known []string) bo
 	return slices.Contains(known, "") && (leavesUnnamed(fields, rows) || weighsAsHeader(fields, rows))
 }
 
-// hasKnownNumbers reports whether a model has learned a table with an unnamed index, and most of the other fields as names.
-// One number could be a name by chance, so hasKnownName ignores it.
+// hasKnownNumbers reports whether the known names are those of a table with an unnamed index, and include most of the
+// fields as numbers. hasKnownName ignores numbers, because a single one could match by chance.
 func hasKnownNumbers(fields, known []string) bool {
 	if !slices.Contains(known, "column1") {
 		return false
@@ -50,8 +50,8 @@ func hasKnownNumbers(fields, known []string) bool {
 	return 2*matches > rowdata.CountFilled(fields)
 }
 
-// knownByPosition reports whether a column that has one of the fields is known by a name such as column2. A model or
-// an option then relies on the table having no header.
+// knownByPosition reports whether a known name such as column2 refers to a column whose field is filled. A model or an
+// option then relies on the table having no header.
 func knownByPosition(fields, known []string) bool {
 	return slices.ContainsFunc(known, func(name string) bool {
 		var position int
@@ -82,7 +82,8 @@ func leavesUnnamed(fields []string, rows []rowdata.Record) bool {
 	return (aboveIndex || textAboveNumbers || onlyTexts) && areNumbering(alike, fields)
 }
 
-// areNumbering reports whether some of the fields are integers, and all integers of the fields number the columns.
+// areNumbering reports whether the fields in some, if there are any, are integers that number the columns. All integers
+// among fields must then ascend.
 func areNumbering(some, fields []string) bool {
 	if len(some) == 0 {
 		return true
@@ -129,7 +130,7 @@ func shapeOf(text string) string {
 
 var fraction = regexp.MustCompile(`^[-+]?\d*[.,]\d+$`)
 
-// isIndex reports whether each of some rows has a name, an integer or a time of its own in the column.
+// isIndex reports whether the column has a distinct name, integer or time in each row, given the number of rows.
 func (p profile) isIndex(rows int) bool {
 	for value := range p.seen {
 		if fraction.MatchString(value) {

@@ -9,9 +9,9 @@ import (
 // arrowType is what Parquet's own types do not say about a column. Writers that are based on Apache
 // Arrow, such as pandas and Polars, add it to the metadata.
 type arrowType struct {
-	zone        string  // of a timestamp
-	perSecond   float64 // units of a duration; 0 for other types
-	categorical bool    // it has a dictionary, like a category of pandas
+	zone        string  // the time zone of a timestamp
+	perSecond   float64 // how many units of a duration make a second; 0 for other types
+	categorical bool    // the column has a dictionary, like a category of pandas
 }
 
 // Positions of fields in tables, and values, from Message.fbs and Schema.fbs of Apache Arrow.
@@ -24,11 +24,11 @@ const (
 	durationID, durationUnit              = 18, 0
 )
 
-// arrowTypes returns the types of the n leaves of a schema in base64. They are all zero if it is
-// absent or damaged.
+// arrowTypes returns the types of the n leaves of a schema in base64. All types are zero if the schema is absent or
+// damaged.
 func arrowTypes(schema string, n int) (types []arrowType) {
 	defer func() {
-		if recover() != nil || len(types) != n { // after an offset beyond the end
+		if recover() != nil || len(types) != n { // an offset beyond the end causes a panic
 			types = make([]arrowType, n)
 		}
 	}()
@@ -40,7 +40,7 @@ func arrowTypes(schema string, n int) (types []arrowType) {
 		b = b[4:]
 	}
 	f := flatbuffer(b[4:])
-	left := len(f) / 4 // fields; more can only be visited if offsets are shared
+	left := len(f) / 4 // limits the visited fields, because shared offsets could repeat them
 	var visit func(vector, depth int)
 	visit = func(vector, depth int) {
 		for i := 0; i < f.uint32(vector) && left > 0 && depth < math.MaxUint8; i++ {

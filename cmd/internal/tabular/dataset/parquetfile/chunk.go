@@ -18,7 +18,7 @@ type chunk struct {
 // chunkBuffer is how many values of a column are read at once.
 const chunkBuffer = 64
 
-// open begins another chunk, after the last value of the previous one.
+// open begins to read another chunk. All values of the previous chunk must have been read.
 func (c *chunk) open(stored parquet.ColumnChunk) {
 	c.reader = parquet.NewColumnChunkValueReader(stored)
 	if c.buffer == nil {
@@ -26,7 +26,7 @@ func (c *chunk) open(stored parquet.ColumnChunk) {
 	}
 }
 
-// fill reads further values if none is ahead. Earlier ones are then invalid.
+// fill reads further values if none is ahead. That invalidates the values that take has returned.
 func (c *chunk) fill() error {
 	if len(c.ahead) > 0 || c.reader == nil {
 		return nil
@@ -45,8 +45,8 @@ func (c *chunk) fill() error {
 	return err
 }
 
-// take returns the next values of a row, which are valid until the next call. It returns none at the row's end, unless it
-// is to begin another row.
+// take returns the next values of the current row, or none at its end. If begin is set, it starts the next row. The values
+// are valid until the next call.
 func (c *chunk) take(begin bool) ([]parquet.Value, error) {
 	if err := c.fill(); err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 // This file finds the lists of a Parquet file that are too long before any of their pages is decoded. Where the metadata
 // prove nothing, checkedChunk examines the pages.
 
-// exceedsColumns reports whether one of the rows in a chunk certainly has more than maxColumns columns.
+// exceedsColumns reports whether one of the rows in a chunk certainly has more than rowdata.MaxColumns columns.
 func (l *leaf) exceedsColumns(stored parquet.ColumnChunk, meta *format.ColumnMetaData, rows int64) bool {
 	hasStatistics := meta.Statistics.MaxValue != nil || meta.Statistics.Max != nil
 	if !hasStatistics || rows <= 0 || !l.isPlainList() {
@@ -23,8 +23,8 @@ func (l *leaf) exceedsColumns(stored parquet.ColumnChunk, meta *format.ColumnMet
 	return perRow > rowdata.MaxColumns && l.usesAllValues(stored, meta)
 }
 
-// isPlainList reports whether the values of a row are read, and all have different names. The keys of a map and the indices
-// of a sparse vector may repeat.
+// isPlainList reports whether a leaf is a list that is read, and whose elements all get different names. The keys of a map
+// and the indices of a sparse vector may repeat.
 func (l *leaf) isPlainList() bool {
 	inMap := slices.ContainsFunc(l.levels, func(l level) bool { return l.isMap })
 	isList := len(l.levels) > 0 && !inMap && !l.vector
@@ -50,7 +50,7 @@ func (l *leaf) usesAllValues(stored parquet.ColumnChunk, meta *format.ColumnMeta
 	return true
 }
 
-// completeDictionary returns the dictionary of a chunk if that has all its values, and otherwise nil.
+// completeDictionary returns the dictionary of a chunk if it has all values of the chunk, and otherwise nil.
 func completeDictionary(stored parquet.ColumnChunk, meta *format.ColumnMetaData) parquet.Dictionary {
 	hasOwnValues := func(pages format.PageEncodingStats) bool {
 		//lint:ignore SA1019 files of earlier writers have this encoding

@@ -33,7 +33,8 @@ func (p checkedPages) ReadPage() (parquet.Page, error) {
 	return page, err
 }
 
-// hasLongRow reports whether a row has more than maxColumns elements, including missing ones. Each row begins with the level 0.
+// hasLongRow reports whether a row has more than rowdata.MaxColumns elements, including missing ones. Each row begins with
+// the repetition level 0.
 func hasLongRow(repetitions []byte) bool {
 	for further := range bytes.SplitSeq(repetitions, []byte{0}) {
 		if len(further) >= rowdata.MaxColumns {
@@ -43,7 +44,7 @@ func hasLongRow(repetitions []byte) bool {
 	return false
 }
 
-// hasTooManyColumns is like hasLongRow without the missing elements.
+// hasTooManyColumns reports whether a row has more than rowdata.MaxColumns elements that are not missing.
 func hasTooManyColumns(values parquet.ValueReader, convert converter) bool {
 	var buffer [chunkBuffer]parquet.Value
 	columns := 0

@@ -14,7 +14,7 @@ import (
 // nesting gives the values in a column of a Parquet file the names that they have in JSON, such as
 // orders[1]/price or counts/apples.
 type nesting struct {
-	parts  []string // of a name, before, between and after its levels
+	parts  []string // the pieces of a name before, between and after its levels
 	levels []level  // the lists and maps that contain the values, from the outside
 	key    bool     // the values are the keys of the innermost map
 	vector bool     // the values belong to a vector of Spark ML
@@ -22,7 +22,7 @@ type nesting struct {
 
 type level struct {
 	isMap bool
-	index int // of the current value
+	index int // the position of the current value in its list or map
 }
 
 // mapKeys are the keys of the entries of maps, by the name that an entry would have in a list.
@@ -39,7 +39,7 @@ func nestings(root *parquet.Column) iter.Seq2[*parquet.Column, nesting] {
 	}
 }
 
-// field yields the leaves of a field whose name adds a suffix.
+// field yields the leaves of the column c. It appends suffix to their names.
 func (n nesting) field(c *parquet.Column, suffix string, yield func(*parquet.Column, nesting) bool) bool {
 	n.parts, n.levels = slices.Clone(n.parts), slices.Clone(n.levels)
 	n.parts[len(n.parts)-1] += suffix
@@ -76,7 +76,7 @@ func (n nesting) within(l level) nesting {
 	return nesting{parts: append(n.parts, ""), levels: append(n.levels, l), vector: n.vector}
 }
 
-// advance moves to the next value, which has a repetition level.
+// advance updates the positions in the lists and maps for the next value, given its repetition level.
 func (n *nesting) advance(repetition int) {
 	if repetition > 0 {
 		n.levels[repetition-1].index++
@@ -86,7 +86,7 @@ func (n *nesting) advance(repetition int) {
 	}
 }
 
-// name returns that of the current value. An entry of a map whose key is not known has its index.
+// name returns the name of the current value. An entry of a map whose key is not known is named by its index.
 func (n *nesting) name(keys mapKeys) string {
 	name := n.parts[0]
 	for i, l := range n.levels {

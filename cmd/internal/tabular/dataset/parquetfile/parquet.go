@@ -46,13 +46,13 @@ type Reader struct {
 	file    *parquet.File
 	groups  int // the row groups that have been opened
 	leaves  []leaf
-	keys    mapKeys         // of the current row
-	vectors vectors         // of the current row
-	fields  int             // in each row
-	values  []rowdata.Value // of the last row
+	keys    mapKeys         // the keys of the maps in the current row
+	vectors vectors         // the vectors of Spark ML in the current row
+	fields  int             // the number of Fields in each row
+	values  []rowdata.Value // the values of the last row, whose memory the next row reuses
 	read    int
-	all     int64 // rows
-	size    int64 // of the file
+	all     int64 // the number of rows in the file
+	size    int64 // the size of the file in bytes
 }
 
 // leaf is a column of a Parquet file.
@@ -60,7 +60,7 @@ type leaf struct {
 	nesting
 	chunk   chunk
 	convert converter // nil if the column is skipped
-	id      int32     // of its column, unless it is in a list or a map
+	id      int32     // the column of its values, unless they are in a list or a map
 
 	elements []int32 // the columns of the first elements of a list that is in no other list or map
 }
@@ -111,7 +111,7 @@ func (r *Reader) Zones() map[int32]*time.Location { return r.zones }
 // Warnings returns sentences about the schema.
 func (r *Reader) Warnings() []string { return r.warnings }
 
-// tolerantCodec also decodes no bytes at all, which a page of version 2 may have if all its values are null.
+// tolerantCodec is a codec that also accepts an empty input. A page of version 2 may be empty if all its values are null.
 type tolerantCodec struct{ compress.Codec }
 
 func (c tolerantCodec) Decode(dst, src []byte) ([]byte, error) {
@@ -136,7 +136,7 @@ func (r *Reader) addLeaves(file *parquet.File, o Options) (err error) {
 	r.leaves = make([]leaf, len(file.Schema().Columns()))
 	types, zones := arrowTypes(schema, len(r.leaves)), map[string]*time.Location{"": nil}
 	for column, n := range nestings(file.Root()) {
-		if strings.HasPrefix(n.parts[0], "__index_level_") { // of pandas
+		if strings.HasPrefix(n.parts[0], "__index_level_") { // the unnamed index of pandas
 			continue
 		}
 		t := types[column.Index()]
@@ -232,7 +232,8 @@ func (r *Reader) openGroup() error {
 	return nil
 }
 
-// atRow adds the number of a row to the error of a page. Too many columns may be in any of the page's rows.
+// atRow adds the number of a row to the error of a page. It leaves rowdata.ErrColumns unchanged, because any row of the
+// page may cause that.
 func atRow(number int, err error) error {
 	if errors.Is(err, rowdata.ErrColumns) {
 		return err
@@ -300,8 +301,8 @@ func (r *Reader) add(row *rowdata.Row, l *leaf, values []parquet.Value) (err err
 	return nil
 }
 
-// columnOf returns the column of a leaf's current value. Those of a list are kept, because naming each number of an
-// embedding would take as long as reading it.
+// columnOf returns the column of a leaf's current value. It caches the columns of a list's elements, because naming each
+// number of an embedding would take as long as reading it.
 func (r *Reader) columnOf(l *leaf) (int32, error) {
 	if len(l.levels) == 0 {
 		return l.id, nil

@@ -26,7 +26,7 @@ func (v scalar) isFinite() bool { return v.Number-v.Number == 0 }
 // converter converts a value that is not null. It returns false for bytes that it cannot read.
 type converter func(parquet.Value) (scalar, bool)
 
-// uses reports whether a value of a list gets a column.
+// uses reports whether an element of a list gets a column. Null, NaN and unreadable bytes get none.
 func (convert converter) uses(stored parquet.Value) bool {
 	if stored.IsNull() {
 		return false
@@ -39,8 +39,8 @@ func number(x float64) (scalar, bool) { return scalar{Number: x, Kind: rowdata.N
 
 func text(s string) (scalar, bool) { return scalar{Text: s}, utf8.ValidString(s) }
 
-// converterOf returns the converter for a type. perSecond is 0 unless its integers are durations, and
-// zone is nil unless it is known.
+// converterOf returns the converter for a type. perSecond is the units in a second if the integers are durations, and
+// otherwise 0. zone is that of timestamps, and may be nil.
 func converterOf(t parquet.Type, perSecond float64, zone *time.Location) converter {
 	var logical format.LogicalTypeValue
 	if l := t.LogicalType(); l != nil {

@@ -13,13 +13,14 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// vectorFields are those of the struct in which Spark ML stores a vector.
+// vectorFields are the fields of the struct in which Spark ML stores a vector.
 var vectorFields = []string{"type", "size", "indices", "values"}
 
 // maxFilledVector is the size up to which a sparse vector gets its zeros. The Python client has the same limit.
 const maxFilledVector = 4096
 
-// isVector reports whether a column of a Parquet file has vectors of Spark ML. Its shape decides, because copies lack Spark's metadata.
+// isVector reports whether a column has vectors of Spark ML. The shape of the column decides, because copies of a file
+// lack Spark's metadata.
 func isVector(c *parquet.Column) bool {
 	fields := c.Columns()
 	if !slices.EqualFunc(fields, vectorFields, func(f *parquet.Column, name string) bool { return f.Name() == name }) {
@@ -37,8 +38,8 @@ func isListOf(c *parquet.Column, kind parquet.Kind) bool {
 	return c.Leaf() && c.Type().Kind() == kind && c.MaxRepetitionLevel() == outside+1
 }
 
-// learnedAsStruct reports whether a model may have learned the fields of a vector as columns, as releases
-// before 1.6.0 read them. field is one of these.
+// learnedAsStruct reports whether a model may have learned the fields of a vector as separate columns, as releases before
+// 1.6.0 read them. field is any field of that vector.
 func learnedAsStruct(field nesting, o Options) bool {
 	name := strings.Join(field.parts, "[0]")
 	vector := name[:strings.LastIndexByte(name, '/')+1]
@@ -51,7 +52,7 @@ func learnedAsStruct(field nesting, o Options) bool {
 	return o.MayLackColumns
 }
 
-// vector is one of Spark ML.
+// vector is a vector of Spark ML.
 type vector struct {
 	sparse  bool
 	size    int
@@ -59,7 +60,7 @@ type vector struct {
 	values  []float64
 }
 
-// vectors collects those of a row by their names.
+// vectors collects the vectors of a row by their names.
 type vectors map[string]*vector
 
 // add adds a value with a name such as features/indices[2].

@@ -42,7 +42,7 @@ type Note struct {
 // Add records a remark about a line. text is the content of the line, and may be empty.
 func (n *Notes) Add(r Remark, line int, text string) {
 	i := slices.IndexFunc(*n, func(x Note) bool { return x.Remark == r })
-	if i < 0 || r == Subheader { // There are few of these, and each might be data.
+	if i < 0 || r == Subheader { // Subheaders are few, and each might be data, so each gets its own note.
 		i, *n = len(*n), append(*n, Note{Remark: r, first: line, text: Short(text)})
 	}
 	if x := &(*n)[i]; x.last != line {

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Record is a line, or several that quotes join.
+// Record is a line of a table that has been divided into fields, or several lines that a value in quotes joins.
 type Record struct {
 	Line   int
-	Text   string // of the first line
+	Text   string // the record's first line
 	Fields []string
-	Kinds  []Kind // of the fields of a sheet, whose Numbers have a decimal point; nil in a text
+	Kinds  []Kind // the kind of each field of a sheet, whose Numbers have a decimal point; nil in a text
 	Joined bool   // quotes have joined lines that look like rows
-	Broken error  // why it has no fields
+	Broken error  // why the record is malformed, or nil
 }
 
 // IsEmpty reports whether a record has only separators and blanks.
@@ -35,7 +35,7 @@ func (next Source) First() (all []Record) {
 	for len(all) < 100 {
 		x, err := next.Filled()
 		if err != nil {
-			break // the text is read again, with errors
+			break // the error occurs again when the rows are read
 		}
 		all = append(all, x)
 	}
@@ -52,6 +52,7 @@ func CountFilled(fields []string) (n int) {
 	return n
 }
 
+// IsFilled reports whether a field has more than white space.
 func IsFilled(field string) bool { return strings.TrimSpace(field) != "" }
 
 // IsComment reports whether a line is a comment, or the fence of a block in Markdown.
@@ -59,6 +60,5 @@ func IsComment(line string) bool {
 	return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, "```")
 }
 
-// Separators are the characters that can separate fields, the least frequent ones
-// in other text first.
+// Separators are the characters that can separate fields. Those that are rarest in ordinary text come first.
 const Separators = "\t;|, "

@@ -31,8 +31,8 @@ const (
 
 // Value is a value in a row.
 type Value struct {
-	Text   string  // of a Number, only the digits of a long integer
-	Number float64 // if it is one
+	Text   string  // for the kind Number, empty or the exact digits of a long number
+	Number float64 // set only for the kind Number
 	Column int32
 	Kind   Kind
 }
@@ -47,13 +47,13 @@ func (v Value) Field() string {
 
 // Row is a row of a file.
 type Row struct {
-	Line   int     // in which it begins, from 1
-	Values []Value // without missing ones
-	// Fields are the row as it was written. A table has one for each column, and Parquet one for each
-	// outside of lists and maps. JSON has a name and a literal for each value, and VW the tag, if any.
+	Line   int     // the line in which the row begins, from 1
+	Values []Value // missing values are left out
+	// Fields are the row as it was written. A table has a field for each column, and Parquet has one for each column outside
+	// of lists and maps. JSON has a name and a literal for each value. Vowpal Wabbit text has only the tag, if any.
 	Fields []string
-	// Plain is the line of a row whose fields are simply between its separators. With Options.Lazy, Read leaves it to the
-	// caller to find the Fields of such a row, and to get its Values from Split.
+	// Plain is the row's line if that needs nothing but to be split at its separators. Only a lazy reader sets Plain. It then
+	// leaves Fields and Values empty, and the caller gets the values from the reader's Split.
 	Plain string
 }
 
@@ -72,7 +72,7 @@ func Short(text string) string { return strings.ToValidUTF8(text[:min(len(text),
 // ErrLong is the error for a row that exceeds MaxRecord.
 var ErrLong = fmt.Errorf("a row has more than %d MB", MaxRecord>>20)
 
-// RecoverAs turns a panic at a damaged file into an error.
+// RecoverAs turns a panic of a decoder into the error that the file is damaged. It must be deferred.
 func RecoverAs(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("the file is damaged: %v", p)

@@ -20,13 +20,13 @@ import (
 type Input struct {
 	io.Reader
 	ctx    context.Context
-	pipe   *os.File // the Reader, unless that never waits
+	pipe   *os.File // the Reader if it is a pipe or a terminal; otherwise nil
 	offset int64
 
 	ended     bool
 	recording bool
 	recorded  []byte // all that has been read, while recording
-	pending   []byte // what remains to be read again after rewind
+	pending   []byte // the recorded bytes that remain to be read again after Rewind
 }
 
 // NewInput returns the input for a file. Once the context is done, reading fails with its cause.
@@ -72,7 +72,7 @@ func (in *Input) Read(p []byte) (int, error) {
 	}
 }
 
-// maxRecorded is more than a table in memory can have.
+// maxRecorded limits the recorded bytes. It exceeds the size of any table that is held in memory.
 const maxRecorded = 320 << 20
 
 func (in *Input) readReady(p []byte) (int, error) {
@@ -106,7 +106,7 @@ func (in *Input) Recording() bool { return in.recording }
 // StopRecording drops the recorded bytes.
 func (in *Input) StopRecording() { in.recording, in.recorded = false, nil }
 
-// Rewind makes the recorded bytes the next ones.
+// Rewind makes Read return the recorded bytes again, and ends the recording.
 func (in *Input) Rewind() error {
 	if !in.recording {
 		return errors.New("the input is no table, and too long to be read again")
@@ -116,7 +116,7 @@ func (in *Input) Rewind() error {
 	return nil
 }
 
-// ready waits at most for a time until a read would return at once, and reports whether it would.
+// ready waits until a read would not block, and reports whether that has happened within the limit.
 func (in *Input) ready(limit time.Duration) bool {
 	if in.pipe == nil || in.ended || len(in.pending) > 0 {
 		return true
@@ -134,8 +134,8 @@ func (in *Input) ready(limit time.Duration) bool {
 	return true
 }
 
-// peekMagic returns the first four bytes, which show the type of a file. It does not wait for them after a shorter line.
-// Errors come back with the next read.
+// peekMagic returns the first four bytes, which show the type of a file, without reading them. It returns fewer if the
+// first line is shorter, so that it does not wait for a pipe. An error occurs again at the next read.
 func peekMagic(r *bufio.Reader) []byte {
 	const size = 4
 	for n := 1; ; n++ {

@@ -17,7 +17,7 @@ import (
 const (
 	// SampleSize is how many bytes at the start of a file determine its format.
 	SampleSize = 64 << 10
-	// samplePause is how long to wait for them once two lines have arrived through a pipe.
+	// samplePause is how long to wait for the rest of a sample once two lines have arrived through a pipe.
 	samplePause = 500 * time.Millisecond
 )
 
@@ -25,8 +25,8 @@ const (
 type Lines struct {
 	input  *Input
 	text   *bufio.Reader
-	end    byte            // of each line
-	number int             // of the line that was read last
+	end    byte            // the byte that ends each line
+	number int             // the number of the line that was read last
 	again  []string        // lines to read once more, the next one last
 	block  strings.Builder // has the latest lines, which saves an allocation for each
 
@@ -67,14 +67,14 @@ func (l *Lines) Number() int { return l.number }
 // Magic returns the first four bytes, which show the type of a file, without reading them.
 func (l *Lines) Magic() []byte { return peekMagic(l.text) }
 
-// Of returns the lines of a sample.
+// Of returns a separate reader for start, which is a result of Sample. Reading it does not affect l.
 func (l *Lines) Of(start []byte) *Lines {
 	text := bufio.NewReaderSize(bytes.NewReader(start), len(start))
 	return &Lines{input: &Input{}, text: text, end: l.end, number: l.number, decoder: l.decoder.ForSample()}
 }
 
-// Sample skips some lines, and returns the start of the rest without reading it. That ends with a
-// line, unless the first line is longer.
+// Sample skips some lines, and returns up to SampleSize of the following bytes without reading them. The result ends with
+// a complete line, unless its first line is too long for that.
 func (l *Lines) Sample(skip int) ([]byte, error) {
 	start, err := l.peek(2 + skip)
 	if breaks := bytes.Count(start, []byte("\n")); bytes.Count(start, []byte("\r")) > 2*breaks {
@@ -99,7 +99,8 @@ func (l *Lines) Sample(skip int) ([]byte, error) {
 	return start, err
 }
 
-// peek returns a full buffer, or less if a pipe pauses after some lines or a JSON object.
+// peek returns a full buffer without reading it. It returns less if a pipe pauses after the given number of lines, or
+// after a line of JSON.
 func (l *Lines) peek(some int) ([]byte, error) {
 	var end time.Time
 	for {
@@ -129,24 +130,25 @@ func hasFilledLine(text []byte) bool {
 	return len(bytes.TrimSpace(complete)) > 0
 }
 
-// Binary reports whether the bytes that have arrived are no text.
+// Binary reports whether the bytes that have arrived include a zero byte.
 func (l *Lines) Binary() bool {
 	start, _ := l.text.Peek(l.text.Buffered())
 	return bytes.IndexByte(start, 0) >= 0
 }
 
-// IsBinary reports whether a sample has more zero bytes than some exports leave in their texts.
+// IsBinary reports whether a sample has too many zero bytes for a text. Some exports leave a few in their values.
 func IsBinary(start []byte) bool {
 	first, _, _ := bytes.Cut(start, []byte("\n"))
 	return bytes.IndexByte(first, 0) >= 0 || 20*bytes.Count(start, []byte{0}) > len(start)
 }
 
-// arrives reports whether there is more to read before a time.
+// arrives reports whether more bytes arrive before the time end.
 func (l *Lines) arrives(end time.Time) bool {
 	return time.Now().Before(end) && l.input.ready(time.Until(end))
 }
 
-// Await implements Reader.Await.
+// Await waits until another line has arrived or the input has ended, and reports whether that has happened within the
+// limit.
 func (l *Lines) Await(limit time.Duration) bool {
 	if l.input.pipe == nil || len(l.again) > 0 {
 		return true
@@ -159,7 +161,7 @@ func (l *Lines) Await(limit time.Duration) bool {
 		if !l.input.ready(time.Until(end)) {
 			return false
 		}
-		if _, err := l.text.Peek(len(text) + 1); err != nil { // which the next read returns again
+		if _, err := l.text.Peek(len(text) + 1); err != nil { // the next read returns the error again
 			return true
 		}
 	}
@@ -235,7 +237,7 @@ func (l *Lines) ahead() (text []byte, complete bool) {
 	return text, errors.Is(err, io.EOF)
 }
 
-// Unread makes the lines that were read last the next ones.
+// Unread puts back the lines that were read last, so that Read returns them again.
 func (l *Lines) Unread(all []string) {
 	for _, line := range slices.Backward(all) {
 		l.again = append(l.again, line)

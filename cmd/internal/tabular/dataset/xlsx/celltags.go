@@ -15,14 +15,14 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// cellTag is a cell as the XML of a sheet has it. The rows that excelize streams lack its type and
-// style, and silently omit the cells that it cannot read.
+// cellTag is a cell as the XML of a sheet has it. The rows that excelize streams are not used, because they lack a cell's
+// type and style, and silently omit the cells that excelize cannot read.
 type cellTag struct {
 	row, column    int // from 1
 	typ            string
 	style          int
-	formula, value bool   // whether it has these elements
-	text           string // of its value or its inline string
+	formula, value bool   // whether the cell has a formula, and a stored value
+	text           string // the text of the stored value or of the inline string
 }
 
 // scanCells calls visit for each cell in the XML of a sheet. A row or a cell without a position follows
@@ -103,10 +103,10 @@ func whole(e xml.StartElement, name string) (int, error) {
 	return int(n), err
 }
 
-// escaped matches a character that XML cannot contain.
+// escaped matches the escape of a character that XML cannot contain.
 var escaped = regexp.MustCompile(`_x[[:xdigit:]]{4}_`)
 
-// readText reads the rest of an element, and returns its text. Unless that is plain, it consists of the
+// readText reads the rest of an element, and returns its text. Unless plain is set, the text consists of the child
 // elements t, without those of phonetic hints.
 func readText(d *xml.Decoder, plain bool) (string, error) {
 	all, hint, wanted := []byte(nil), false, plain

@@ -13,10 +13,10 @@ import (
 
 // numberFormat is what the format of a cell says about its number. The zero value is a plain number.
 type numberFormat struct {
-	date     bool // it counts days, and is a time of day if less than 1
-	duration bool // it counts days
+	date     bool // the number counts days, and is a time of day if it is less than 1
+	duration bool // the number is a duration in days
 	percent  bool
-	digits   int // of a code such as 01234
+	digits   int // the length to which a code such as 01234 is padded with zeros
 }
 
 // builtinFormat returns a format that workbooks refer to without defining it (ECMA-376, part 1, 18.8.30).
@@ -60,8 +60,8 @@ const (
 	maxDays = 2958466 // the end of the year 9999
 )
 
-// text returns the field for the stored value of a numeric cell, with all its digits. ambiguous reports
-// whether that is a plain number such as 1.125, whose point could be taken for a separator of thousands.
+// text returns the field for the stored value of a numeric cell, with all its digits. ambiguous reports whether the field
+// is a plain number such as 1.125, whose point could be taken for a separator of thousands.
 func (f numberFormat) text(stored string, from1904 bool) (text string, ambiguous bool) {
 	x, ok := cell.Point.Parse(stored)
 	switch {

@@ -13,10 +13,10 @@ import (
 // Sheet is the cells of a sheet, up to the last row that has any.
 type Sheet struct {
 	rows  [][]sheetCell
-	width int          // of the longest row
+	width int          // the number of cells in the longest row
 	omit  map[int]bool // the numbers of the rows with totals
 
-	cells, bytes int // in rows
+	cells, bytes int // the number of cells in rows, and the length of their texts
 
 	later []string // the names of the sheets after this one
 }
@@ -41,7 +41,7 @@ var errSheet = fmt.Errorf("the sheet has more than %d cells, including empty one
 
 type sheetCell struct {
 	text string
-	kind rowdata.Kind // Number only if its text alone would be ambiguous
+	kind rowdata.Kind // Number only if the text alone would be ambiguous
 }
 
 // sheet reads the sheet with an index.
@@ -134,7 +134,7 @@ func (s *Sheet) load(b book, part string, n *rowdata.Notes) error {
 
 var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
 
-// record returns the row with a number, with a field for each column.
+// record returns the row with the number line, from 1. It has a field for each column.
 func (s *Sheet) record(line int) rowdata.Record {
 	x := rowdata.Record{Line: line, Fields: make([]string, s.width), Kinds: make([]rowdata.Kind, s.width)}
 	for i, c := range s.rows[line-1] {
@@ -144,7 +144,7 @@ func (s *Sheet) record(line int) rowdata.Record {
 	return x
 }
 
-// Records returns a function that reads the rows after a line.
+// Records returns a source of the rows after the given line. It skips the totals of tables.
 func (s *Sheet) Records(line int) rowdata.Source {
 	return func() (rowdata.Record, error) {
 		for line++; s.omit[line]; line++ {

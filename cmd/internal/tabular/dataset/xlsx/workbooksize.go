@@ -23,7 +23,8 @@ func notWorkbook(reason error) error {
 	return fmt.Errorf("the file is no workbook of Excel (%w); extract archives first", reason)
 }
 
-// readWorkbook returns the archive in a source, unless it is too large. No part of it is extracted.
+// readWorkbook returns the decompressed content of the file source, which is a zip archive, unless it is too large. It
+// extracts no part.
 func readWorkbook(source, decompressed io.Reader) ([]byte, error) {
 	if file, ok := source.(fs.File); ok {
 		if info, err := file.Stat(); err == nil && info.Size() > maxWorkbook {
@@ -61,5 +62,5 @@ func fitsExtracted(parts []*zip.File) bool {
 	return true
 }
 
-// isContentTypes reports whether a part is the one that every workbook has.
+// isContentTypes reports whether a part is [Content_Types].xml, which every workbook has.
 func isContentTypes(part *zip.File) bool { return strings.EqualFold(part.Name, "[Content_Types].xml") }

@@ -63,7 +63,7 @@ func Read(source, content io.Reader, wanted string, notes *rowdata.Notes) (*Shee
 // book reads the parts of a workbook that excelize does not offer without loading all cells of a sheet.
 type book struct {
 	*excelize.File
-	strings []string // that cells share
+	strings []string // the strings that cells refer to by index
 }
 
 // part returns the content of a file in the archive, or nil.
@@ -80,8 +80,8 @@ func (b book) decoder(name string) *xml.Decoder {
 	return d
 }
 
-// related returns the names of the parts of a type that a part refers to, by the id of the reference.
-// The empty name stands for the archive.
+// related returns the names of the parts of the type typ to which the part name refers, by the id of the reference. An
+// empty name stands for the archive itself.
 func (b book) related(name, typ string) map[string]string {
 	var all struct {
 		Relationship []struct {
