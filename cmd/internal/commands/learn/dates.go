@@ -4,8 +4,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // Releases before 1.7.0 learn local dates as texts. A script that trains such a model again may load it into a running
@@ -17,13 +15,10 @@ const textDatesMark = " dates=text"
 
 // replacedColumns returns those of the model that this run replaces, unless that has the mark.
 func (r *run) replacedColumns() []declared.Column {
-	earlier, err := modelfile.Describe(r.prefix + modelFile)
-	if err != nil || !isOwnID(earlier.ID) || strings.HasSuffix(earlier.ID, textDatesMark) {
+	columns, id := r.replacedModel()
+	if strings.HasSuffix(id, textDatesMark) {
 		return nil
 	}
-
-	cfg, _ := config.Parse([]byte(earlier.Config)) // an invalid one has no columns
-	columns, _ := declared.All(cfg)
 	return columns
 }
 

@@ -398,6 +398,7 @@ func (r *run) configuration(typ string) []byte {
 func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Report, error) {
 	input, first := r.input, table.Ahead{Bytes: table.Memory, Sampled: r.known.Guessing}
 	input.Names, input.Learned = append(r.known.Names(), r.Label), r.known.Learned()
+	input.Keys = r.keysInUse()
 	input.Learns = r.known.Kinds && !r.compare // a model of edition 1 cannot tell predict which features are numbers
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second

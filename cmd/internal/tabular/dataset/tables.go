@@ -91,7 +91,7 @@ func (d *Reader) tableOptions(o Options) delimited.Options {
 		NoFields:     o.NoFields,
 		Lazy:         o.Lazy,
 		Spelling:     d.spelling,
-		Hints:        layout.Hints{Names: o.Names, Label: o.Label, Header: o.Header, Skip: o.Skip},
+		Hints:        layout.Hints{Names: o.Names, Label: o.Label, Header: o.Header, Skip: o.Skip, Keys: o.Keys},
 		TakesWhole:   o.Fallback.takesWhole,
 		Names:        &d.names,
 		Notes:        &d.notes,

@@ -41,6 +41,9 @@ func ParseOption(values []string) (Option, error) {
 	return o, nil
 }
 
+// Columns returns the columns that have their own notation, in any order.
+func (o Option) Columns() []string { return slices.Collect(maps.Keys(o.byColumn)) }
+
 // Named returns the notation that is stated for the name or the number of a column, or cell.ISOOnly.
 func (o Option) Named(name string, index int) cell.DateNotation {
 	if notation, ok := o.byColumn[name]; ok || len(o.byColumn) == 0 {

@@ -80,12 +80,17 @@ func (k *Knowledge) Names() (all []string) {
 	return all
 }
 
-// Texts returns the keys, the labels, the marks for missing values and the frequent values.
-func (k *Knowledge) Texts() []string {
-	all := slices.Concat(k.Names(), k.Labels, k.Missing())
+// DeclaredKeys returns the keys of the columns that the configuration declares.
+func (k *Knowledge) DeclaredKeys() (all []string) {
 	for _, d := range k.declared {
 		all = append(all, d.Key)
 	}
+	return all
+}
+
+// Texts returns the keys, the labels, the marks for missing values and the frequent values.
+func (k *Knowledge) Texts() []string {
+	all := slices.Concat(k.Names(), k.Labels, k.Missing(), k.DeclaredKeys())
 	for _, c := range k.Columns {
 		for _, v := range c.Values {
 			all = append(all, v.Value)

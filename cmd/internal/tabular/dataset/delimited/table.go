@@ -114,6 +114,10 @@ func (t *Table) Buffered() bool { return t.held != nil }
 
 // begin reads the records before the first row.
 func (t *Table) begin(l layout.Layout) error {
+	if doubt := l.Doubt; doubt.Remark != "" {
+		t.notes.Add(doubt.Remark, doubt.Line, doubt.Text)
+	}
+
 	t.width = l.Width
 	for i := range l.Skipped + l.Header + l.Units + l.Further {
 		x, err := t.source.Filled()

@@ -12,7 +12,7 @@ import (
 func namesLabel(fields []string, rows []rowdata.Record, h Hints) bool {
 	// If further names are known, from a model or an earlier file, a header would have these.
 	knowsOthers := slices.ContainsFunc(h.Names, func(name string) bool { return name != h.Label })
-	if h.Label == "" || isNumber(h.Label) || knowsOthers {
+	if h.strict || h.Label == "" || isNumber(h.Label) || knowsOthers {
 		return false
 	}
 

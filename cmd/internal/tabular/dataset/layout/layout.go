@@ -19,6 +19,15 @@ type Layout struct {
 	Further  int  // further rows of the header
 	RowNames bool // whether each row begins with a name that the header lacks
 	Width    int  // the number of columns
+
+	Doubt Doubt // zero unless the header depends on weak evidence
+}
+
+// Doubt is a note about a line that may be the header or a row.
+type Doubt struct {
+	Remark rowdata.Remark
+	Line   int
+	Text   string
 }
 
 // Hints are what the user and the model say about a table. The zero value is that nothing is known.
@@ -27,10 +36,41 @@ type Hints struct {
 	Label  string   // the name that the user has given for the label's column; may be empty
 	Header string   // "yes" or "no" says whether the first line has the names of the columns
 	Skip   int      // lines that the user has skipped before the table
+
+	// Keys are the names by which options, a configuration or a replaced model refer to columns. Unlike Names, they are no
+	// evidence of a header.
+	Keys []string
+
+	strict bool // whether weighsAsHeader and namesLabel are ignored, whose evidence is weak
 }
 
 // Guess returns the layout of a table from its first records, most of which have width fields.
+//
+// Release 1.7.0 reads a header with only weak evidence as a row, so its scripts and models know the columns as column2 and
+// so on. Such a line stays a row if one of h.Keys relies on that.
 func Guess(all []rowdata.Record, width int, h Hints) Layout {
+	l := guessOnce(all, width, h)
+	if l.Header == 0 {
+		return l
+	}
+
+	h.strict = true
+	strict := guessOnce(all, width, h)
+	if strict.Header == 1 {
+		return l
+	}
+
+	header := all[l.Skipped]
+	if knownByPosition(header.Fields, h.Keys) {
+		strict.Doubt = Doubt{rowdata.HeaderAsRow, header.Line, header.Text}
+		return strict
+	}
+	l.Doubt = Doubt{rowdata.ProbableHeader, header.Line, header.Text}
+	return l
+}
+
+// guessOnce is Guess without regard to h.Keys.
+func guessOnce(all []rowdata.Record, width int, h Hints) Layout {
 	l := Layout{Width: width}
 	for h.Skip == 0 && l.Skipped+1 < len(all) && isTitle(all[l.Skipped:], width, h) {
 		l.Skipped++
@@ -48,8 +88,8 @@ func Guess(all []rowdata.Record, width int, h Hints) Layout {
 	}
 
 	further := countSubheaders(first, rows)
-	aboveSubheaders := further > 0 && !knownByPosition(first, h.Names) && isHeader(first, rows[further:], h.Names)
-	named := h.Header == "yes" || aboveSubheaders || isHeader(first, rows, h.Names) || namesLabel(first, rows, h)
+	aboveSubheaders := further > 0 && !knownByPosition(first, h.Names) && isHeader(first, rows[further:], h)
+	named := h.Header == "yes" || aboveSubheaders || isHeader(first, rows, h) || namesLabel(first, rows, h)
 	if !named {
 		l.RowNames = false
 		return l
@@ -134,14 +174,14 @@ func isHeaderBelow(all []rowdata.Record, width int, h Hints) bool {
 			return false
 		}
 		header, rows := all[i].Fields, all[i+1:]
-		if isProbableHeader(header, rows, h.Names) {
+		if isProbableHeader(header, rows, h) {
 			return true
 		}
 
 		// A single value above a wider table is probably a title, so less evidence of a header is enough.
 		belowTitle := rowdata.CountFilled(all[0].Fields) == 1 && width > 1
 		namesAllColumns := namesNumbers(header, rows) && namesTexts(header, rows)
-		return namesAllColumns || belowTitle && isHeader(header, rows, nil)
+		return namesAllColumns || belowTitle && isHeader(header, rows, Hints{})
 	})
 }
 
@@ -190,8 +230,8 @@ func (p profile) repeats() bool { return len(p.seen) < p.numbers+p.texts }
 
 // isHeader reports whether fields are the names of the columns of rows. Names are texts where the rows have numbers, or do
 // not occur again although the values of their column repeat.
-func isHeader(fields []string, rows []rowdata.Record, known []string) bool {
-	if isProbableHeader(fields, rows, known) {
+func isHeader(fields []string, rows []rowdata.Record, h Hints) bool {
+	if isProbableHeader(fields, rows, h) {
 		return true
 	}
 	evidence, positions := len(rows) == 0, 0

@@ -23,7 +23,7 @@ func AfterPreamble(all []rowdata.Record) []rowdata.Record {
 
 	ragged := slices.ContainsFunc(table, func(x rowdata.Record) bool { return len(x.Fields) != width })
 	header, rows := table[0].Fields, table[1:]
-	if ragged || UsualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, nil) {
+	if ragged || UsualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, Hints{}) {
 		return all
 	}
 	return table

@@ -12,19 +12,22 @@ import (
 
 // isProbableHeader reports whether fields have known names. An empty known name means that the label is unknown. Then it
 // suffices that the fields look like a header that leaves a column unnamed.
-func isProbableHeader(fields []string, rows []rowdata.Record, known []string) bool {
-	if hasKnownName(fields, rows, known) {
+func isProbableHeader(fields []string, rows []rowdata.Record, h Hints) bool {
+	if hasKnownName(fields, rows, h.Names) {
 		return true
 	}
 
 	hasGap := rowdata.CountFilled(fields) < len(fields)
-	if !hasGap || len(rows) == 0 || knownByPosition(fields, known) {
+	if !hasGap || len(rows) == 0 || knownByPosition(fields, h.Names) {
 		return false
 	}
-	if hasKnownNumbers(fields, known) {
+	if hasKnownNumbers(fields, h.Names) {
 		return true
 	}
-	return slices.Contains(known, "") && (leavesUnnamed(fields, rows) || weighsAsHeader(fields, rows))
+	if !slices.Contains(h.Names, "") {
+		return false
+	}
+	return leavesUnnamed(fields, rows) || (!h.strict && weighsAsHeader(fields, rows))
 }
 
 // hasKnownNumbers reports whether the known names are those of a table with an unnamed index, and include most of the
