@@ -1,8 +1,10 @@
 package learn
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
@@ -13,11 +15,12 @@ import (
 // bind the next run.
 const textDatesMark = " dates=text"
 
-// replacedColumns returns those of the model that this run replaces, unless that has the mark.
+// replacedColumns returns the columns of the model that this run replaces. If its id has textDatesMark, it returns only
+// the columns of times.
 func (r *run) replacedColumns() []declared.Column {
 	columns, id := r.replacedModel()
 	if strings.HasSuffix(id, textDatesMark) {
-		return nil
+		return slices.DeleteFunc(columns, func(c declared.Column) bool { return c.Kind != cell.Time })
 	}
 	return columns
 }

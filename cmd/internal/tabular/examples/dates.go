@@ -24,6 +24,7 @@ type dateStats struct {
 	inherited bool              // whether the replaced model has them as texts
 	compact   bool              // whether they are numbers such as 20240131
 	likeCodes bool              // whether they are more likely versions or other codes
+	keptTimes bool              // whether they resemble codes, but the replaced model has them as times
 	ifTimes   cell.DateNotation // the notation for a model that has learned the column as times, even if they are like codes
 }
 
@@ -90,7 +91,9 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 		infers := !s.dates.stated && !s.dates.inherited && !want.Dates.None && !t.Endless
 		tooFew := s.dates.ShortYears() && len(s.seen) < fewCodes && !s.dates.chosen
 		if infers && s.hasDates() && !tooFew {
-			s.dates.likeCodes = !s.dates.chosen && s.dates.LikeCodes(name)
+			suspect := !s.dates.chosen && s.dates.LikeCodes(name)
+			s.dates.keptTimes = suspect && hasNotation(want.Replaced, name)
+			s.dates.likeCodes = suspect && !s.dates.keptTimes
 			inferred = append(inferred, &s.dates)
 		}
 	}
@@ -112,6 +115,11 @@ func notationsOf(columns []*dateStats) []cell.DateNotation {
 		evidence[i] = &d.Evidence
 	}
 	return dates.Notations(evidence)
+}
+
+// hasNotation reports whether the column with a name is among some declared ones, and has local dates.
+func hasNotation(columns []declared.Column, name string) bool {
+	return slices.ContainsFunc(columns, func(c declared.Column) bool { return c.Key == name && c.Dates != cell.ISOOnly })
 }
 
 // replacedTexts returns the columns that a replaced model has as texts or ignores, provided that it is a model of the same table.

@@ -41,6 +41,9 @@ func doubtfulTimes(c *Column, s *stats, known modelColumn) string {
 	used, declared := c.spelling.Dates, known.declaration.Dates
 	needsNotation := declared == cell.ISOOnly || s.dates.NeedsOrder() || s.numbers.n > 0
 	switch {
+	case s.dates.keptTimes:
+		return fmt.Sprintf("values such as %.40q in the column %.40q may be codes, but stay times, as in the model that this run replaces. "+
+			"If they are codes, add --text %s; otherwise add --dates %s", s.dates.Example, c.Name, shell.Quote(c.Name), used)
 	case s.dates.Swapped():
 		return fmt.Sprintf("the column %.40q has texts such as %.40q, and other dates only up to the 12th of a month. "+
 			"A spreadsheet has probably swapped the day and the month of those", c.Name, s.dates.Example)

@@ -65,7 +65,8 @@ type Choices struct {
 	NGrams                bool   // whether texts get n-grams
 	Undeclared            bool   // whether its configuration cannot say which columns are rare
 
-	// Replaced are the columns of a model that the new one replaces. No notation is inferred for its texts.
+	// Replaced are the columns of a model that the new one replaces. No notation is inferred for its texts, and its
+	// local dates stay times even if they resemble codes.
 	Replaced []declared.Column
 }
 
