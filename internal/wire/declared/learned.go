@@ -79,10 +79,21 @@ func chooseMarked(own, learned entry) *config.Value {
 	case !own.isGuess():
 		return own.value
 	case own.Kind == cell.Time && learned.Kind == cell.Time:
-		// The model has learned instants, so a notation only lets it understand more of them.
-		return learned.completed(own, "notation")
+		return chooseGuessedTime(own, learned)
 	}
 	return learned.value
+}
+
+// chooseGuessedTime returns the declaration of a column of times that the server's configuration marks as a guess. A user
+// may have edited that guess, so it applies as far as it fits what the model has learned.
+//
+// The model has learned instants, and the notation only says how the server's clients write them. A zone decides their
+// hours, so it applies only to a model without one, which has learned the hours as they were written.
+func chooseGuessedTime(own, learned entry) *config.Value {
+	if notation, stated := own.value.Member("notation"); stated && own.Dates != learned.Dates {
+		learned.value = withOption(learned.value, "notation", notation)
+	}
+	return learned.completed(own, "zone")
 }
 
 // chooseUnmarked is like chooseMarked if inferred declarations look like the user's. Only the model can say whether
@@ -113,16 +124,19 @@ func (e entry) completed(other entry, options ...string) *config.Value {
 	for _, name := range options {
 		_, has := v.Member(name)
 		option, offered := other.value.Member(name)
-		if has || !offered {
-			continue
+		if offered && !has {
+			v = withOption(v, name, option)
 		}
-
-		if v.Kind == config.String {
-			v = with(&config.Value{Kind: config.Object}, "kind", v)
-		}
-		v = with(v, name, option)
 	}
 	return v
+}
+
+// withOption returns a copy of a declaration with an option. The declaration may be just the name of a kind.
+func withOption(declaration *config.Value, name string, option *config.Value) *config.Value {
+	if declaration.Kind == config.String {
+		declaration = with(&config.Value{Kind: config.Object}, "kind", declaration)
+	}
+	return with(declaration, name, option)
 }
 
 // differInTimes reports whether two declarations differ at most in their zones, or one has a notation of dates. Without

@@ -24,6 +24,7 @@ const (
 	guessedNumber = `{"kind": "number", "notation": "1.234,5", "unit": "kg", "missing": ["-"], "guessed": true}`
 	guessedISO    = `{"kind": "time", "guessed": true}`
 	guessedUTC    = `{"kind": "time", "zone": "UTC", "guessed": true}`
+	guessedTokyo  = `{"kind": "time", "zone": "Asia/Tokyo", "guessed": true}`
 	guessedDMY    = `{"kind": "time", "notation": "dmy", "guessed": true}`
 	guessedMDY    = `{"kind": "time", "notation": "mdy", "guessed": true}`
 	plainDMY      = `{"kind": "time", "notation": "dmy"}`
@@ -65,8 +66,11 @@ func TestResolve(t *testing.T) {
 	}{
 		{true, guessedText, guessedDMY, guessedDMY},
 		{true, guessedDMY, guessedText, guessedText},
-		{true, guessedMDY, guessedDMY, guessedDMY},
-		{true, guessedUTC, guessedISO, guessedISO},
+		{true, guessedMDY, guessedDMY, guessedMDY},
+		{true, guessedISO, guessedDMY, guessedDMY},
+		{true, guessedUTC, guessedISO, guessedUTC},
+		{true, guessedISO, guessedUTC, guessedUTC},
+		{true, guessedTokyo, guessedUTC, guessedUTC},
 		{true, guessedDMY, guessedISO, guessedDMY},
 		{true, guessedText, guessedNumber, guessedNumber},
 		{true, guessedDMY, "", ""},

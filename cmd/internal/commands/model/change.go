@@ -229,7 +229,7 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
 		if present, _ := config.Parse(before); !declared.Same(present, next) {
 			r.warn("the declarations of columns change, but the model has learned with the earlier ones, " +
-				"and keeps those that were inferred (docs/editions.md)")
+				`and keeps the kinds and zones that were inferred. A declaration with "guessed": false overrides them (docs/editions.md)`)
 		}
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
