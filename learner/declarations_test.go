@@ -202,6 +202,44 @@ func TestUsersDeclarationWins(t *testing.T) {
 	})
 }
 
+// Users edit the configuration that learn has written, and leave "guessed": true in it.
+func TestEditedGuess(t *testing.T) {
+	const monthFirst = `{"kind": "time", "notation": "mdy", "guessed": true}`
+	inZone := func(zone string) string {
+		return `{"kind": "time", "notation": "dmy", "zone": "` + zone + `", "guessed": true}`
+	}
+
+	for name, test := range map[string]struct {
+		learned, edited, want string
+		zoneWarnings          int
+	}{
+		"notation":   {asDates, monthFirst, monthFirst, 0},
+		"added zone": {asDates, inZone("Asia/Tokyo"), inZone("Asia/Tokyo"), 0},
+		"other zone": {inZone("UTC"), inZone("Asia/Tokyo"), inZone("UTC"), 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nettest.Simulate(t, func(t *testing.T) {
+				state := t.TempDir()
+				earlier := startDeclaring(t, test.learned, state)
+				earlier.teachHours(t)
+				earlier.stop(t)
+				restarted := startDeclaring(t, test.edited, state)
+
+				file, _ := learnedFile(t, test.learned)
+				loaded := startDeclaring(t, test.edited, "")
+				loaded.loadContent(t, file)
+
+				for when, r := range map[string]*running{"a restart": restarted, "load": loaded} {
+					got := r.reading(t)
+					if !strings.HasPrefix(got, test.want) || r.log.count("zones of") != test.zoneWarnings {
+						t.Errorf("after %s: %s, with the log %s", when, got, r.log)
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestRollbackBringsDeclarations(t *testing.T) {
 	eachChange(t, func(t *testing.T, own, learned string) {
 		file, loaded := learnedFile(t, learned)

@@ -35,6 +35,17 @@ func Differences(a, b *config.Value) (keys []string) {
 	return keys
 }
 
+// OtherZones returns the keys of the columns for which two configurations declare different zones.
+func OtherZones(a, b *config.Value) (keys []string) {
+	for _, p := range pairs(a, b) {
+		bothHaveZones := p.first.Zone != nil && p.second.Zone != nil
+		if bothHaveZones && p.first.Zone.String() != p.second.Zone.String() {
+			keys = append(keys, p.key)
+		}
+	}
+	return keys
+}
+
 // Resolve returns a server's configuration with the columns by which it reads a model that has learned with another.
 // guesses reports whether the server's method accepts the option "guessed".
 func Resolve(own, learned *config.Value, guesses bool) *config.Value {

@@ -152,6 +152,9 @@ func (s *State) Report(log *slog.Logger, learned *config.Value) {
 	if keys := declared.Differences(present, s.given.Value); len(keys) > 0 {
 		log.Info("the model keeps its own declarations of " + list(keys) + `. One with "guessed": false in the configuration takes precedence`)
 	}
+	if keys := declared.OtherZones(present, s.given.Value); len(keys) > 0 {
+		log.Warn("the configuration's zones of " + list(keys) + ` do not apply, because the model has learned its hours in others. To apply them, set "guessed": false`)
+	}
 	if keys := declared.Differences(present, learned); len(keys) > 0 && !s.empty() {
 		log.Warn("the configuration's declarations of " + list(keys) + " apply, but the model has learned with others")
 	}
