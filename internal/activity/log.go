@@ -101,6 +101,9 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	if strings.Contains(text, "\n") {
 		text = strings.Join(strings.Fields(text), " ") // such as the list of settings at the start
 	}
+
+	// Log files keep the original's name for this lock, although most clusters have no ZooKeeper.
+	text = strings.Replace(text, "ZooKeeper lock", "the MIX lock", 1)
 	h.log.add(Line{Level: level(r.Level), Text: Visible(text, maxLine), Routine: kind == "routine"})
 	return h.Handler.Handle(ctx, r)
 }

@@ -46,3 +46,17 @@ func TestLog(t *testing.T) {
 		t.Errorf("%d lines, from %v to %v", len(lines), lines[0], lines[len(lines)-1])
 	}
 }
+
+func TestLockIsNotNamedAfterZooKeeper(t *testing.T) {
+	const original = "failed to get ZooKeeper lock, waiting"
+	var written strings.Builder
+	l := &Log{}
+	l.Logger(slog.New(slog.NewTextHandler(&written, nil))).Info(original)
+
+	if lines, _ := l.Since(0); lines[0].Text != "failed to get the MIX lock, waiting" {
+		t.Errorf("the kept line is %q", lines[0].Text)
+	}
+	if !strings.Contains(written.String(), original) {
+		t.Errorf("the log has %q", &written)
+	}
+}
