@@ -28,6 +28,9 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	if err != nil {
 		return err
 	}
+	s.unrivaled = unrivaledIn(record)
+	defer clear(s.unrivaled)
+
 	var all []Cluster
 	for _, c := range configs {
 		all = append(all, Cluster{c.Type, record.Name(c.Type, c.Name)})

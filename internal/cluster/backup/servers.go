@@ -19,6 +19,7 @@ import (
 type Servers struct {
 	coordinator coord.Coordinator
 	client      client
+	unrivaled   map[Cluster]bool // the models that had only their first cluster when Save began
 
 	// Hold is the one that a cluster's manifest must have, so that only its agent saves and loads the model.
 	Hold string
@@ -74,8 +75,29 @@ func (s *Servers) names(ctx context.Context) (wanted.Record, error) {
 	return record, err
 }
 
+// unrivaledIn returns the models of a record whose names have only their first cluster.
+func unrivaledIn(record wanted.Record) map[Cluster]bool {
+	models := map[Cluster]bool{}
+	for name, m := range record.Models {
+		_, hasRival := record.Models[wanted.Rival(name)]
+		if !hasRival && record.Name(m.Type, name) == name {
+			models[Cluster{m.Type, name}] = true
+		}
+	}
+	return models
+}
+
 // locate returns the name that a model has in the coordination tree.
 func (s *Servers) locate(ctx context.Context, model Cluster) (Cluster, error) {
+	// The record has all models, so reading it for each would cost the square of their number. Only the promotion of a
+	// second cluster can move a name.
+	if s.unrivaled[model] {
+		_, err := s.coordinator.Get(ctx, coord.ConfigPath(model.Type, wanted.Rival(model.Name)))
+		if errors.Is(err, coord.ErrNoNode) {
+			return model, nil
+		}
+	}
+
 	record, err := s.names(ctx)
 	return Cluster{model.Type, record.Cluster(model.Type, model.Name)}, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 )
@@ -202,6 +203,58 @@ func TestBackupHasOneRing(t *testing.T) {
 		models, layout := archive.models[x.cluster], archive.layout(x.cluster)
 		if len(models) != 3 || layout.Tokens[owner(models[2].server)] != "10.0.0.1:9" {
 			t.Errorf("models %v, layout %v", models, layout)
+		}
+	})
+}
+
+// recordReader counts the reads of the record of wanted models.
+type recordReader struct {
+	coord.Coordinator
+	reads int
+}
+
+func (r *recordReader) Get(ctx context.Context, path string) (coord.Node, error) {
+	if path == wanted.Path {
+		r.reads++
+	}
+	return r.Coordinator.Get(ctx, path)
+}
+
+// want records some wanted models of the type graph, by cluster.
+func (x *site) want(models map[string]wanted.Model) {
+	x.must(wanted.Update(x.Context(), x.coordinator, func(r *wanted.Record) error {
+		for name, m := range models {
+			m.ID, m.Type = name, "graph"
+			r.Models[name] = m
+		}
+		return nil
+	}))
+}
+
+func TestBackupReadsTheRecordOnlyOnce(t *testing.T) {
+	onSite(t, func(x *site) {
+		x.want(map[string]wanted.Model{"x": {}, "unused": {}})
+		reader := &recordReader{Coordinator: x.coordinator}
+		x.coordinator = reader
+
+		if _, err := x.backUp(); err != nil || reader.reads != 1 {
+			t.Errorf("the record was read %d times: %v", reader.reads, err)
+		}
+	})
+}
+
+// The copied model is no longer the current one, whose new cluster has never had a server.
+func TestBackupFollowsAPromotion(t *testing.T) {
+	onSite(t, func(x *site) {
+		x.want(map[string]wanted.Model{"x": {}})
+		x.during = func() {
+			x.must(coord.Prepare(x.Context(), x.coordinator, "graph", "x@2"))
+			x.must(coord.WriteConfig(x.Context(), x.coordinator, "graph", "x@2", []byte(graphConfig)))
+			x.want(map[string]wanted.Model{"x": {Challenger: true}, "x@2": {}})
+		}
+
+		if report, err := x.backUp(); err != nil || !strings.Contains(report, "graph/x: configuration only") {
+			t.Errorf("%q, %v", report, err)
 		}
 	})
 }
