@@ -221,6 +221,15 @@ func TestCommandsKeepVersions(t *testing.T) {
 	})
 }
 
+// rewriteManifest writes the manifest of the classifier "main" without a new epoch, as a master does to raise the floor.
+func (s *schedule) rewriteManifest() {
+	path := coord.FloorPath("classifier", "main")
+	node, err := s.admin.Get(s.ctx, path)
+	s.check(err)
+	_, err = s.admin.Replace(s.ctx, path, node.Data, node.Version)
+	s.check(err)
+}
+
 // The record has all models, so reading it regularly for each one would cost the square of their number.
 func TestIdleModelsDoNotReadTheRecord(t *testing.T) {
 	withModel(t, "classifier", []string{"--keep_every", "1m"}, func(s *schedule, l *ledgertest.Ledger) {
@@ -229,7 +238,7 @@ func TestIdleModelsDoNotReadTheRecord(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 
 			before := s.recordReads.Load()
-			s.check(s.save(s.ctx, "main", filepath.Join(s.root, "check"))) // whose commit changes the manifest
+			s.rewriteManifest()
 			time.Sleep(3 * time.Minute)
 			if reads := s.recordReads.Load() - before; reads > 0 {
 				s.t.Errorf("after %d updates, agents read the record %d times", updates, reads)
