@@ -25,12 +25,7 @@ func (s *Set) Add(path string, content ...[]byte) error {
 	}
 	s.staged = append(s.staged, f)
 
-	for _, part := range content {
-		if _, err := f.Write(part); err != nil {
-			return err
-		}
-	}
-	return f.Sync()
+	return f.store(content)
 }
 
 // Commit replaces the earlier files, in the order of Add. The set must not be empty.
@@ -85,6 +80,16 @@ func stage(path string) (stagedFile, error) {
 
 	r, err := newReplacement(f, path, Private)
 	return stagedFile{r, link}, err
+}
+
+// store writes the content of the file, and returns when that is on disk.
+func (f stagedFile) store(content [][]byte) error {
+	for _, part := range content {
+		if _, err := f.Write(part); err != nil {
+			return err
+		}
+	}
+	return f.Sync()
 }
 
 // rename moves all files to their paths. It links them first, because that can fail on a full disk.

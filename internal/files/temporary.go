@@ -65,14 +65,16 @@ func createLocked(path string) (*os.File, error) {
 			return nil, err
 		}
 
-		// RemoveRemains may have found the file before it was locked.
-		if tryLock(f) && exists(f.Name()) {
+		if claim(f) {
 			return f, nil
 		}
 		f.Close()
 	}
 	return nil, fmt.Errorf("create a temporary file for %s: %w", path, fs.ErrExist)
 }
+
+// claim locks a new temporary file. It returns false if RemoveRemains has found the file before it was locked.
+func claim(f *os.File) bool { return tryLock(f) && exists(f.Name()) }
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)
