@@ -4,15 +4,18 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
+// user is the id of a service's user and group.
+const user = 65532
+
 // What root writes for a service belongs to the service's user.
 func TestOwner(t *testing.T) {
-	const user = 65532
 	top := t.TempDir()
 	in := func(path string) string { return filepath.Join(top, path) }
 	err := errors.Join(os.Mkdir(in("service"), 0o700), os.Mkdir(in("public"), 0o700), os.Chmod(in("public"), 0o777),
@@ -40,4 +43,38 @@ func TestOwner(t *testing.T) {
 			t.Errorf("%s belongs to %v", path, got)
 		}
 	}
+}
+
+// Only root gives files away. For other users, paths have no owner to inherit, and Give succeeds without a change.
+func TestOtherUsersKeepTheirFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Chmod(".", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if os.Geteuid() == 0 {
+		actAsUser(t)
+	}
+
+	if owner, ok := files.OwnerOf("."); ok {
+		t.Errorf("new files would be given to %v", owner)
+	}
+	if err := files.Give(".", "."); err != nil {
+		t.Error(err)
+	}
+}
+
+// actAsUser gives the current directory to user, and drops the rights of root until the test ends.
+func actAsUser(t *testing.T) {
+	if err := os.Chown(".", user, user); err != nil {
+		need.Missing(t, "needs the right to change owners: "+err.Error())
+	}
+	if err := syscall.Seteuid(user); err != nil {
+		need.Missing(t, "needs the right to change the user: "+err.Error())
+	}
+
+	t.Cleanup(func() {
+		if err := syscall.Seteuid(0); err != nil {
+			t.Error(err)
+		}
+	})
 }
