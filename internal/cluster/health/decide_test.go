@@ -104,6 +104,31 @@ func TestCause(t *testing.T) {
 	}
 }
 
+// No server withdraws if the others lack some of its rows, or if the cluster has no manifest.
+func TestCauseDependsOnTheManifest(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(manifest.Manifest) manifest.Manifest
+		want   string
+	}{
+		"two copies":  {func(m manifest.Manifest) manifest.Manifest { return m.Found(2) }, "0"},
+		"one copy":    {func(m manifest.Manifest) manifest.Manifest { return m.Found(1) }, ""},
+		"no manifest": {func(manifest.Manifest) manifest.Manifest { return manifest.Manifest{Legacy: true} }, ""},
+	} {
+		f := healthy("abc").with("0hung")
+		f.Manifest = test.change(f.Manifest)
+		if got := f.withdrawing(); got != test.want {
+			t.Errorf("%s: the servers %q withdraw, want %q", name, got, test.want)
+		}
+	}
+}
+
+// A server without a fault stays, even if another server of its machine withdraws.
+func TestServerWithoutAFaultStays(t *testing.T) {
+	if got := healthy("aabc").with("0hung").withdrawing(); got != "0" {
+		t.Errorf("the servers %q withdraw", got)
+	}
+}
+
 func TestPersists(t *testing.T) {
 	for events, want := range map[string]bool{
 		"":        false,
@@ -205,5 +230,21 @@ func TestTiming(t *testing.T) {
 			t.Errorf("return %d comes after %d seconds, want %d", i, got, want)
 		}
 		timing.Returned(now)
+	}
+}
+
+// A server that the model needs returns before its fault has ended.
+func TestNeededServerReturnsEarly(t *testing.T) {
+	for _, needed := range []bool{false, true} {
+		var timing Timing
+		now := time.Unix(0, 0)
+		timing.Withdrew(now)
+
+		if timing.ShouldReturn(true, needed, now) {
+			t.Errorf("needed: %t: the server returns at once", needed)
+		}
+		if got := timing.ShouldReturn(true, needed, now.Add(confirmTime)); got != needed {
+			t.Errorf("needed: %t: ShouldReturn is %t", needed, got)
+		}
 	}
 }
