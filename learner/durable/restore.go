@@ -28,8 +28,8 @@ type restorer struct {
 	origin         string      // the cluster to which the last checkpoint belongs
 	sent, imported bool        // as in recorder, which continues with them
 
-	progress atomic.Pointer[journal.Progress]
-	lost     atomic.Int64 // calls that have failed only when they were replayed
+	progress atomic.Pointer[journal.Progress] // nil until a record has been read, so its Total is never 0
+	lost     atomic.Int64                     // calls that have failed only when they were replayed
 }
 
 // purpose is why a store restores its model.
@@ -117,7 +117,7 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 
 // restoring returns an error that describes the progress.
 func (r *restorer) restoring() error {
-	if p := r.progress.Load(); p != nil && p.Total > 0 {
+	if p := r.progress.Load(); p != nil {
 		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
 	}
 	return errors.New(service.Restoring)

@@ -76,7 +76,7 @@ func (s *Store) Status(set func(key, value string)) {
 func (s *Store) Metrics(set metrics.Set) {
 	if !s.restored.Load() {
 		ratio := 0.0
-		if p := s.restorer.progress.Load(); p != nil && p.Total > 0 {
+		if p := s.restorer.progress.Load(); p != nil {
 			ratio = float64(p.Done) / float64(p.Total)
 		}
 		set(restoredRatio, ratio)
