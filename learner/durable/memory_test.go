@@ -36,3 +36,22 @@ func TestMemoryForCheckpoint(t *testing.T) {
 		}
 	}
 }
+
+func TestGrowthOfCheckpoints(t *testing.T) {
+	last := checkpointed{size: 100, written: 100, growth: 3}
+	for name, test := range map[string]struct {
+		size, written int64
+		want          float64
+	}{
+		"the model has grown":           {120, 110, 2},
+		"it has grown out of all scale": {10_000, 110, mostGrowth},
+		"it has shrunk":                 {50, 110, 0},
+		"the journal has not grown":     {100, 100, last.growth},
+	} {
+		next := checkpointed{size: test.size, written: test.written}
+		next.follow(&last)
+		if next.growth != test.want {
+			t.Errorf("%s: got %v, want %v", name, next.growth, test.want)
+		}
+	}
+}

@@ -1,11 +1,16 @@
 package durable
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 func TestRecord(t *testing.T) {
@@ -19,6 +24,36 @@ func TestRecord(t *testing.T) {
 		if err != nil || !cmp.Equal(got, c) {
 			t.Errorf("got %+v, %v; want %+v", got, err, c)
 		}
+	}
+}
+
+// The values that a client's call has recorded are never taken for the calls that a MIX has carried.
+func TestCarried(t *testing.T) {
+	var model changes.Model
+	outside := model.Append(model.Append(mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), true)))
+	outside = replica.AppendCalls(outside, []engine.Change{{Method: "set_label", N: 1, Args: []byte("\xa1a")}})
+
+	for method, want := range map[string]int{putDiff: 1, "train": 0} {
+		if got := Carried(engine.Change{Method: method, Outside: outside}); len(got) != want {
+			t.Errorf("%s carries %+v, want %d calls", method, got, want)
+		}
+	}
+}
+
+func TestInvalidRecords(t *testing.T) {
+	for name, record := range map[string][]byte{
+		"empty":                           {},
+		"too few bytes":                   appendHead(nil, &engine.Change{Method: "train", Args: []byte{0x90}}),
+		"too many arguments":              appendHead(nil, &engine.Change{Method: "train", N: 1}),
+		"the present version as an array": {0x91, recordVersion},
+	} {
+		if _, err := ReadRecord(record); !errors.Is(err, errRecord) {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+
+	if _, err := ReadRecord([]byte{0x91, recordVersion + 1}); !errors.As(err, new(*format.LaterError)) {
+		t.Errorf("a later version: got %v", err)
 	}
 }
 
