@@ -95,3 +95,17 @@ func TestCopiesThatDiffer(t *testing.T) {
 		})
 	}
 }
+
+// An update fails if the second server has not received it, although the primary has executed it.
+func TestUpdateNeedsBothCopies(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		_, client, servers, _ := setup(t, "recommender", 2, func(o *Options) { o.InterconnectTimeout = 3 * time.Second })
+		servers[0].returns(0xc3)
+		t.Cleanup(servers[1].accept.freeze())
+
+		key := keyOfOriginal(servers, servers[0], servers[0])
+		if _, err := client.CallArgs(t.Context(), "clear_row", "c", key); err == nil {
+			t.Error("an update with one copy is acknowledged")
+		}
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -164,7 +166,7 @@ func (s *server) listen(port int, typ string) {
 	if !ok {
 		s.t.Fatalf("no service %s", typ)
 	}
-	for _, m := range append(append([]service.Method{}, svc.Methods...), service.Common()...) {
+	for _, m := range slices.Concat(svc.Methods, service.Common(), []service.Method{{Name: manifest.MissedMethod}}) {
 		srv.Handle(m.Name, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 			s.mu.Lock()
 			s.calls = append(s.calls, string(req.Method)+" "+string(req.Params))
