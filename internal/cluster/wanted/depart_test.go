@@ -89,3 +89,106 @@ func TestRemovedMachineGetsNoServer(t *testing.T) {
 		t.Errorf("the servers are on %v", got)
 	}
 }
+
+// The planner drains a stalled machine when it has no server and no member. It reads no roster while servers are placed there.
+func TestDrainStalled(t *testing.T) {
+	member := manifest.Server{Identity: coord.Identity{Host: "10.0.0.1", Port: 1}, ID: "member", Disk: true}
+	for name, test := range map[string]struct {
+		stalled        bool
+		placed         string // the machine with the model's server
+		roster         manifest.Manifest
+		reads, drained bool
+	}{
+		"nothing is left":          {stalled: true, placed: "b", reads: true, drained: true},
+		"a server is left":         {stalled: true, placed: "a"},
+		"a member is left":         {stalled: true, placed: "b", roster: manifest.Manifest{}.Admit(member, nil), reads: true},
+		"its agent can do it, too": {placed: "b"},
+	} {
+		service, ctx := coordtest.NewFake(), t.Context()
+		c := service.Open()
+		t.Cleanup(func() { c.Close() })
+		succeed(t, coord.Prepare(ctx, c, "stat", "m"))
+		_, err := c.Create(ctx, coord.FloorPath("stat", "m"), test.roster.Text(), coord.Persistent)
+		succeed(t, err)
+
+		r := Record{
+			Models:  map[string]Model{"m": {Type: "stat", Machines: counts{test.placed: 1}}},
+			Leaving: map[string]Departure{"a": {Host: member.Identity.Host}},
+		}
+		_, err = c.Create(ctx, Path, r.Text(), coord.Persistent)
+		succeed(t, err)
+
+		calls := service.Calls()
+		succeed(t, (&planner{c: c}).depart(ctx, r, []Machine{{Name: "a", Stalled: test.stalled}, {Name: "b"}}))
+		reads := service.Calls() > calls
+
+		after, err := Read(ctx, c)
+		succeed(t, err)
+		if drained := after.Leaving["a"].Drained; drained != test.drained || reads != test.reads {
+			t.Errorf("%s: the machine is drained: %t; the planner has read: %t", name, drained, reads)
+		}
+	}
+}
+
+// A machine whose removal was canceled, or that is in use again, does not count as drained.
+func TestMarkDrained(t *testing.T) {
+	for name, test := range map[string]struct {
+		machine string
+		model   Model
+		want    bool
+	}{
+		"it is empty":     {"a", Model{Machines: counts{"b": 1}}, true},
+		"it has a server": {"a", Model{Machines: counts{"a": 1}}, false},
+		"it has a file":   {"a", Model{Source: &Source{Machine: "a"}}, false},
+		"it stays":        {"b", Model{}, false},
+	} {
+		r := Record{Models: map[string]Model{"m": test.model}, Leaving: map[string]Departure{"a": {}}}
+		if got := r.markDrained(test.machine); got != test.want || r.Leaving[test.machine].Drained != test.want {
+			t.Errorf("%s: got %t, with the departures %v", name, got, r.Leaving)
+		}
+	}
+}
+
+// holdingHistory is a History that has versions of one history.
+type holdingHistory struct {
+	History
+	id string
+}
+
+func (h holdingHistory) Holds(id string) bool { return id == h.id }
+
+// A leaving machine is drained only when it has neither the disk of a member nor versions of a model.
+func TestDrainedMachineHasNoData(t *testing.T) {
+	for name, test := range map[string]struct {
+		disk, history string // the ids of what the machine has
+		drained       bool
+	}{
+		"only former data":     {"former", "former", true},
+		"the disk of a member": {"member", "former", false},
+		"versions":             {"former", "history", false},
+	} {
+		c, ctx := openFake(t), t.Context()
+		record := Record{
+			Models:  map[string]Model{"m": {Type: "stat", Versions: Versions{ID: "history"}}},
+			Leaving: map[string]Departure{"a": {}},
+		}
+		roster := manifest.Manifest{}.Admit(manifest.Server{ID: "member", Disk: true}, nil)
+		succeed(t, coord.Prepare(ctx, c, "stat", "m"))
+		for path, text := range map[string][]byte{Path: record.Text(), coord.FloorPath("stat", "m"): roster.Text()} {
+			_, err := c.Create(ctx, path, text, coord.Persistent)
+			succeed(t, err)
+		}
+
+		k := &Keeper{
+			Machine: Machine{Name: "a"}, History: holdingHistory{id: test.history},
+			Disks: func(_, _ string) []string { return []string{test.disk} },
+		}
+		succeed(t, (&round{Keeper: k, c: c}).reportDrained(ctx, record))
+
+		after, err := Read(ctx, c)
+		succeed(t, err)
+		if got := after.Leaving["a"].Drained; got != test.drained {
+			t.Errorf("with %s, the machine is drained: %t", name, got)
+		}
+	}
+}

@@ -264,3 +264,17 @@ func TestShrinkingBesideAFault(t *testing.T) {
 		}
 	}
 }
+
+// A model is rebalanced only while all its servers run.
+func TestNoRebalancingBesideAFault(t *testing.T) {
+	m := Model{Servers: 2, Machines: counts{"a": 2, "c": 1}}
+	servers := census{2, 2, map[string]time.Duration{"on c": 0}}
+	for name, f := range map[string]fleet{
+		"absent":    {load: counts{"a": 2, "b": 0}, absent: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
+		"withdrawn": {load: counts{"a": 2, "b": 0, "c": 1}, excused: counts{"c": 1}},
+	} {
+		if got := place(m, f, servers); !maps.Equal(got, m.Machines) {
+			t.Errorf("while a server is %s, the model moves to %v", name, got)
+		}
+	}
+}

@@ -41,3 +41,44 @@ func TestOneWritePlacesManyModels(t *testing.T) {
 		}
 	})
 }
+
+// Only one machine plans: the first connected one that stays, or the first of all if none stays.
+func TestWhichMachinePlans(t *testing.T) {
+	machines := []Machine{{Name: "a"}, {Name: "b"}}
+	for _, test := range []struct {
+		machine string
+		leaving []string
+		plans   bool
+	}{
+		{"a", nil, true},
+		{"b", nil, false},
+		{"absent", nil, false},
+		{"a", []string{"a"}, false},
+		{"b", []string{"a"}, true},
+		{"a", []string{"a", "b"}, true},
+	} {
+		c, ctx := openFake(t), t.Context()
+		succeed(t, Update(ctx, c, func(r *Record) error {
+			r.Models["m"] = Model{Type: "classifier", NextConfig: "{}"}
+			for _, name := range test.leaving {
+				r.Leaving[name] = Departure{}
+			}
+			return nil
+		}))
+		before, err := Read(ctx, c)
+		succeed(t, err)
+
+		log := slog.New(slog.DiscardHandler)
+		view := coord.NewView(c, log)
+		k := &Keeper{Machine: Machine{Name: test.machine}, Log: log, Removed: func(string) bool { return false }}
+		err = (&planner{Keeper: k, c: c, view: view}).plan(ctx, before, machines, time.Now())
+		view.Close()
+		succeed(t, err)
+
+		after, err := Read(ctx, c)
+		succeed(t, err)
+		if planned := after.Models["m"].NextConfig == ""; planned != test.plans {
+			t.Errorf("while %v leave, the machine %s plans: %t", test.leaving, test.machine, planned)
+		}
+	}
+}

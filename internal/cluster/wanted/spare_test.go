@@ -70,3 +70,38 @@ func TestOutwaited(t *testing.T) {
 		}
 	}
 }
+
+// A model gives up the server of a degraded machine only if that is in the way, and the others have its data.
+func TestSpared(t *testing.T) {
+	var servers manifest.Servers
+	var members manifest.Manifest
+	for _, id := range []string{"a", "b", "c"} {
+		servers = append(servers, manifest.Server{Identity: coord.Identity{Host: id, Port: 9199}, ID: id, Disk: true})
+		members = members.Admit(servers[len(servers)-1], servers)
+	}
+
+	for name, test := range map[string]struct {
+		wanted, copies   int
+		leaving, healthy bool // the machine c
+		want             bool
+	}{
+		"its machine is leaving":       {wanted: 2, copies: 2, leaving: true, want: true},
+		"another server is to leave":   {wanted: 1, copies: 2, want: true},
+		"it is not in the way":         {wanted: 2, copies: 2},
+		"its machine is healthy":       {wanted: 2, copies: 2, leaving: true, healthy: true},
+		"it has not been replaced yet": {wanted: 3, copies: 2, leaving: true},
+		"it has the only copy":         {wanted: 2, copies: 1, leaving: true},
+	} {
+		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
+		f := fleet{
+			connected: []Machine{{Name: "a"}, {Name: "b"}, {Name: "c", Degraded: !test.healthy}},
+			load:      m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, ring: true,
+		}
+		h := Holdings{Manifest: members.Found(test.copies), Registered: servers[:2]}
+
+		machine, found := spared(m, f, census{registered: 2, active: 2}, h)
+		if found != test.want || (machine.Name == "c") != test.want {
+			t.Errorf("%s: got %q and %t, want %t", name, machine.Name, found, test.want)
+		}
+	}
+}
