@@ -217,3 +217,22 @@ func TestMergeRefusesAndWarns(t *testing.T) {
 		}
 	}
 }
+
+// The names of files give a ring only if all show their servers. With a wrong ring, outdated copies of rows would take precedence.
+func TestSavedLayout(t *testing.T) {
+	first, second := Part{server: srvA.Identity}, Part{server: srvB.Identity}
+	for _, test := range []struct {
+		typ    string
+		parts  []Part
+		owners int
+	}{
+		{"recommender", []Part{first, second}, 2},
+		{"recommender", []Part{first, renamed(second)}, 0},
+		{"classifier", []Part{first, second}, 0},
+		{"stat", []Part{first, second}, 0},
+	} {
+		if got := savedLayout(Cluster{Type: test.typ}, test.parts); len(got.Tokens) != test.owners {
+			t.Errorf("%s from %v and %v: the owners are %v", test.typ, test.parts[0].server, test.parts[1].server, got.Tokens)
+		}
+	}
+}
