@@ -1,8 +1,12 @@
 package rpc
 
 import (
+	"errors"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/role"
 )
 
 // outcomes receives the errors of calls.
@@ -40,6 +44,39 @@ func TestCancel(t *testing.T) {
 	}
 	if dropped := s.Threads().Disconnected; dropped != 2 {
 		t.Errorf("%d calls ended early", dropped)
+	}
+}
+
+// A server that knows the roles of its methods cancels a query, but executes an update.
+func TestUpdateIsNotCanceled(t *testing.T) {
+	s := NewServer(Options{Threads: 1, Access: &access.Policy{Role: func(method string) role.Role { return methodRoles[method] }}})
+	s.Handle("classify", busy)
+	s.Handle("train", busy)
+	addr := serve(t, s)
+	calls, cancellations := NewPool(PoolOptions{Client: ClientOptions{Relay: true}}), NewPool(PoolOptions{})
+	defer calls.Close()
+	defer cancellations.Close()
+
+	c, err := calls.Client(addr, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	query, update := make(outcomes, 1), make(outcomes, 1)
+	err = errors.Join(
+		c.Start(new(Call), query, 0, "classify", milliseconds(600_000), time.Time{}, nil),
+		c.Start(new(Call), update, 0, "train", milliseconds(1), time.Time{}, nil),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the query", func() bool { return s.Stats().InFlight == 1 })
+
+	calls.Cancel(cancellations, func(ResponseHandler, int) bool { return true })
+	if <-query == nil {
+		t.Error("the query was not canceled")
+	}
+	if err := <-update; err != nil {
+		t.Errorf("the update: %v", err)
 	}
 }
 
