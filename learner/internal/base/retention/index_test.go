@@ -172,6 +172,21 @@ func TestMatureIDsAreKeptForADay(t *testing.T) {
 	}
 }
 
+// A full table does not keep silent ids for a day, because it would refuse all new ones meanwhile.
+func TestFullTableReplacesMatureIDs(t *testing.T) {
+	const limit = 20
+	c := newCounts(limit)
+	for i := range limit {
+		c.turns(mature, i, i+1)
+	}
+	c.turns(usual, limit-1, limit) // so that all other ids are silent
+
+	c.add(limit)
+	if c.having(1, limit, limit+1) != 1 || c.Len() != limit {
+		t.Errorf("the new id is missing from a table of %d, with the losses %+v", c.Len(), c.Losses())
+	}
+}
+
 func unpack(t *testing.T, into, from engine.Part) {
 	t.Helper()
 	r := mpack.NewReader(from.Pack(nil))
