@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -12,6 +13,10 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 func TestOutagePause(t *testing.T) {
@@ -77,4 +82,56 @@ func TestRetriesSlowDown(t *testing.T) {
 			t.Errorf("the last call has waited %v after the first answer", took)
 		}
 	})
+}
+
+// A watch starts again rarely during a long outage, and at its usual rate as soon as a call is answered.
+func TestWatchesSlowDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var attempts atomic.Int64
+		c := unavailableClient(t, func() { attempts.Add(1) })
+		perMinute := func() int64 {
+			attempts.Store(0)
+			time.Sleep(time.Minute)
+			return attempts.Load()
+		}
+
+		c.endpoints.outage.failed()
+		time.Sleep(time.Minute)
+		c.endpoints.outage.failed()
+		c.Watch(t.Context(), "/a")
+		if n := perMinute(); n < 5 || n > 15 {
+			t.Errorf("during a long outage, a watch makes %d attempts a minute", n)
+		}
+
+		c.endpoints.outage.end()
+		if n := perMinute(); n < 29 {
+			t.Errorf("after the outage, a watch makes %d attempts a minute", n)
+		}
+	})
+}
+
+// unavailableClient returns a client without a session or a connection. It calls attempt for each stream, which then fails.
+func unavailableClient(t *testing.T, attempt func()) *Client {
+	refuse := func(context.Context, *grpc.StreamDesc, *grpc.ClientConn, string, grpc.Streamer, ...grpc.CallOption) (grpc.ClientStream, error) {
+		attempt()
+		return nil, status.Error(codes.Unavailable, "no member answers")
+	}
+	noNetwork := func(context.Context, string) (net.Conn, error) { return nil, net.ErrClosed }
+
+	e := &endpoints{logger: zap.NewNop(), options: []grpc.DialOption{grpc.WithChainStreamInterceptor(refuse), grpc.WithContextDialer(noNetwork)}}
+	e.outage.sessionTimeout = 10 * time.Second
+	ep, err := e.endpoint("127.0.0.1:1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	e.current = ep
+	e.inUse = t.Context()
+
+	c := &Client{endpoints: e, ctx: t.Context()}
+	c.restart.Store(new(make(chan struct{})))
+	t.Cleanup(func() {
+		c.wg.Wait()
+		ep.client.Close()
+	})
+	return c
 }
