@@ -1,11 +1,14 @@
 package history
 
 import (
+	"log/slog"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
 
 func TestOnlyTheNewVersionIsSpreading(t *testing.T) {
@@ -32,5 +35,38 @@ func TestWorkerRestsWhileOtherModelsChange(t *testing.T) {
 			t.Errorf("with version %d, begin is %v", step.last, got)
 		}
 		w.busy.Store(false)
+	}
+}
+
+// After a restore, all models are due at once. The steps that give each its lineage and its first version wait for their turn.
+func TestRegularStepsTakeTurns(t *testing.T) {
+	for step, untraced := range map[string]bool{"lineage": true, "first version": false} {
+		synctest.Test(t, func(t *testing.T) {
+			service := coordtest.NewFake()
+			c := service.Open()
+			defer c.Close()
+
+			a := &Agent{Machine: "a", Store: versions.Store(t.TempDir()), Log: slog.New(slog.DiscardHandler)}
+			m := Model{connected: []wanted.Machine{{Name: "a"}}, Model: wanted.Model{
+				Servers: 1, Machines: map[string]int{"a": 1},
+				Versions: wanted.Versions{ID: "history", Policy: versions.Default},
+				Lineage:  versions.Lineage{{Cause: versions.Restore, Model: "model"}},
+			}}
+			var w worker
+			w.untraced.Store(untraced)
+
+			a.turns.held.Lock() // by the step of another model
+			go a.work(t.Context(), c, &w, m)
+			synctest.Wait()
+			if n := service.Calls(); n > 0 {
+				t.Errorf("%s: %d calls of the coordination service precede the turn", step, n)
+			}
+
+			a.turns.held.Unlock()
+			synctest.Wait()
+			if service.Calls() == 0 {
+				t.Errorf("%s: the step does not follow", step)
+			}
+		})
 	}
 }
