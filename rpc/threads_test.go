@@ -137,9 +137,11 @@ func TestLongCalls(t *testing.T) {
 	s.Handle("busy", busy)
 	s.Handle("echo", echo)
 	addr := serve(t, s)
+	most := max(1, runtime.GOMAXPROCS(0)/2) // long calls that may run together
+
 	var all sync.WaitGroup
 	var ended atomic.Int32
-	for range 6 {
+	for range most + 5 {
 		all.Go(func() {
 			c, err := Dial(t.Context(), addr, time.Minute)
 			if err != nil {
@@ -160,7 +162,7 @@ func TestLongCalls(t *testing.T) {
 	}
 	defer c.Close()
 	for ended.Load() == 0 {
-		if n, most := s.Threads().Long, max(1, runtime.GOMAXPROCS(0)/2); n > most {
+		if n := s.Threads().Long; n > most {
 			t.Fatalf("%d long calls run, at most %d should", n, most)
 		}
 		if _, err := c.Call(t.Context(), "echo", []byte{0x90}); err != nil {
