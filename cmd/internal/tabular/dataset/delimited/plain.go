@@ -90,10 +90,16 @@ func isClean(field string) bool {
 // isPlain reports whether a line is certainly a plain row.
 func (t *Table) isPlain(line string) bool {
 	separator := rune(t.separator)
-	if separator == ' ' || separator >= utf8.RuneSelf || t.quotes && strings.Contains(line, `"`) || rowdata.IsComment(line) ||
-		strings.Count(line, string(separator)) != t.width-1 {
+	countable := separator != ' ' && separator < utf8.RuneSelf // several blanks can be one separator
+	if !countable || rowdata.IsComment(line) {
 		return false
 	}
+
+	mayQuoteSeparators := t.quotes && strings.Contains(line, `"`)
+	if mayQuoteSeparators || strings.Count(line, string(separator)) != t.width-1 {
+		return false
+	}
+
 	if first, _, _ := strings.Cut(line, string(separator)); t.named && first == t.header[0] {
 		return false
 	}

@@ -21,7 +21,10 @@ func guessSeparator(r records, start []byte) byte {
 			}
 		}
 		share := float64(same) / float64(max(len(all), 1))
-		if share > top+0.1 && (r.separator != ' ' || top < 0.5 && share > 0.8) { // texts have blanks, too
+
+		// Texts have blanks, too. So these only count if they fit well, and no other separator does.
+		credible := r.separator != ' ' || (top < 0.5 && share > 0.8)
+		if credible && share > top+0.1 {
 			best, top = r.separator, share
 		}
 	}

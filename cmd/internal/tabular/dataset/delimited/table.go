@@ -190,7 +190,7 @@ func (t *Table) Read() (rowdata.Row, error) {
 		switch {
 		case err != nil:
 			return rowdata.Row{}, err
-		case rowdata.IsComment(x.Text) && (len(x.Fields) != t.width || t.width > 2 && rowdata.CountFilled(x.Fields) == 1):
+		case t.isComment(x):
 			t.notes.Add(rowdata.Comment, x.Line, x.Text)
 		case x.Broken != nil && t.lenient:
 			t.notes.Add(rowdata.Malformed, x.Line, x.Text)
@@ -270,4 +270,13 @@ func (t *Table) row(x rowdata.Record) rowdata.Row {
 		row.Fields, t.spare = nil, x.Fields
 	}
 	return row
+}
+
+// isComment reports whether a record is a comment. A value may begin like one, so the record must also not look like a row.
+func (t *Table) isComment(x rowdata.Record) bool {
+	if !rowdata.IsComment(x.Text) {
+		return false
+	}
+	padded := t.width > 2 && rowdata.CountFilled(x.Fields) == 1 // a spreadsheet fills each line with separators
+	return len(x.Fields) != t.width || padded
 }

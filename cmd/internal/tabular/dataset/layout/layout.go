@@ -143,9 +143,15 @@ func describesLogger(all []rowdata.Record, h Hints) bool {
 
 // namesGroups reports whether the row first names groups of columns, and the row second the columns themselves.
 func namesGroups(first, second []string, rows []rowdata.Record, known []string) bool {
+	if len(first) != len(second) || slices.Equal(first, second) || !areUnits(second, rows) {
+		return false
+	}
+
+	// The name of a group stands above each of its columns, whose own names differ.
 	repeats := func(fields []string) bool { return len(slices.Compact(slices.Clone(fields))) < len(fields) }
-	return len(first) == len(second) && !slices.Equal(first, second) && areUnits(second, rows) &&
-		(repeats(first) && !repeats(second) || hasKnownName(second, rows, known) && !hasKnownName(first, rows, known))
+	onlyFirstRepeats := repeats(first) && !repeats(second)
+	onlySecondIsKnown := hasKnownName(second, rows, known) && !hasKnownName(first, rows, known)
+	return onlyFirstRepeats || onlySecondIsKnown
 }
 
 // isHeaderBelow reports whether the header is certainly a later record than the first. The candidate is the first record
@@ -249,7 +255,11 @@ func isHeader(fields []string, rows []rowdata.Record, h Hints) bool {
 			evidence = evidence || p.numeric() || p.repeats()
 		}
 	}
-	return evidence && positions != 1 || positions == len(fields) && positions > 2
+
+	// pandas names unnamed columns 0, 1, 2 and so on. But a row can have one such number by chance, or be "0,1".
+	allPositions := positions == len(fields) && positions > 2
+	hasStrayNumber := positions == 1
+	return allPositions || (evidence && !hasStrayNumber)
 }
 
 // firstOf returns the field of the first row in a column.
@@ -326,9 +336,16 @@ func isNumber(field string) bool {
 	if _, err := strconv.ParseFloat(field, 64); err == nil {
 		return strings.ContainsAny(field, "0123456789")
 	}
-	_, unit, amount := cell.Amount(field)
-	_, time := cell.ParseTime([]byte(field))
-	return amount && (unit == "" || !isLetter(field[len(field)-len(unit)]) || strings.Contains(field, " ")) || time
+	if _, isTime := cell.ParseTime([]byte(field)); isTime {
+		return true
+	}
+
+	_, unit, isAmount := cell.Amount(field)
+	if !isAmount {
+		return false
+	}
+	lettersFollow := unit != "" && isLetter(field[len(field)-len(unit)])
+	return !lettersFollow || strings.Contains(field, " ") // "5 kg" is an amount, but "5d" may be a name
 }
 
 // isLetter reports whether a byte is a letter of ASCII.

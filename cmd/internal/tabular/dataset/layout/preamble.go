@@ -34,7 +34,13 @@ func UsualWidth(all []rowdata.Record) (width int) {
 	counts := map[int]int{}
 	for _, x := range all {
 		n := len(x.Fields)
-		if counts[n]++; n > 0 && (width == 0 || counts[n] > counts[width] || counts[n] == counts[width] && n > width) {
+		if n == 0 {
+			continue
+		}
+
+		counts[n]++
+		winsTie := counts[n] == counts[width] && n > width
+		if counts[n] > counts[width] || winsTie {
 			width = n
 		}
 	}

@@ -110,7 +110,9 @@ func (l *Lines) peek(some int) ([]byte, error) {
 			return start, nil
 		}
 
-		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
+		hasJSONLine := breaks > 0 && start[0] == '{' // which shows the format by itself
+		enough := breaks >= some || hasJSONLine
+		if enough && end.IsZero() {
 			end = time.Now().Add(samplePause)
 		}
 		if len(start) == SampleSize || !end.IsZero() && l.input.pipe != nil && !l.arrives(end) {
