@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // threeRuns returns a journal whose segments begin with the records 1, 3 and 5. Each has two records.
@@ -66,7 +68,7 @@ func TestSegmentsThatDoNotFit(t *testing.T) {
 // Only a restart of the machine explains a wrong checksum in a record that was not synced.
 func TestWrongChecksumWithoutRestart(t *testing.T) {
 	if currentBoot() == 0 {
-		t.Skip("needs the boot id of Linux")
+		need.Missing(t, "needs the boot id of Linux")
 	}
 
 	dir := t.TempDir()
