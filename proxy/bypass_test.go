@@ -151,7 +151,7 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 	})
 }
 
-// An owner that may lack an update is told so, unless it has rejected that update itself.
+// The proxy reports a missed update to its owner, unless that owner has rejected the update's arguments.
 func TestOwnerFailsAnUpdate(t *testing.T) {
 	for name, test := range map[string]struct {
 		failure           string
