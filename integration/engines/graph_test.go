@@ -285,7 +285,13 @@ func TestGraphCluster(t *testing.T) {
 	g, join := startSociety(t, service.Location, 3)
 	proxy := society{g.Proxy.Dial(t), g.Name}
 	c := found(t, proxy, society{g.Proxy.Dial(t), g.Name}, society{g.Proxy.Dial(t), g.Name}, society{g.Proxy.Dial(t), g.Name})
+
+	// In edition 1, a path survives the removal of its edges. The edge that is removed below therefore has a parallel one.
+	parallel := c.edges[0]
+	parallel.id, _ = proxy.do(t, "create_edge", parallel.from, parallel.edge).(int64)
+	c.edges = append(c.edges, parallel)
 	c.there(t, proxy)
+
 	if _, err := proxy.try(t, "update_index"); err == nil || !strings.Contains(err.Error(), "manual mix is available only in standalone mode.") {
 		t.Errorf("update_index: %v", err)
 	}
@@ -332,9 +338,8 @@ func TestGraphCluster(t *testing.T) {
 	for i := 1; i <= karateMembers; i++ {
 		proxy.do(t, "update_node", c.ids[i], member(i))
 	}
-	last := c.edges[len(c.edges)-1]
 	c.edges = c.edges[:len(c.edges)-1]
-	proxy.do(t, "remove_edge", last.from, last.id)
+	proxy.do(t, "remove_edge", parallel.from, parallel.id)
 	lonely, _ := proxy.do(t, "create_node").(string)
 	proxy.do(t, "update_node", lonely, member(35))
 	proxy.do(t, "remove_node", lonely)
