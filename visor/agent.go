@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -73,6 +74,7 @@ func New(o Options) *Agent {
 		calls:   make(chan func()),
 		ended:   make(chan struct{}),
 	}
+	a.plan.pace = newPace(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
 	a.watch, a.unwatch = context.WithCancel(context.Background())
 	a.server = a.newServer()

@@ -114,6 +114,7 @@ type plan struct {
 	ports    ports
 	grace    time.Duration // between the request to stop and SIGKILL
 	backoff  backoff
+	pace     pace
 	held     bool     // no child is started again
 	children []*child // in the order of their start
 }
@@ -284,12 +285,19 @@ func (p *plan) cleaned(c *child, now time.Time) []action {
 	}
 }
 
+// awaitsRestart reports whether only time must pass before a child is restarted.
+func (p *plan) awaitsRestart(c *child) bool {
+	scheduled := c.State == Backoff && !c.Due.IsZero()
+	return scheduled && !p.held && !c.Cleaning
+}
+
 // tick returns the actions that are due.
 func (p *plan) tick(now time.Time) []action {
 	var actions []action
 	for _, c := range p.children {
 		switch {
-		case c.State == Backoff && !p.held && !c.Cleaning && !c.Due.IsZero() && !now.Before(c.Due):
+		case p.awaitsRestart(c) && !now.Before(p.pace.earliest(c.Due)):
+			p.pace.restarted(now)
 			c.Restarts++
 			c.Due = time.Time{}
 			actions = append(actions, action{spawn, c})
@@ -307,8 +315,8 @@ func (p *plan) next() time.Time {
 	for _, c := range p.children {
 		at := time.Time{}
 		switch {
-		case c.State == Backoff && !p.held && !c.Cleaning:
-			at = c.Due
+		case p.awaitsRestart(c):
+			at = p.pace.earliest(c.Due)
 		case c.State == Stopping && c.PID != 0:
 			at = c.Deadline
 		}
