@@ -3,14 +3,10 @@ package daemon
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
-	"net"
 	"runtime"
-	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/errno"
 )
 
 // LevelFatal is the level of errors that end a process.
@@ -43,38 +39,3 @@ func Fatal(log *slog.Logger, message string, err error) *ExitError {
 // Threads returns how many calls a server or gateway of "jubatus serve" or "jubatus up" executes at a time: one for each
 // processor that this process may use. There are at least two, so that a call that waits for the disk delays no other.
 func Threads() int { return max(2, runtime.GOMAXPROCS(0)) }
-
-// Addresses to listen on: all of IPv4, and all of both versions.
-const AllIPv4, All = "0.0.0.0", "::"
-
-// Listen opens a port. The text of its error is for the log, where scripts look
-// for it.
-func Listen(bind string, port int) (net.Listener, error) {
-	network := "tcp" // with which a host name gets an IPv4 address if it has one
-	if bind == "" || bind == AllIPv4 {
-		network = "tcp4"
-	} else if bind == All {
-		bind = "" // which also works if the system has no IPv6
-	}
-	addr, err := net.ResolveTCPAddr(network, net.JoinHostPort(bind, fmt.Sprint(port)))
-	if err != nil {
-		return nil, &listenError{"failed to resolve host name", err}
-	}
-	l, err := net.ListenTCP(network, addr)
-	if err != nil {
-		reason := "bind failed: " + errno.Text(err)
-		if errors.Is(err, syscall.EADDRINUSE) {
-			reason += fmt.Sprintf(" (any process using port %d?)", port)
-		}
-		return nil, &listenError{reason, err}
-	}
-	return l, nil
-}
-
-type listenError struct {
-	reason string
-	err    error
-}
-
-func (e *listenError) Error() string { return "server failed to start: " + e.reason }
-func (e *listenError) Unwrap() error { return e.err }

@@ -155,14 +155,11 @@ func (q *quick) checkLogConfig() error {
 
 // checkPort returns an error unless the server can listen.
 func (q *quick) checkPort() error {
-	l, err := daemon.Listen(q.bind, q.Port)
+	err := daemon.CheckPort(q.bind, q.Port)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("port %d is in use, perhaps by another server; --port chooses another one", q.Port)
 	}
-	if err != nil {
-		return err
-	}
-	return l.Close()
+	return err
 }
 
 // createHome makes the folder, and chooses the defaults that are in it.

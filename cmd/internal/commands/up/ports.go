@@ -94,13 +94,7 @@ func listedPort(m *coordination.Machine) int {
 	return m.Gateway()
 }
 
-func tryListen(bind string, port int) error {
-	l, err := daemon.Listen(bind, port)
-	if err != nil {
-		return errors.Unwrap(err)
-	}
-	return l.Close()
-}
+func tryListen(bind string, port int) error { return errors.Unwrap(daemon.CheckPort(bind, port)) }
 
 // sourceAddress returns the address from which this machine connects to another, or "". It sends no packet there.
 func sourceAddress(ctx context.Context, to string) string {
