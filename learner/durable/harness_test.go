@@ -8,8 +8,11 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -22,14 +25,23 @@ type notes struct{ text string }
 // unreplayable is the argument of push that succeeds when it is recorded, but fails when it is replayed.
 const unreplayable = "!"
 
+// fatal is the argument of push that succeeds when it is recorded, but panics when it is replayed.
+const fatal = "!!"
+
 func (n *notes) Handlers() map[string]engine.Handler {
-	return map[string]engine.Handler{"push": n.push, "clear": n.clear}
+	return map[string]engine.Handler{"push": n.push, "clear": n.clear, "sum": n.sum}
 }
+
+// sum is a method that only reads.
+func (*notes) sum(*engine.Call) error { return nil }
 
 func (n *notes) push(c *engine.Call) error {
 	more, err := c.Args.String()
-	if more == unreplayable {
+	switch more {
+	case unreplayable:
 		return errors.New("the call fails")
+	case fatal:
+		panic("the call panics")
 	}
 
 	c.Acquire()
@@ -160,5 +172,81 @@ func expectModel(t *testing.T, dir, want string, change ...func(*Options)) {
 	s := newServer(t, dir, change...)
 	if err := s.Restore(context.Background()); err != nil || s.notes.text != want {
 		t.Errorf("the restored model is %q, want %q: %v", s.notes.text, want, err)
+	}
+}
+
+// simulate runs a subtest in simulated time.
+func simulate(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
+}
+
+// pass lets simulated time pass, and waits until the store has done what is due.
+func pass(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// background calls do in a goroutine until it returns or blocks. The channel receives its result.
+func background(do func() error) <-chan error {
+	result := make(chan error, 1)
+	go func() { result <- do() }()
+	synctest.Wait()
+	return result
+}
+
+// openSupervised opens a store in a new directory of an agent, which is used on a best-effort basis.
+func openSupervised(t *testing.T, change ...func(*Options)) *server {
+	t.Helper()
+	s := newServer(t, newDir(t), change...)
+	succeed(t, s.Open(supervised.NewContext(t.Context(), supervised.State{Dir: s.Dir})))
+	return s
+}
+
+// The prefixes of the files in a state directory.
+const (
+	allFiles        = ""
+	journalFiles    = "journal-"
+	checkpointFiles = "checkpoint-"
+)
+
+// fill makes writes of the files with a prefix fail, until free is called or the test ends.
+func (s *server) fill(prefix string) (free func()) {
+	free = disktest.Fill(filepath.Join(s.Dir, prefix))
+	s.t.Cleanup(free)
+	return free
+}
+
+// beyondAnyDisk is the size of a model for which no machine has room.
+const beyondAnyDisk = 1 << 60
+
+// pretend changes what the store knows about its last checkpoint.
+func (s *server) pretend(change func(*checkpointed)) {
+	last := *s.last.Load()
+	change(&last)
+	s.last.Store(&last)
+}
+
+// load replaces the model, as the method load does.
+func (s *server) load(text string) error {
+	return s.Replace(s.t.Context(), 0, func() { s.notes.text = text })
+}
+
+// expectText checks the model in memory.
+func (s *server) expectText(want string) {
+	s.t.Helper()
+	s.Model.RLock()
+	defer s.Model.RUnlock()
+
+	if s.notes.text != want {
+		s.t.Errorf("the model is %q, want %q", s.notes.text, want)
+	}
+}
+
+// expectError checks the kind of an error, which may be nil.
+func expectError(t *testing.T, what string, got, want error) {
+	t.Helper()
+	if !errors.Is(got, want) {
+		t.Errorf("%s returns %v, want %v", what, got, want)
 	}
 }

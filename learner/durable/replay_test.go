@@ -18,15 +18,20 @@ func mixing(o *Options) {
 	o.Mixing = func(engine.Engine) Mixing { return Mixing{Send: func() {}, Put: put} }
 }
 
-// mix adds the result of a MIX that has the server's diff.
+// mix adds and commits the result of a MIX that has the server's diff.
 func (s *server) mix(result string) {
+	s.addResult(result)
+	succeed(s.t, s.Commit())
+}
+
+// addResult is like mix without the commit.
+func (s *server) addResult(result string) {
 	s.locked(func() {
 		before := *s.Shared
 		s.Shared.Name++
 		s.notes.text += result
 		s.Mixed([]byte(result), true, before)
 	})
-	succeed(s.t, s.Commit())
 }
 
 // checkpointNow writes a checkpoint without waiting for the end of a MIX.
