@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 
@@ -70,4 +71,23 @@ func FuzzReadRecord(f *testing.F) {
 			t.Errorf("%+v is read as %+v, %v", c, again, err)
 		}
 	})
+}
+
+// The form of the number of arguments shows whether a record's writer has recorded failures.
+func TestAuditedRecords(t *testing.T) {
+	present := appendHead(nil, &engine.Change{Method: "clear"})
+	many := engine.Change{Method: "train", N: 200, Args: make([]byte, 200)}
+	for name, test := range map[string]struct {
+		record []byte
+		n      int
+		want   bool
+	}{
+		"the present release": {present, 0, true},
+		"release e1f43a6":     {bytes.Replace(present, []byte{uint8Code}, nil, 1), 0, false},
+		"many arguments":      {append(appendHead(nil, &many), many.Args...), many.N, true},
+	} {
+		if c, audited, err := readRecord(test.record); err != nil || c.N != test.n || audited != test.want {
+			t.Errorf("%s: %d arguments; the record is audited: %t, with the error %v", name, c.N, audited, err)
+		}
+	}
 }
