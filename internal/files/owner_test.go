@@ -33,11 +33,13 @@ func TestOwner(t *testing.T) {
 	for _, path := range []string{"service/a/b/file", "tokens", "public/planted"} {
 		err = errors.Join(err, files.Replace(in(path), nil))
 	}
-	if err != nil {
+	log, appended := files.Append(in("service/log"), 0o600)
+	if err := errors.Join(err, appended, log.Close(), os.Chown(in("public"), user, user)); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]int{
 		"service/a": user, "service/a/b/file": user, "tokens": user, "copy": user, "copy/sub/file": user, "other": 0, "public/planted": 0,
+		"service/log": user, "public": 0,
 	} {
 		if got, _ := files.OwnerOf(in(path)); got != (files.Owner{UID: want, GID: want}) {
 			t.Errorf("%s belongs to %v", path, got)
