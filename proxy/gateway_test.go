@@ -1,10 +1,18 @@
 package proxy
 
 import (
+	"errors"
+	"log/slog"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/redact"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -50,4 +58,55 @@ func TestModelOf(t *testing.T) {
 			t.Errorf("%s with % x: got %v, want %v", test.method, test.params, got, test.want)
 		}
 	}
+}
+
+// The role query gets results without the values of learned rows.
+func TestQueryResultsAreRedacted(t *testing.T) {
+	table, _ := service.Lookup("recommender")
+	p := &Proxy{typ: table.Type, methods: methodsOf(table)}
+	for _, m := range methodsOf(nil) {
+		if got, want := p.redactor(m.Name, []byte("\x91\xa1c")) != nil, redact.Needed(m.Name); got != want {
+			t.Errorf("%s is redacted: %t, want %t", m.Name, got, want)
+		}
+	}
+}
+
+// A gateway forwards a call only to a model of the method's type, and only if its first argument is a name.
+func TestGatewayRefusesOtherCalls(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		s := newServer(t, "recommender")
+		s.serves("rows")
+		c := coordtest.NewFake().Open()
+		t.Cleanup(func() { c.Close() })
+		actives := coord.ActivesPath("recommender", "rows")
+		err := errors.Join(
+			coord.Prepare(t.Context(), c, "recommender", "rows"),
+			coord.CreateDirs(t.Context(), c, coord.ConfigPath("recommender", "rows"), actives, actives+"/"+s.id.String()))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		view := coord.NewView(c, slog.New(slog.DiscardHandler))
+		t.Cleanup(view.Close)
+		p := New(Options{View: view, Coordinator: c, Dial: nettest.Dialer(t)})
+		client := nettest.Client(t, start(t, p))
+		time.Sleep(time.Second) // until it has read its routes
+
+		for _, test := range []struct {
+			method string
+			args   []any
+			want   *outcome.Kind
+		}{
+			{"get_all_rows", []any{"rows"}, nil},
+			{"get_all_rows", []any{"recommender/rows"}, nil},
+			{"get_labels", []any{"rows"}, outcome.WrongType},
+			{"get_all_rows", []any{1}, outcome.BadArgument},
+			{"get_all_rows", []any{}, outcome.BadArgument},
+		} {
+			_, err := client.CallArgs(t.Context(), test.method, test.args...)
+			if !hasKind(err, test.want) {
+				t.Errorf("%s%v: got %v, want %v", test.method, test.args, err, test.want)
+			}
+		}
+	})
 }
