@@ -127,3 +127,56 @@ func TestRulesForLoopbackApplyToIPv6(t *testing.T) {
 		t.Errorf("::1 has the role %v, %v", got, err)
 	}
 }
+
+// A rule for 127.0.0.1 gives no role to other machines, and a rule for another network gives none to ::1.
+func TestRulesForLoopbackApplyToNoOtherAddress(t *testing.T) {
+	plain, err := ParseNetworks("127.0.0.0/8=read 10.0.0.0/16=node")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s := Settings{Certs: &cert.Folder{}, Plain: plain}
+	for from, want := range map[string]role.Role{"192.0.2.1": role.None, "fd00::1": role.None, "::1": role.Read} {
+		if got := s.plain(netip.MustParseAddr(from), netip.MustParseAddr("10.0.0.1")); got != want {
+			t.Errorf("%s has the role %s, want %s", from, got, want)
+		}
+	}
+}
+
+// After a rotation, the audit file has the next events, each with the error of its call.
+func TestAuditAfterARotation(t *testing.T) {
+	path := t.TempDir() + "/audit"
+	a, err := OpenAudit(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	rotated := a.file
+	if err := errors.Join(os.Rename(path, path+".1"), a.Reopen()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := rotated.Stat(); !errors.Is(err, os.ErrClosed) {
+		t.Errorf("the rotated file is not closed: %v", err)
+	}
+
+	p := &Policy{Settings: Settings{Audit: a}}
+	p.Record(peer, cert.Caller{}, "load", true, errors.New("the cause"))
+	if text, err := os.ReadFile(path); !strings.Contains(string(text), `"error":"the cause"`) {
+		t.Errorf("the file has %q: %v", text, err)
+	}
+}
+
+// The text of a refusal says what the caller lacks, and what would help.
+func TestTextOfARefusal(t *testing.T) {
+	for want, d := range map[string]Denied{
+		"clear needs the role admin; this connection has read":             {Have: role.Read},
+		"clear needs the role admin; this connection has no role: use TLS": {Hint: "use TLS"},
+		"clear: the token is valid only for the methods of a":              {Only: "a"},
+	} {
+		d.What = "clear"
+		d.Need = role.Admin
+		if got := d.Error(); got != Prefix+want {
+			t.Errorf("got %q, want %q", got, Prefix+want)
+		}
+	}
+}
