@@ -248,3 +248,32 @@ func TestNeededServerReturnsEarly(t *testing.T) {
 		}
 	}
 }
+
+// A registered server that has not reported yet may have a fault of its own, so no other one withdraws before it has.
+func TestNoWithdrawalBeforeAllReports(t *testing.T) {
+	if got := healthy("abcde").with("0hung 4silent").withdrawing(); got != "" {
+		t.Errorf("the servers %q withdraw", got)
+	}
+}
+
+// A withdrawn server is needed unless another one answers. Its own outdated registration does not count.
+func TestNeedsAnotherServer(t *testing.T) {
+	const alone = "0withdrawn 1inactive 2inactive"
+	stillActive := healthy("abc").with(alone)
+	stillActive.Active = []coord.Identity{stillActive.Reports[0].Server}
+	diskless := healthy("abc").with(alone)
+	diskless.Manifest = manifest.Manifest{}
+
+	for name, test := range map[string]struct {
+		facts Facts
+		want  bool
+	}{
+		"it is still listed as active":  {stillActive, true},
+		"no member has a disk":          {diskless, true},
+		"an active one does not report": {healthy("abc").with("0withdrawn 1inactive 2silent"), false},
+	} {
+		if got := test.facts.Needs(test.facts.Reports[0]); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
