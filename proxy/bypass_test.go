@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -21,7 +22,12 @@ const managedKey = "row"
 // setupManaged is like setup for three recommenders with a manifest, each on its own machine. The first two own managedKey.
 func setupManaged(t *testing.T) (*rpc.Client, []*server) {
 	t.Helper()
-	c := coordtest.NewFake().Open()
+	return setupManagedOn(t, coordtest.NewFake().Open())
+}
+
+// setupManagedOn is like setupManaged with a client of the coordination service, which it closes.
+func setupManagedOn(t *testing.T, c coord.Coordinator) (*rpc.Client, []*server) {
+	t.Helper()
 	t.Cleanup(func() { c.Close() })
 	p, client, servers, _ := setup(t, "recommender", 3, func(o *Options) {
 		o.Coordinator = c
@@ -127,6 +133,24 @@ func TestStrandedUpdateFails(t *testing.T) {
 	})
 }
 
+// The last machine acknowledges updates once the servers of the others are no longer active.
+func TestLastMachineAcknowledgesUpdates(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		c := coordtest.NewFake().Open()
+		client, servers := setupManagedOn(t, c)
+		for _, s := range servers[1:] {
+			s.kill()
+			if err := c.Delete(t.Context(), coord.ActivePath("recommender", "c", s.id)); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if _, err := client.CallArgs(t.Context(), "clear_row", "c", managedKey); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // However many updates an owner has missed, it gets one report, and only when it is healthy.
 func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
@@ -195,6 +219,19 @@ func TestReadStaysWithTheOwners(t *testing.T) {
 		_, err := client.CallArgs(t.Context(), "decode_row", "c", managedKey)
 		if n := servers[2].received("decode_row"); err == nil || n > 0 {
 			t.Errorf("the third server has received %d reads: %v", n, err)
+		}
+	})
+}
+
+// If another model has an owner's address, the owner has ended, and needs no report of missed updates.
+func TestReportToAnotherModel(t *testing.T) {
+	onRing(t, "one missed update", "recommender", 2, func(x *testRing) {
+		owner := x.backend(0)
+		owner.missed.Add(1)
+		x.fail(manifest.MissedMethod+"0", 1, outcome.Misrouted)
+
+		if err := x.p.reportMissed(x.Context(), owner); err != nil || owner.behind() {
+			x.Errorf("it is behind: %t: %v", owner.behind(), err)
 		}
 	})
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // keyOfOriginal returns a key that the original sends first to one server and then to another, which may be the same.
@@ -108,4 +110,32 @@ func TestUpdateNeedsBothCopies(t *testing.T) {
 			t.Error("an update with one copy is acknowledged")
 		}
 	})
+}
+
+// A call succeeds in spite of a failure only if it reads a key, one of its servers has answered, and the other could not.
+func TestFailuresTolerable(t *testing.T) {
+	read := &service.Method{Routing: service.Hashed, Lock: service.Analysis}
+	update := &service.Method{Routing: service.Hashed, Lock: service.Update}
+	broadcast := &service.Method{Routing: service.Broadcast, Lock: service.Analysis}
+	refusal := &rpc.RemoteError{Object: mpack.AppendRaw(nil, service.Leaving)}
+	rejection := &rpc.RemoteError{Object: mpack.AppendRaw(nil, "unknown id")}
+
+	for name, test := range map[string]struct {
+		method        *service.Method
+		first, second error
+		want          bool
+	}{
+		"a server is down":      {read, nil, rpc.ErrConnect, true},
+		"it hangs":              {read, nil, rpc.ErrTimeout, true},
+		"it is leaving":         {read, nil, refusal, true},
+		"it rejects the call":   {read, nil, rejection, false},
+		"both are down":         {read, rpc.ErrConnect, rpc.ErrConnect, false},
+		"an update":             {update, nil, rpc.ErrConnect, false},
+		"a read of all servers": {broadcast, nil, rpc.ErrConnect, false},
+	} {
+		c := &call{m: test.method, attempts: []attempt{{err: test.first}, {err: test.second}}, done: []int{0, 1}, failures: []error{test.second}}
+		if got := c.failuresTolerable(); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
 }
