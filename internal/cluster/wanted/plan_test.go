@@ -59,6 +59,7 @@ func TestPlannerDeletesAModelLast(t *testing.T) {
 		"that machine is stalled":         {machines: "aB", placed: "b", deleted: true},
 		"a server runs":                   {machines: "ab", running: "b"},
 		"it runs beside a stalled server": {machines: "aB", running: "ab"},
+		"only a stalled server runs":      {machines: "aB", placed: "b", running: "b", deleted: true},
 	} {
 		s := situation{model: Model{Deleted: true, Machines: placedOn(test.placed)}, members: "ab", active: test.running}
 		onSite(t, name, "a", s, func(x *site) {
@@ -110,6 +111,29 @@ func TestPlannerConfigures(t *testing.T) {
 			if got := x.model().Paused(); got != (test.running != "") {
 				x.Errorf("the model is paused: %t", got)
 			}
+		})
+	}
+}
+
+// A stalled agent cannot stop its server. The planner ends that one, once all others have ended, and stores the configuration.
+func TestPlannerEndsTheServerOfAStalledAgent(t *testing.T) {
+	for running, want := range map[string]struct {
+		config     string
+		registered int
+	}{
+		"b":  {"next", 0},
+		"ab": {storedConfig, 2},
+	} {
+		s := situation{model: Model{NextConfig: "next", Machines: placedOn("ab")}, members: "ab", active: running}
+		onSite(t, running, "a", s, func(x *site) {
+			x.plan("aB")
+
+			nodes, err := x.c.Children(x.Context(), coord.NodesPath("classifier", "m"))
+			x.must(err)
+			if got := x.config(); got != want.config || len(nodes) != want.registered {
+				x.Errorf("the configuration is %q, and the servers %q are registered; want %+v", got, nodes, want)
+			}
+			x.expectMembers("afterwards", "ab")
 		})
 	}
 }

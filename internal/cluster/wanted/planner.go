@@ -137,7 +137,7 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 	if m.Paused() {
-		if stopped, err := p.stopped(ctx, store, f); !stopped {
+		if stopped, err := p.stopped(ctx, store, m, f); !stopped {
 			return &m, err
 		}
 	}
@@ -207,9 +207,9 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	return &m, err
 }
 
-// stopped reports whether all servers of a cluster have ended, except those that a stalled agent cannot stop. These
-// withdraw once others have started.
-func (p *planner) stopped(ctx context.Context, store manifest.Store, f fleet) (bool, error) {
+// stopped reports whether no server of a paused model is registered any more. A stalled agent cannot stop its servers,
+// and an idle one does not notice the hung disk. Once all others have ended, stopped deletes their nodes, which ends them.
+func (p *planner) stopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
 	if err != nil || len(nodes) == 0 || len(stalled) == 0 {
@@ -217,10 +217,20 @@ func (p *planner) stopped(ctx context.Context, store manifest.Store, f fleet) (b
 	}
 
 	registered, err := store.Registered(ctx)
-	for _, m := range stalled {
-		registered = slices.DeleteFunc(registered, m.Runs)
+	hasWorkingAgent := func(s manifest.Server) bool {
+		return !slices.ContainsFunc(stalled, func(m Machine) bool { return m.Runs(s) })
 	}
-	return err == nil && len(registered) == 0, err
+	if err != nil || slices.ContainsFunc(registered, hasWorkingAgent) {
+		return false, err
+	}
+
+	err = p.ifUnchanged(ctx, store.Name, m, func() (err error) {
+		for _, s := range registered {
+			err = errors.Join(err, p.c.Delete(ctx, coord.NodePath(store.Type, store.Name, s.Identity)))
+		}
+		return err
+	})
+	return err == nil, err
 }
 
 // beginTrial lets a challenger receive updates, and notes the epochs of both models.
