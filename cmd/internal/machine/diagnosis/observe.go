@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/snapshot"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/visor"
 )
 
@@ -138,7 +139,7 @@ func list(ctx context.Context, c coord.Coordinator, record wanted.Record, name s
 
 // ask adds the answers of servers and agents to observations.
 func ask(ctx context.Context, network Network, all []Observation, machines []wanted.Machine) {
-	calls := newPacedCalls()
+	calls := wait.NewPacedCalls()
 	var mu sync.Mutex // guards the answers
 	call := func(o Observation, addrs []string) {
 		for _, addr := range addrs {

@@ -42,7 +42,7 @@ func Probe(ctx context.Context, c coord.Coordinator, network Caller) (p Probes) 
 		return p
 	}
 
-	calls := newPacedCalls()
+	calls := wait.NewPacedCalls()
 	var mu sync.Mutex // guards p.reports
 	for _, o := range clusters {
 		for _, s := range o.registered {

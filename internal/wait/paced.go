@@ -1,4 +1,4 @@
-package diagnosis
+package wait
 
 import (
 	"sync"
@@ -13,16 +13,17 @@ const (
 	slowCall = 250 * time.Millisecond
 )
 
-// pacedCalls makes calls to many processes concurrently, but begins them only as fast as they are answered.
-type pacedCalls struct {
+// PacedCalls makes calls to many processes concurrently, but begins them only as fast as they are answered.
+type PacedCalls struct {
 	slots   chan struct{}
 	running sync.WaitGroup
 }
 
-func newPacedCalls() *pacedCalls { return &pacedCalls{slots: make(chan struct{}, concurrentCalls)} }
+// NewPacedCalls returns a group without calls.
+func NewPacedCalls() *PacedCalls { return &PacedCalls{slots: make(chan struct{}, concurrentCalls)} }
 
 // Go runs call in a goroutine once it has a slot, and does not wait for that. The call must set its own timeout.
-func (p *pacedCalls) Go(call func()) {
+func (p *PacedCalls) Go(call func()) {
 	p.running.Go(func() {
 		p.slots <- struct{}{}
 		release := func() { <-p.slots }
@@ -36,4 +37,4 @@ func (p *pacedCalls) Go(call func()) {
 }
 
 // Wait returns when all calls have ended.
-func (p *pacedCalls) Wait() { p.running.Wait() }
+func (p *PacedCalls) Wait() { p.running.Wait() }
