@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -72,8 +73,9 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 	if t.Agent != "" && !slices.Contains(agents, t.Agent) {
 		agents = append(slices.Clip(agents), t.Agent)
 	}
+
 	var mu sync.Mutex
-	var asking sync.WaitGroup
+	asking := wait.NewPacedCalls()
 	found := map[coord.Identity]finding{}
 	ask := func(id coord.Identity) {
 		mu.Lock()
@@ -93,13 +95,16 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 			ask(id)
 		}
 	}
+
+	var askingAgents sync.WaitGroup
 	for _, addr := range agents {
-		asking.Go(func() {
+		askingAgents.Go(func() {
 			for _, id := range askAgent(ctx, pool, addr) {
 				ask(id)
 			}
 		})
 	}
+	askingAgents.Wait() // first, because they add calls
 	asking.Wait()
 
 	routes, unready := decide(t.known.Models, found, t.Pairs.Names())

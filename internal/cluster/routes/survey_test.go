@@ -1,13 +1,20 @@
 package routes
 
 import (
+	"context"
+	"net"
 	"reflect"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 func TestDecide(t *testing.T) {
@@ -44,5 +51,35 @@ func TestSurveyPause(t *testing.T) {
 		if got := surveyPause([]model{{Servers: make([]coord.Identity, servers)}}); got != want {
 			t.Errorf("%d servers: %v, want %v", servers, got, want)
 		}
+	}
+}
+
+// Hundreds of TLS handshakes at once would all exceed the time limit, so that a survey learns nothing.
+func TestSurveyOfManyServers(t *testing.T) {
+	for _, servers := range []int{1, 30, 300, 3000} {
+		synctest.Test(t, func(t *testing.T) {
+			var dialing atomic.Int64
+			refuse := func(ctx context.Context, _ string) (net.Conn, error) {
+				dialing.Add(1)
+				defer dialing.Add(-1)
+				time.Sleep(time.Millisecond) // meanwhile, the other calls begin
+
+				wait.Sleep(ctx, time.Duration(dialing.Load())*3*time.Millisecond) // a client dials three times
+				return nil, syscall.ECONNREFUSED
+			}
+			pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Dial: refuse}})
+			defer pool.Close()
+
+			m := model{Cluster: activity.Cluster{Type: "stat", Name: "m"}}
+			for port := range servers {
+				m.Servers = append(m.Servers, coord.Identity{Host: "127.0.0.1", Port: 1000 + port})
+			}
+			table := &Table{known: record{Models: []model{m}}}
+			table.survey(t.Context(), pool)
+
+			if silent, err := table.Nodes(t.Context(), coord.ActivesPath("stat", "m")); err != nil || len(silent) > 0 {
+				t.Errorf("%d of %d ended servers keep their routes: %v", len(silent), servers, err)
+			}
+		})
 	}
 }
