@@ -511,11 +511,4 @@ func (a *Agent) valid(c *child) bool {
 }
 
 // usable reports whether no process listens on a port.
-func usable(bind string, port int) bool {
-	l, err := daemon.Listen(bind, port)
-	if err != nil {
-		return false
-	}
-	l.Close()
-	return true
-}
+func usable(bind string, port int) bool { return daemon.CheckPort(bind, port) == nil }
