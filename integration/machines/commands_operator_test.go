@@ -70,7 +70,23 @@ func (o *operator) attempt(args ...string) (output string, err error) {
 
 func (o *operator) must(args ...string) (output string) {
 	o.Helper()
-	return o.next().Run(o.TB, "jubatus", args...)
+	out, err := o.attempt(args...)
+	if err != nil {
+		o.Fatalf("jubatus %s: %v\n%s%s", strings.Join(args, " "), err, out, o.diagnosis())
+	}
+	return out
+}
+
+// diagnosis returns what the cluster says of itself, and the last events on its healthy machines. A command that is
+// killed has not said what it waits for.
+func (o *operator) diagnosis() string {
+	list, _ := o.attempt("model", "list") // the output has the error
+	problems, _ := o.attempt("cluster", "check")
+	text := list + problems
+	for _, m := range o.healthy() {
+		text += m.IP + ":\n" + m.LastEvents(12)
+	}
+	return text
 }
 
 // awaitNotice waits until no model uses the victim. Idle servers notice a fault only when they are checked.

@@ -24,11 +24,20 @@ func (m *Machine) StartUp(t testing.TB, options ...string) *Program {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
-			log, _ := os.ReadFile(filepath.Join(m.Home(), "log"))
-			t.Logf("%s:\n%s", m.IP, log[max(0, len(log)-6000):])
+			t.Logf("%s:\n%s", m.IP, m.LastEvents(30))
 		}
 	})
 	return m.Start(t, "jubatus", slices.Concat([]string{"up"}, upOptions, options)...)
+}
+
+// LastEvents returns the last n lines in the log of "jubatus up". It leaves out etcd's warnings, with which a member
+// whose disk is slow fills that log.
+func (m *Machine) LastEvents(n int) string {
+	log, _ := os.ReadFile(filepath.Join(m.Home(), "log")) // there is none if the program has not started
+	lines := slices.DeleteFunc(slices.Collect(strings.Lines(string(log))), func(line string) bool {
+		return strings.Contains(line, " WARN ") && strings.Contains(line, "] etcd: ")
+	})
+	return strings.Join(lines[max(0, len(lines)-n):], "")
 }
 
 // Up runs "jubatus up" on a machine, and returns the options for the next one.
