@@ -253,6 +253,19 @@ func (m *operated) compare(machine *harness.Machine) (incomplete string) {
 	return incomplete
 }
 
+// share makes a MIX. A gateway asks any server, so verify can succeed while only one has an update, and a fault would then hide it.
+func (m *operated) share() {
+	m.Helper()
+	all := m.list()
+	own := all[slices.IndexFunc(all, func(l listed) bool { return l.Name == m.Type })]
+
+	server := rpc.NewClient(own.Servers[0], rpc.ClientOptions{Timeout: harness.Timeout})
+	defer server.Close()
+	if _, err := server.CallArgs(m.Context(), "do_mix"); err != nil {
+		m.Fatalf("%s: do_mix: %v", m.Type, err)
+	}
+}
+
 func (m *operated) hasUnshared() bool { return slices.Contains(m.updates, unshared) }
 
 // settle demands the updates of the repaired machine.

@@ -101,6 +101,9 @@ func (o *operator) play(round commandRound, fault machineFault) {
 	o.note("the round %q with %s", round.name, fault.name)
 	o.awaitRepair()
 	o.runAll(round.before)
+	for _, m := range o.models {
+		m.share()
+	}
 
 	// The first machine by name plans changes and keeps versions. etcd's leader is spared, so that no other session ends.
 	o.victim, o.fault = o.besides(o.leader())[0], fault
