@@ -59,16 +59,18 @@ type front struct {
 	certs   *cert.Folder
 	opened  atomic.Bool
 	writers writers
+	stall   *stall
 	grpc    *grpc.Server
 	own     *grpc.Server // for the process that started this one
 	http    *http.Server
 	port    net.Listener
+	cancel  context.CancelFunc // ends the goroutines that do not use the port
 	wg      sync.WaitGroup
 	adding  sync.Mutex // held while a member is added
 }
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Folder) *front {
-	f := &front{server: server, upkeep: u, launch: l, certs: certs}
+	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStall()}
 	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(pings),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
 	f.own = ownServer(server)
@@ -92,11 +94,16 @@ func (f *front) serve(l net.Listener) {
 	f.wg.Go(func() { _ = f.http.Serve(web) })
 	f.wg.Go(func() { _ = f.grpc.Serve(api) })
 	f.wg.Go(func() { _ = m.Serve() })
+
+	ctx, cancel := context.WithCancel(context.Background())
+	f.cancel = cancel
+	f.wg.Go(func() { f.stall.run(ctx, string(f.launch.Folder)) })
 }
 
 // stop closes all connections. A graceful stop would wait for the end of all
 // watches.
 func (f *front) stop() {
+	f.cancel()
 	f.port.Close()
 	f.own.Stop()
 	f.grpc.Stop()
@@ -181,11 +188,14 @@ func (f *front) authorize(ctx context.Context, method string, req any) error {
 	return status.Errorf(codes.PermissionDenied, "%s accepts %s only from its own machine", f.launch.Slot, what)
 }
 
-// ready returns an error while there is no leader. etcd's own ReadyNotify can be
-// seconds later.
+// ready returns an error while there is no leader, or while clients are better off at the leader. etcd's own
+// ReadyNotify can be seconds later.
 func (f *front) ready() error {
-	if f.server.Leader() == 0 {
+	switch leader := f.server.Leader(); {
+	case leader == 0:
 		return status.Error(codes.Unavailable, "the member has found no majority yet")
+	case leader != f.server.MemberID() && f.stall.hangs():
+		return status.Error(codes.Unavailable, "writes to the member's disk hang")
 	}
 	return nil
 }
@@ -245,7 +255,9 @@ func (f *front) ensemble(ctx context.Context) Ensemble {
 	var resp *pb.RangeResponse
 	err := f.ready()
 	if err == nil {
-		resp, err = f.server.Range(ctx, all)
+		if resp, err = f.server.Range(ctx, all); err != nil {
+			f.stall.suspect()
+		}
 	}
 	if e.Serves = err == nil; !e.Serves {
 		all.Serializable = true

@@ -81,6 +81,21 @@ func TestCommandsDuringFaults(t *testing.T) {
 	})
 }
 
+// An idle process makes no request by which it could notice that its member of etcd no longer applies changes.
+func TestAgentsLeaveAMemberWhoseDiskHangs(t *testing.T) {
+	need.System(t)
+	onEmptyDegradable(t, []string{"--plain=" + harness.OutsideIP + "/32=admin"}, func(d *degradable) {
+		d.awaitHealth()
+		victim := d.besides(d.leader())[0]
+		for _, m := range d.machines {
+			d.useMember(m, victim)
+		}
+
+		defer d.hangDisk(victim)()
+		d.besides(victim)[0].Run(t, "jubatus", "model", "create", "first", "--type", "classifier", "--servers", "3")
+	})
+}
+
 // Every round meets every fault. A cluster runs all rounds, each with the next fault.
 func TestTortureCommands(t *testing.T) {
 	need.Torture(t)

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,7 +14,9 @@ import (
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/rpc"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // degradable is a cluster of three machines, each with one server of each model.
@@ -215,6 +218,19 @@ func (d *degradable) leader() (leader *harness.Machine) {
 		return leader != nil
 	})
 	return leader
+}
+
+// useMember makes the agent and the gateway of a machine use the member of etcd on the same or another one.
+func (d *degradable) useMember(m, host *harness.Machine) {
+	d.Helper()
+	defer d.dropPackets(m, "OUTPUT ! -d "+host.IP+" -p tcp --dport 2379")()
+
+	gateway := rpc.NewClient(m.IP+":9197", rpc.ClientOptions{Timeout: harness.Timeout})
+	defer gateway.Close()
+	poll.Until(d.TB, m.IP+" uses the member on "+host.IP, func() bool {
+		status, _ := gateway.CallArgs(d.Context(), "get_proxy_status", "")
+		return bytes.Contains(status, mpack.AppendRaw(mpack.AppendRaw(nil, "connected_zookeeper"), host.IP+":2379"))
+	})
 }
 
 func (d *degradable) powerOff(m *harness.Machine) (repair func()) {

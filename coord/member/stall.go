@@ -1,0 +1,54 @@
+package member
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// A follower whose disk hangs applies no changes, but it still passes the renewals of leases on to the leader. An idle
+// client would keep its session there, and its watches would never fire. So such a member refuses its clients, which
+// then use another one.
+
+// hungProbe is how long a probe of the disk may take.
+const hungProbe = 3 * time.Second
+
+// stall finds out whether a member's disk hangs. A read that fails does not show that, because reads also fail on all
+// members of a busy ensemble.
+type stall struct {
+	suspected chan struct{}
+	began     atomic.Pointer[time.Time] // of the probe in progress, or nil
+}
+
+func newStall() *stall { return &stall{suspected: make(chan struct{}, 1)} }
+
+// suspect asks for a probe.
+func (s *stall) suspect() {
+	select {
+	case s.suspected <- struct{}{}:
+	default:
+	}
+}
+
+// run probes a directory whenever the disk is suspected, until ctx is done.
+func (s *stall) run(ctx context.Context, dir string) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.suspected:
+		}
+
+		s.began.Store(new(time.Now()))
+		_ = files.Probe(dir) // only its duration matters
+		s.began.Store(nil)
+	}
+}
+
+// hangs reports whether a probe is overdue.
+func (s *stall) hangs() bool {
+	began := s.began.Load()
+	return began != nil && time.Since(*began) >= hungProbe
+}

@@ -1,0 +1,34 @@
+package member
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
+)
+
+func TestStallLastsWhileAProbeIsOverdue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, dir := newStall(), t.TempDir()
+		go s.run(t.Context(), dir)
+		after := func(d time.Duration, when string, want bool) {
+			t.Helper()
+			time.Sleep(d)
+			if got := s.hangs(); got != want {
+				t.Errorf("%s: hangs is %t", when, got)
+			}
+		}
+
+		s.suspect()
+		after(2*hungProbe, "with a healthy disk", false)
+
+		resume := disktest.Hang(dir)
+		s.suspect()
+		after(hungProbe/2, "with a slow disk", false)
+		after(hungProbe, "with a hung disk", true)
+
+		resume()
+		after(time.Millisecond, "after the repair", false)
+	})
+}
