@@ -31,7 +31,9 @@ type fleet struct {
 
 	// These concern the model that is being placed.
 	excused map[string]int // see Model.Excused
-	ring    bool           // whether its servers own rows, which they hand to all other members when they leave
+	// withdrawn counts the members on degraded machines that are away, even if they are no longer placed there.
+	withdrawn int
+	ring      bool // whether its servers own rows, which they hand to all other members when they leave
 }
 
 // census is what is known about the servers of a model.
@@ -74,9 +76,9 @@ func (f fleet) suffices(m Model, c census) bool {
 }
 
 // mayShrink reports whether a server of a model could hand over what it has now. expected is the number of those on absent
-// machines. These and the excused ones are not needed for that, unless they own rows.
+// machines. These and those of degraded machines are not needed for that, unless they own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
-	tolerated := expected + total(f.excused)
+	tolerated := expected + max(total(f.excused), f.withdrawn)
 	if f.ring {
 		tolerated = 0
 	}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
 type counts = map[string]int
@@ -261,6 +263,21 @@ func TestShrinkingBesideAFault(t *testing.T) {
 
 		if got := place(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+// The degraded machine was the first to lose its server, which has then withdrawn instead of leaving.
+func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
+	degraded := Machine{Name: "a", Agent: "10.0.0.1:9198", Degraded: true}
+	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
+	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
+		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
+		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.withdrawn([]Machine{degraded, healthy})}
+
+		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
+		if got := place(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
+			t.Errorf("while the member at %s is away: got %v, want %v", address, got, want)
 		}
 	}
 }

@@ -177,6 +177,7 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	}
 	known, reports := p.rosters.known[m.ID], p.reports.Of(m.Type, name)
 	f.excused = m.Excused(f.connected, known.servers, reports)
+	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.withdrawn(f.connected)
 	f.ring = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)

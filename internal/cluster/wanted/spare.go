@@ -31,6 +31,16 @@ func (h Holdings) away(machine Machine) []string {
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
+// withdrawn returns the number of members without a session on those of some machines that are degraded.
+func (h Holdings) withdrawn(machines []Machine) (n int) {
+	for _, machine := range machines {
+		if machine.Degraded {
+			n += len(h.away(machine))
+		}
+	}
+	return n
+}
+
 // Dispensable reports whether other servers are known to have all data of those on a machine that have no session.
 func (h Holdings) Dispensable(machine Machine) bool {
 	if h.Manifest.Ring.Copies > 0 {
