@@ -304,6 +304,10 @@ func (r *round) direct(ctx context.Context, record Record) error {
 
 // start starts servers, unless those of other machines should become active first.
 func (r *round) start(ctx context.Context, s Step, m Model) error {
+	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.lacksOwner(s.Name, m) {
+		return r.takeBack(ctx, s, m)
+	}
+
 	active, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
 	if err != nil {
 		return err
@@ -313,6 +317,25 @@ func (r *round) start(ctx context.Context, s Step, m Model) error {
 		return nil
 	}
 	return r.agent.Do(ctx, s)
+}
+
+// lacksOwner reports whether an owner of a model's rows is away on another machine. No other one can leave then.
+func (r *round) lacksOwner(name string, m Model) bool {
+	known := r.planner.rosters.known[m.ID]
+	disks := r.Disks(m.Type, name)
+	elsewhere := func(id string) bool { return !slices.Contains(disks, id) }
+	return known.manifest.Ring.Copies > 0 && slices.ContainsFunc(slices.Collect(maps.Keys(known.away)), elsewhere)
+}
+
+// takeBack places the servers of a step on this machine again, after one of them could not leave. Otherwise, it would
+// be started and retired until the fault has ended. The planner then decides anew, and knows of the fault.
+func (r *round) takeBack(ctx context.Context, s Step, m Model) error {
+	return Update(ctx, r.c, func(record *Record) error {
+		if now := record.Models[s.Name]; now.equal(m) && now.Machines != nil {
+			now.Machines[r.Machine.Name] = s.Count
+		}
+		return nil
+	})
 }
 
 // erase deletes a model's data on this machine, and records that.

@@ -200,6 +200,13 @@ func TestRollbackRestartsServersBesideClosedPorts(t *testing.T) {
 func TestShrinkingBesideAFaultyMachine(t *testing.T) {
 	for _, typ := range []string{"classifier", "recommender"} {
 		for name, fault := range map[string]hostFault{"closed ports": closePorts, "no power": powerOff} {
+			t.Run(typ+" at once with "+name, func(t *testing.T) {
+				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
+					fault(s)
+					s.says("answers", "scale", "main", "1", "--wait", "1m")
+					s.wantHealthy(l, 1)
+				})
+			})
 			t.Run(typ+" with "+name, func(t *testing.T) {
 				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
 					fault(s)
@@ -212,6 +219,33 @@ func TestShrinkingBesideAFaultyMachine(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The disk hangs just after the command has probed it, so another server is chosen to leave. It cannot hand over its rows.
+func TestAServerThatCannotLeaveKeepsRunning(t *testing.T) {
+	onThreeMachines(t, "recommender", func(s *schedule, l *ledgertest.Ledger) {
+		repair := hangDisk(s)
+		defer repair()
+		s.check(wanted.Update(s.ctx, s.admin, func(r *wanted.Record) error {
+			m := r.Models["main"]
+			m.Servers = 1
+			r.Models["main"] = m
+			return nil
+		}))
+
+		time.Sleep(30 * time.Second)
+		for _, h := range s.hosts[1:] {
+			own, err := h.Servers(s.ctx)
+			s.check(err)
+			if len(own) != 1 || own[0].Age < 10*time.Second {
+				s.t.Fatalf("%s has the servers %+v, want one that is not restarted", h.name, own)
+			}
+		}
+
+		repair()
+		s.says("answers", "scale", "main", "1", "--wait", "1m")
+		s.has(l, l.Len())
+	})
 }
 
 func TestRemovalOfADegradedMachine(t *testing.T) {
