@@ -129,10 +129,15 @@ func (r *agent) extend(o *visor.Options) {
 		Log:      r.logger,
 	})
 	machine, network := r.certs.Certificate().Subject.CommonName, fleet.Network{Certs: r.certs}
-	histories := &history.Agent{Machine: machine, Store: versionsIn(r.Coordination.Dir), Sources: r.up.Sources, Network: network, Log: r.logger}
+	probes := make(wanted.DiskProbes)
+	histories := &history.Agent{
+		Machine: machine, Store: versionsIn(r.Coordination.Dir), Sources: r.up.Sources,
+		Network: network, Probes: probes, Log: r.logger,
+	}
 	o.Roles, o.Handle = enroll.Roles, func(s *rpc.Server) {
 		service.Handle(s)
 		fleet.Handle(s, r.up.Sources)
+		fleet.HandleProbe(s, probes)
 		network.HandleCallBacks(s)
 		histories.Handle(s)
 	}
@@ -179,7 +184,7 @@ func (r *agent) extend(o *visor.Options) {
 		Disks: func(typ, name string) []string { return fleet.Disks(folders.States(r.Coordination.Dir, typ, name)) },
 		Files: r.up.Sources, Ensemble: fleet.Ensemble{Certs: r.certs}, History: histories,
 		Transfer: &fleet.Transfer{Network: network, AdvanceIDs: fleet.Ensemble{Certs: r.certs}.AdvanceIDs},
-		Gateway:  &r.up.gate, Reachable: reachable,
+		Gateway:  &r.up.gate, Reachable: reachable, Probes: probes,
 		DataDir: r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Gateway = r.up.Gateway

@@ -41,6 +41,7 @@ func (f Files) Append(file string, offset int64, part []byte, last bool) error {
 		return errors.Join(err, errors.New("a part of the file is missing"))
 	}
 	if _, err = out.Write(part); err == nil && last {
+		files.Await(string(f))
 		err = errors.Join(out.Sync(), files.SyncDir(string(f)), files.SyncDir(filepath.Dir(string(f))))
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package wanted
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,6 +59,9 @@ type Keeper struct {
 	// Reachable, unless it is nil, is closed when the other machines reach this one. The agent starts no wanted or
 	// resumed server before.
 	Reachable <-chan struct{}
+
+	// Probes, unless it is nil, is shared with other parts of the machine.
+	Probes DiskProbes
 
 	// DataDir and Options are for the command lines of the servers.
 	DataDir string
@@ -132,8 +136,8 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	loading.Go(func() { k.runSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
 	loading.Go(func() { k.runSources(ctx, c, view, reread) })
-	slow := make(chan struct{}, 1)
-	loading.Go(func() { k.watchDisk(ctx, presence, slow) })
+	probes := cmp.Or(k.Probes, make(DiskProbes))
+	loading.Go(func() { k.watchDisk(ctx, presence, probes) })
 	if k.History != nil {
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}
@@ -160,7 +164,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 		case <-tick.C:
 		}
 
-		late := time.AfterFunc(slowRound, func() { wait.Wake(slow) })
+		late := time.AfterFunc(slowRound, probes.Begin)
 		err := r.run(ctx)
 		late.Stop()
 

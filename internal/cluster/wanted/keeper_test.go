@@ -431,7 +431,7 @@ func TestKeeperReportsAHungDisk(t *testing.T) {
 			}
 
 			x.runKeeperWith(x.c, fixedAgent{effects: x.effects, delay: 2 * slowRound})
-			pass(slowRound + hungProbe + period)
+			pass(slowRound + HungProbe + period)
 			if got := reported(); got != hangs {
 				x.Errorf("there is a report: %t", got)
 			}

@@ -18,28 +18,61 @@ import (
 const (
 	// slowRound is how long a round may take before the keeper probes its disk.
 	slowRound = time.Second
-	// hungProbe is how long that probe may take. Servers have the same limit.
-	hungProbe = 3 * time.Second
+	// HungProbe is how long that probe may take. Servers have the same limit.
+	HungProbe = 3 * time.Second
 )
 
-// watchDisk probes the disk whenever slow receives, and keeps a report while a probe hangs.
-func (k *Keeper) watchDisk(ctx context.Context, presence *coord.Presence, slow <-chan struct{}) {
+// DiskProbes passes requests for a probe of the disk to a machine's Keeper. Each is closed when its probe has ended.
+// The channel must have no buffer.
+type DiskProbes chan chan struct{}
+
+// Begin begins a probe, unless one is in progress.
+func (p DiskProbes) Begin() {
+	select {
+	case p <- make(chan struct{}):
+	default:
+	}
+}
+
+// Await begins a probe, and returns when that or ctx has ended.
+func (p DiskProbes) Await(ctx context.Context) {
+	ended := make(chan struct{})
+	select {
+	case p <- ended:
+		wait.For(ctx, ended)
+	case <-ctx.Done():
+	}
+}
+
+// watchDisk makes the probes that are requested, until ctx is done.
+func (k *Keeper) watchDisk(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case ended := <-requests:
+			k.probeDisk(presence)
+			close(ended)
+		}
+	}
+}
+
+// probeDisk writes to the disk, and keeps a report while that hangs.
+func (k *Keeper) probeDisk(presence *coord.Presence) {
 	host, port, _ := net.SplitHostPort(k.Machine.Agent) // readers ignore a report with an invalid name
 	path := health.Path + "/" + host + "_" + port
 	report := health.Report{Machine: k.Machine.Name, Disk: health.Hung}
 
-	wait.Each(ctx, slow, func() {
-		reported := make(chan struct{})
-		hung := time.AfterFunc(hungProbe, func() {
-			defer close(reported)
-			presence.Keep(path, report.Text())
-		})
-		_ = files.Probe(filepath.Dir(string(k.Files))) // only its duration matters
-
-		if !hung.Stop() {
-			<-reported
-			presence.Drop(path)
-			k.Log.Warn("writes to this machine's disk have hung, so the cluster has not waited for its servers meanwhile")
-		}
+	reported := make(chan struct{})
+	hung := time.AfterFunc(HungProbe, func() {
+		defer close(reported)
+		presence.Keep(path, report.Text())
 	})
+	_ = files.Probe(filepath.Dir(string(k.Files))) // only its duration matters
+
+	if !hung.Stop() {
+		<-reported
+		presence.Drop(path)
+		k.Log.Warn("writes to this machine's disk have hung, so the cluster has not waited for its servers meanwhile")
+	}
 }

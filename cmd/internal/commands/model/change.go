@@ -109,6 +109,9 @@ func (r *run) scale(o *scaleOptions) error {
 	}
 	_, machines, err := r.machines()
 	if err == nil {
+		_, err = r.network.ProbedMachines(r.ctx, r.c) // so that no rows move to a disk that hangs
+	}
+	if err == nil {
 		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
 			if other, ok := record.Models[wanted.Rival(m.cluster)]; ok {
 				other.Servers = n

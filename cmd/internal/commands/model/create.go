@@ -143,6 +143,15 @@ func available(record wanted.Record, name, cluster string) error {
 	return nil
 }
 
+// upload gives a file to a healthy machine.
+func (r *run) upload(record wanted.Record, content []byte) (*wanted.Source, error) {
+	machines, err := r.network.ProbedMachines(r.ctx, r.c)
+	if err != nil {
+		return nil, err
+	}
+	return r.network.Upload(r.ctx, record, machines, bytes.NewReader(content))
+}
+
 // add records a new model, unless check fails. first is the model with which it begins, or nil.
 func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []wanted.Machine) error) error {
 	r.warnOfIgnored([]byte(m.NextConfig))
@@ -169,7 +178,7 @@ func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []
 	}
 	if first != nil {
 		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
-			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(first.Content))
+			m.Source, err = r.upload(before, first.Content)
 		}
 		if err == nil && m.Versions.Keeps() {
 			m.Source.Import = true

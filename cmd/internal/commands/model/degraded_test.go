@@ -159,19 +159,42 @@ func TestChangesBesideAFaultyMachine(t *testing.T) {
 	}
 }
 
-// The version before the update is the first write that meets the hung disk.
-func TestAnotherMachineKeepsTheVersion(t *testing.T) {
-	onThreeMachines(t, "classifier", func(s *schedule, l *ledgertest.Ledger) {
-		s.update(l, 1)
-		time.Sleep(2 * time.Second)
-		defer hangDisk(s)()
+// The cluster is idle, so a command makes the first write that meets the hung disk.
+func TestCommandsFindAHungDisk(t *testing.T) {
+	for _, test := range []struct{ command, says string }{
+		{"update main --config CONFIG --yes", "is version"},
+		{"rollback main --to 1 --yes", "To undo that"},
+		{"rollback main --to FILE --yes", "To undo that"},
+		{"export main FILE", "saved"},
+		{"try main --from FILE", "challenger"},
+		{"create copy --from FILE --servers 3", "answers"},
+		{"scale main 4", "answers"},
+		{"scale main 1", "answers"},
+		{"delete main --yes", "deleted"},
+	} {
+		for _, typ := range []string{"classifier", "recommender"} {
+			t.Run(typ+": "+test.command, func(t *testing.T) {
+				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
+					file := filepath.Join(s.root, "good.jubatus")
+					s.says("saved", "export", "main", file)
+					time.Sleep(time.Minute) // until there is a version
+					s.update(l, 1)
+					time.Sleep(time.Minute)
+					defer hangDisk(s)()
 
-		began := time.Now()
-		s.says("is version", "update", "main", "--config", s.withColumn("k"), "--yes")
-		if took := time.Since(began); took > time.Minute {
-			s.t.Errorf("the update has taken %v", took)
+					args := strings.Fields(test.command)
+					for i, arg := range args {
+						args[i] = strings.NewReplacer("FILE", file, "CONFIG", s.withColumn("k")).Replace(arg)
+					}
+					began := time.Now()
+					s.says(test.says, args...)
+					if took := time.Since(began); took > 30*time.Second {
+						s.t.Errorf("the command has taken %v", took)
+					}
+				})
+			})
 		}
-	})
+	}
 }
 
 // A server that joins just before the load must not become an owner of rows.

@@ -173,6 +173,7 @@ type simHost struct {
 	stop          context.CancelFunc // ends the machine
 	crash         chan struct{}      // restarts its keeper
 	versions      *history.Agent
+	probes        wanted.DiskProbes
 
 	mu      sync.Mutex
 	servers []*simServer
@@ -197,8 +198,11 @@ func (w *world) addHost() {
 	agent := rpc.NewServer(rpc.Options{Logger: w.logger(h.name)})
 	fleet.Handle(agent, h.files())
 	w.check(os.MkdirAll(h.dir, 0o700))
+	h.probes = make(wanted.DiskProbes)
+	fleet.HandleProbe(agent, h.probes)
 	h.versions = &history.Agent{
 		Machine: h.name, Store: versions.Store(filepath.Join(h.dir, "versions")), Sources: h.files(), Network: w.network, Log: w.logger(h.name),
+		Probes: h.probes,
 	}
 	h.versions.Handle(agent)
 	agent.Handle(visor.MethodList, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
@@ -256,7 +260,7 @@ func (h *simHost) keep(ctx context.Context) {
 		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: version.Program}, Removed: h.removed, Log: log,
 		Erase: h.models().Erase, Saves: h.models(),
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },
-		Files: h.files(), Ensemble: h.world, History: h.versions,
+		Files: h.files(), Ensemble: h.world, History: h.versions, Probes: h.probes,
 		Transfer: &fleet.Transfer{Network: fleet.Network{Dial: h.dial}, AdvanceIDs: h.advanceIDs},
 	}).Run(ctx, c, view, h)
 }

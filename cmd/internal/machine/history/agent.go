@@ -33,6 +33,7 @@ type Agent struct {
 	Store   versions.Store
 	Sources wanted.Files
 	Network fleet.Network
+	Probes  wanted.DiskProbes // those of the machine's wanted.Keeper, or nil
 	Log     *slog.Logger
 
 	coordinator atomic.Pointer[coord.Coordinator] // set while Run runs
@@ -317,18 +318,21 @@ func (a *Agent) Handle(s *rpc.Server) {
 		return l, nil
 	})
 	versions.HandleRead(s, func(r versions.Request, part []byte) (int, error) { return a.Store.Read(r.ID, r, part) })
-	versions.Handle(s, versions.MethodKeep, connected(a, a.keep))
-	versions.Handle(s, methodReplicate, connected(a, a.receive))
+	versions.Handle(s, versions.MethodKeep, writing(a, a.keep))
+	versions.Handle(s, methodReplicate, writing(a, a.receive))
 	versions.Handle(s, methodStage, a.stage)
 }
 
-// connected returns a handler that needs the coordination service.
-func connected[T any](a *Agent, do func(context.Context, coord.Coordinator, versions.Request) (T, error)) func(context.Context, versions.Request) (T, error) {
+// writing returns a handler that writes versions, for which it needs the coordination service.
+func writing[T any](a *Agent, do func(context.Context, coord.Coordinator, versions.Request) (T, error)) func(context.Context, versions.Request) (T, error) {
 	return func(ctx context.Context, r versions.Request) (none T, _ error) {
 		c := a.coordinator.Load()
 		if c == nil {
 			return none, errors.New("the machine " + a.Machine + " is starting or stopping")
 		}
+
+		// The caller waits until the machine is known to be degraded, and idle servers do not notice a disk that hangs.
+		a.Probes.Begin()
 		return do(ctx, fleet.Bounded{Coordinator: *c}, r)
 	}
 }

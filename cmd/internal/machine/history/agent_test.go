@@ -1,11 +1,14 @@
 package history
 
 import (
+	"context"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -69,4 +72,32 @@ func TestRegularStepsTakeTurns(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The caller of such a method waits until the machine reports that its disk hangs.
+func TestWritingBeginsAProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c coord.Coordinator = coordtest.NewFake().Open()
+		defer c.Close()
+		a := &Agent{Probes: make(wanted.DiskProbes)}
+		a.coordinator.Store(&c)
+
+		var probed atomic.Bool
+		go func() {
+			select {
+			case <-a.Probes:
+				probed.Store(true)
+			case <-t.Context().Done():
+			}
+		}()
+		synctest.Wait()
+
+		write := writing(a, func(context.Context, coord.Coordinator, versions.Request) (bool, error) {
+			synctest.Wait()
+			return probed.Load(), nil
+		})
+		if began, err := write(t.Context(), versions.Request{}); !began || err != nil {
+			t.Errorf("a probe has begun before the write: %t, %v", began, err)
+		}
+	})
 }

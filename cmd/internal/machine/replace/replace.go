@@ -113,7 +113,7 @@ func (c Client) Upload(ctx context.Context, a *backup.Archive) (*wanted.Source, 
 	if err != nil {
 		return nil, err
 	}
-	machines, err := wanted.MachinesByHealth(ctx, c.Coordinator)
+	machines, err := c.Network.ProbedMachines(ctx, c.Coordinator)
 	if err != nil {
 		return nil, err
 	}
