@@ -2,6 +2,7 @@ package wait
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -9,13 +10,17 @@ const (
 	// concurrentCalls is how many calls begin together. Each needs a TLS handshake, and hundreds of these at once would
 	// take so long that healthy servers exceed their timeouts.
 	concurrentCalls = 16
-	// slowCall is the time after which a call no longer delays the next one. Its server may be frozen.
-	slowCall = 250 * time.Millisecond
+	// silence is the time without any answer after which a call no longer delays the next one. Its server may be frozen.
+	// While other calls are answered, the machine is merely busy, and more calls would only slow them all.
+	silence = 250 * time.Millisecond
+	// shortestTimeout is the duration from which a call that ends is taken to have failed.
+	shortestTimeout = time.Second
 )
 
 // PacedCalls makes calls to many processes concurrently, but begins them only as fast as they are answered.
 type PacedCalls struct {
 	slots   chan struct{}
+	answers atomic.Int64
 	running sync.WaitGroup
 }
 
@@ -26,14 +31,32 @@ func NewPacedCalls() *PacedCalls { return &PacedCalls{slots: make(chan struct{},
 func (p *PacedCalls) Go(call func()) {
 	p.running.Go(func() {
 		p.slots <- struct{}{}
-		release := func() { <-p.slots }
+		ended := make(chan struct{})
+		p.running.Go(func() { p.release(ended) })
 
-		late := time.AfterFunc(slowCall, release)
+		began := time.Now()
 		call()
-		if late.Stop() {
-			release()
+		if time.Since(began) < shortestTimeout {
+			p.answers.Add(1)
 		}
+		close(ended)
 	})
+}
+
+// release frees the slot of a call when that has ended, or when no call has been answered for a while.
+func (p *PacedCalls) release(ended <-chan struct{}) {
+	defer func() { <-p.slots }()
+	for {
+		before := p.answers.Load()
+		select {
+		case <-ended:
+			return
+		case <-time.After(silence):
+		}
+		if p.answers.Load() == before {
+			return
+		}
+	}
 }
 
 // Wait returns when all calls have ended.

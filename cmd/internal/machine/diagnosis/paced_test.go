@@ -54,6 +54,31 @@ func TestManyHealthyServersAnswer(t *testing.T) {
 	}
 }
 
+// busy is a network whose one processor needs some time for each call, in the order of their arrival.
+type busy struct {
+	hanging
+	processor chan struct{}
+	cost      time.Duration
+}
+
+func (b busy) Status(ctx context.Context, _, _ string) (map[string]string, error) {
+	b.processor <- struct{}{}
+	time.Sleep(b.cost)
+	<-b.processor
+	return map[string]string{}, ctx.Err()
+}
+
+func TestServersOfABusyMachineAnswer(t *testing.T) {
+	for _, cost := range []time.Duration{5 * time.Millisecond, 20 * time.Millisecond, 55 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			network := busy{processor: make(chan struct{}, 1), cost: cost}
+			if answered := askServers(t, network, 300); answered != 300 {
+				t.Errorf("with %v for each call, %d of 300 servers have answered", cost, answered)
+			}
+		})
+	}
+}
+
 func TestManyFrozenServersTakeLittleLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
