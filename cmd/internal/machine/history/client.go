@@ -191,13 +191,20 @@ func (c Client) Problems(ctx context.Context) (problems []member.Problem, err er
 		return nil, err
 	}
 	models := slices.SortedFunc(maps.Values(modelsWithVersions(r, machines)), func(a, b Model) int { return cmp.Compare(a.Name, b.Name) })
-	found := make([]Found, len(models))
+	listings := make([][]versions.Listing, len(machines))
 	var calls sync.WaitGroup
-	for i, m := range models {
-		calls.Go(func() { found[i] = c.list(ctx, m) })
+	for i, machine := range machines {
+		calls.Go(func() { listings[i] = c.listAll(ctx, machine, models) })
 	}
 	calls.Wait()
-	for _, f := range found {
+
+	for i, m := range models {
+		f := Found{Model: m, listings: map[string]versions.Listing{}}
+		for j, machine := range machines {
+			if i < len(listings[j]) {
+				f.listings[machine.Name] = listings[j][i]
+			}
+		}
 		for _, text := range f.Shortfalls() {
 			problems = append(problems, member.Problem{
 				What: fmt.Sprintf("%s/%s should keep %s, but %s", f.Type, f.Name, f.Versions.Policy, text),
@@ -206,6 +213,21 @@ func (c Client) Problems(ctx context.Context) (problems []member.Problem, err er
 		}
 	}
 	return problems, nil
+}
+
+// listAll returns what a machine has of the versions of some models, up to the first call that fails. It uses one
+// connection, because a TLS handshake for each of hundreds of models would stall the agent.
+func (c Client) listAll(ctx context.Context, machine wanted.Machine, models []Model) (all []versions.Listing) {
+	agent := c.Network.Client(machine.Agent, listLimit)
+	defer agent.Close()
+	for _, m := range models {
+		l, err := versions.Call[versions.Listing](ctx, agent, versions.MethodList, versions.Request{ID: m.Versions.ID})
+		if err != nil {
+			break
+		}
+		all = append(all, l)
+	}
+	return all
 }
 
 // try calls do with one machine after another that has a version, until that succeeds.
