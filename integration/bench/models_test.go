@@ -178,9 +178,18 @@ func (f *fleet) try(args ...string) (string, error) {
 	cmd.Env = harness.Environment(f.b)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		err = fmt.Errorf("jubatus %s: %w\n%s", strings.Join(args, " "), err, out[max(0, len(out)-3000):])
+		err = fmt.Errorf("jubatus %s: %w\n%s", strings.Join(args, " "), err, excerpt(string(out)))
 	}
 	return string(out), err
+}
+
+// excerpt returns both ends of an output. A check begins with its problems, and other commands end with their errors.
+func excerpt(out string) string {
+	const each = 1500
+	if len(out) <= 2*each {
+		return out
+	}
+	return out[:each] + "\n…\n" + out[len(out)-each:]
 }
 
 func (f *fleet) run(args ...string) string {
