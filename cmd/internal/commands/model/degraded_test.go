@@ -52,6 +52,32 @@ func TestCommandsBesideAWithdrawnServer(t *testing.T) {
 	})
 }
 
+// All servers of all models would read the report.
+func TestASingleServerReportsOnlyADiskThatHangs(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		s.says("1 server", "scale", "main", "1")
+		time.Sleep(10 * time.Second)
+		reported := func() bool {
+			reports, err := health.Read(s.ctx, s.admin)
+			s.check(err)
+			return len(reports.Of("classifier", "main")) > 0
+		}
+
+		resume := disktest.Hang(s.root)
+		s.running.Go(func() { _ = l.Update(s.call("main")) }) // it may time out
+		time.Sleep(2500 * time.Millisecond)
+		slow := reported()
+		time.Sleep(3 * time.Second)
+		hung := reported()
+		resume()
+		time.Sleep(10 * time.Second)
+
+		if repaired := reported(); slow || !hung || repaired {
+			s.t.Errorf("there is a report of a slow disk: %t; of a hung one: %t; after the repair: %t", slow, hung, repaired)
+		}
+	})
+}
+
 // A hostFault affects the first machine, which would plan the changes.
 type hostFault func(*schedule) (repair func())
 

@@ -29,6 +29,7 @@ type driver struct {
 	unreadable time.Time // since when steps have failed, or zero
 	claimed    bool      // the node of the claim may exist in this server's session
 	diskFault  bool      // the disk was hung when the server withdrew
+	retracted  bool      // the server is known to have no report
 }
 
 func newDriver(w *Watchdog) *driver { return &driver{Watchdog: w, client: w.Coordinator.Client()} }
@@ -59,6 +60,12 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 
+	if own := d.report(); d.hasNothingToExchange(ctx, own) {
+		d.reports.Store(new(health.Reports))
+		return own.Faulty(), nil // a slow write may turn out to hang
+	}
+	d.retracted = false
+
 	if d.report().Faulty() {
 		wait.Wake(d.wantProbes) // first, because the coordination service may be slow, too
 	}
@@ -79,7 +86,9 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 	d.reports.Store(&others)
 	if !own.Faulty() && !slices.ContainsFunc(others, health.Report.Faulty) {
 		d.timing.ShouldWithdraw(false, time.Now())
-		return false, d.retract(ctx, facts.Reports)
+		err = d.retract(ctx, facts.Reports)
+		d.retracted = err == nil
+		return false, err
 	}
 
 	wait.Wake(d.wantProbes)
@@ -95,6 +104,20 @@ func (d *driver) step(ctx context.Context) (alert bool, err error) {
 		return true, err
 	}
 	return true, d.decide(ctx, own, facts)
+}
+
+// hasNothingToExchange reports whether the server is the only one of its model, and has at most a slow disk. It cannot
+// withdraw then. Each change of a report makes all servers read the reports, so hundreds of small models on one slow
+// disk would overload the coordination service.
+func (d *driver) hasNothingToExchange(ctx context.Context, own health.Report) bool {
+	broken := own.Disk == health.Hung || own.Withdrawn != "" || len(own.Unreachable) > 0
+	if broken || !d.retracted {
+		return false
+	}
+
+	store := d.Member.Store
+	registered, err := d.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
+	return err == nil && len(registered) <= 1 && len(d.Member.Cached().Roster) <= 1
 }
 
 // needsComparison reports whether a server must find out if other disks are as slow as its own.
