@@ -271,7 +271,7 @@ func TestShrinkingBesideAFaultyMachine(t *testing.T) {
 }
 
 // The disk hangs just after the command has probed it, so another server is chosen to leave. It cannot hand over its rows.
-func TestAServerThatCannotLeaveKeepsRunning(t *testing.T) {
+func TestAServerThatCannotLeaveIsNotRestartedForever(t *testing.T) {
 	onThreeMachines(t, "recommender", func(s *schedule, l *ledgertest.Ledger) {
 		repair := hangDisk(s)
 		defer repair()
@@ -282,12 +282,16 @@ func TestAServerThatCannotLeaveKeepsRunning(t *testing.T) {
 			return nil
 		}))
 
+		// It stays, or leaves after the faulty server has been given up. That depends on how far the rows had moved.
 		time.Sleep(30 * time.Second)
-		for _, h := range s.hosts[1:] {
-			own, err := h.Servers(s.ctx)
-			s.check(err)
-			if len(own) != 1 || own[0].Age < 10*time.Second {
-				s.t.Fatalf("%s has the servers %+v, want one that is not restarted", h.name, own)
+		for range 10 {
+			time.Sleep(100 * time.Millisecond)
+			for _, h := range s.hosts[1:] {
+				own, err := h.Servers(s.ctx)
+				s.check(err)
+				if slices.ContainsFunc(own, func(x wanted.Server) bool { return x.Age < 10*time.Second }) {
+					s.t.Fatalf("%s keeps restarting its servers: %+v", h.name, own)
+				}
 			}
 		}
 
