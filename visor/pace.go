@@ -7,10 +7,16 @@ const (
 	restartBurst = 16
 	// restartTime is about the processor time that the start of a small server costs, with its requests to etcd.
 	restartTime = 500 * time.Millisecond
+
+	// stopsPerRestart is how many servers can stop for the cost of one start.
+	stopsPerRestart = 2
+	// longestStop is the time within which all children are told to stop. With their grace, that leaves some of the
+	// minute after which systemd and Kubernetes kill them.
+	longestStop = 15 * time.Second
 )
 
-// pace spreads the restarts of many children over time. A hundred servers that start at once starve the machine's
-// etcd member, and then the running servers lose their sessions, too. The zero value delays nothing.
+// pace spreads the restarts and stops of many children over time. A hundred servers that start or stop at once starve
+// the machine's etcd member, and then other servers lose their sessions, too. The zero value delays nothing.
 type pace struct {
 	interval time.Duration // between two restarts after a burst
 	idleAt   time.Time     // when the restarts so far would have ended, if each took one interval
@@ -36,4 +42,10 @@ func (p *pace) restarted(now time.Time) {
 		p.idleAt = now
 	}
 	p.idleAt = p.idleAt.Add(p.interval)
+}
+
+// stopDelay returns how long a child waits until it is told to stop, given how many of all children precede it.
+func (p *pace) stopDelay(preceding, all int) time.Duration {
+	interval := min(p.interval/stopsPerRestart, longestStop/time.Duration(all))
+	return time.Duration(max(preceding+1-restartBurst, 0)) * interval
 }

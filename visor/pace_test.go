@@ -69,3 +69,49 @@ func TestWaitingSavesNoRestarts(t *testing.T) {
 		t.Errorf("%d of %d crashed children start at once", burst, all)
 	}
 }
+
+// The default number of servers stop at once. Further ones follow, and each has its whole grace.
+func TestStopsArePaced(t *testing.T) {
+	for _, test := range []struct {
+		children, processors int
+		took                 time.Duration
+	}{
+		{children: 1, processors: 1},
+		{children: 16, processors: 1},
+		{children: 17, processors: 1, took: 250 * time.Millisecond},
+		{children: 100, processors: 2, took: 10500 * time.Millisecond},
+		{children: 1000, processors: 1, took: 14760 * time.Millisecond},
+	} {
+		p := resumeMany(test.children, test.processors)
+		p.restartAll(t, noon)
+
+		began := after(time.Hour)
+		told := map[*child]time.Time{}
+		var took time.Duration
+		record := func(actions []action, now time.Time) {
+			for _, a := range actions {
+				at, wasTold := told[a.child]
+				switch {
+				case a.verb == terminate && !wasTold:
+					told[a.child] = now
+					took = now.Sub(began)
+				case a.verb == kill && now.Sub(at) == p.grace:
+					p.fall(a.child, crash, now)
+				default:
+					t.Fatalf("%+v: verb %d after %v, and %v after the signal", test, a.verb, now.Sub(began), now.Sub(at))
+				}
+			}
+		}
+
+		record(p.stop(everything, began), began)
+		record(p.stop(everything, began), began) // which changes nothing
+		burst := len(told)
+		for now := p.next(); !now.IsZero(); now = p.next() {
+			record(p.tick(now), now)
+		}
+
+		if burst != min(test.children, restartBurst) || took != test.took || len(p.children) > 0 {
+			t.Errorf("%+v: %d stop at once, the last one after %v, and %d never", test, burst, took, len(p.children))
+		}
+	}
+}

@@ -67,7 +67,7 @@ type child struct {
 	Directory    *supervised.State `json:"directory,omitempty"` // nil unless the agent has assigned one
 	EndedCleanly bool              `json:"-"`                   // its last process has exited with status 0
 
-	Due      time.Time `json:"-"` // backoff: when it is to be started
+	Due      time.Time `json:"-"` // backoff: when it is to be started; stopping: when it is told to, or zero if it was
 	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
 	Cleaning bool      `json:"-"` // its process crashed, and the nodes are being deleted
 	Adopted  bool      `json:"-"`
@@ -291,6 +291,9 @@ func (p *plan) awaitsRestart(c *child) bool {
 	return scheduled && !p.held && !c.Cleaning
 }
 
+// awaitsSignal reports whether a child has not been told to stop yet, because others precede it.
+func (c *child) awaitsSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
+
 // tick returns the actions that are due.
 func (p *plan) tick(now time.Time) []action {
 	var actions []action
@@ -301,6 +304,9 @@ func (p *plan) tick(now time.Time) []action {
 			c.Restarts++
 			c.Due = time.Time{}
 			actions = append(actions, action{spawn, c})
+		case c.awaitsSignal() && !now.Before(c.Due):
+			c.Due = time.Time{}
+			actions = append(actions, action{terminate, c})
 		case c.State == Stopping && c.PID != 0 && !c.Deadline.IsZero() && !now.Before(c.Deadline):
 			c.Deadline = time.Time{}
 			actions = append(actions, action{kill, c})
@@ -317,6 +323,8 @@ func (p *plan) next() time.Time {
 		switch {
 		case p.awaitsRestart(c):
 			at = p.pace.earliest(c.Due)
+		case c.awaitsSignal():
+			at = c.Due
 		case c.State == Stopping && c.PID != 0:
 			at = c.Deadline
 		}
@@ -331,17 +339,24 @@ func (p *plan) next() time.Time {
 // its process has ended.
 func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 	var actions []action
+	preceding := 0
 	for _, c := range slices.Clone(p.children) {
 		switch {
 		case !which(c):
 		case c.State == Stopping:
 			c.Again = false
-			if c.Deadline.After(now.Add(p.grace)) {
+			if c.Deadline.After(now.Add(p.grace)) && !c.awaitsSignal() {
 				c.Deadline = now.Add(p.grace)
 			}
 		case c.PID != 0:
-			c.State, c.Deadline = Stopping, now.Add(p.grace)
-			actions = append(actions, action{terminate, c})
+			delay := p.pace.stopDelay(preceding, len(p.children))
+			preceding++
+			c.State, c.Deadline = Stopping, now.Add(delay+p.grace)
+			if delay > 0 {
+				c.Due = now.Add(delay)
+			} else {
+				actions = append(actions, action{terminate, c})
+			}
 		case c.Cleaning:
 			c.State = Stopping // until it is clean
 		default:
