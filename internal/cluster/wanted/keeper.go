@@ -402,7 +402,8 @@ func (r *round) stranded(ctx context.Context, record Record, own []Server) (name
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
-		if len(c.away) == 0 {
+		starting := func(s Server) bool { return s.Name == name && !s.Registered }
+		if len(c.away) == 0 || slices.ContainsFunc(own, starting) { // which may be the absent member
 			continue
 		}
 		disks := r.Disks(m.Type, name)

@@ -11,8 +11,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
-// awayPeriod is how often the roster of a model is read while a member is away.
-const awayPeriod = 2 * period
+const (
+	// awayPeriod is how often the roster of a model is read while a member is away.
+	awayPeriod = 2 * period
+	// modelsPerAwayPeriod is the number of models above which that period grows with them. Otherwise, the absence of
+	// a machine with a hundred servers would cost each of the others hundreds of requests a second.
+	modelsPerAwayPeriod = 32
+)
 
 // rosters caches which members of the models are away.
 type rosters struct {
@@ -39,6 +44,11 @@ func (rs *rosters) retain(r Record) {
 	maps.DeleteFunc(rs.known, func(id string, _ roster) bool { return !exists[id] })
 }
 
+// maxAge returns how long a roster with an absent member is used.
+func (rs *rosters) maxAge() time.Duration {
+	return awayPeriod * time.Duration(max(len(rs.known)/modelsPerAwayPeriod, 1))
+}
+
 // count returns the census of a model. It reads the roster only if that may have changed.
 func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Time) (census, error) {
 	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
@@ -50,7 +60,9 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 		return census{}, err
 	}
 	r, known := rs.known[m.ID]
-	if !known || !slices.Equal(r.registered, registered) || !slices.Equal(r.active, active) || len(r.away) > 0 && now.Sub(r.at) >= awayPeriod {
+	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
+	expired := len(r.away) > 0 && now.Sub(r.at) >= rs.maxAge()
+	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
 			return census{}, err

@@ -1,33 +1,62 @@
 package wanted
 
 import (
-	"slices"
+	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
 
-func TestAWithdrawnServerIsNotStopped(t *testing.T) {
-	c := coordtest.NewFake().Open()
-	defer c.Close()
-	store := manifest.Store{Coordinator: c, Type: "classifier", Name: "mail"}
-	if err := coord.Prepare(t.Context(), c, store.Type, store.Name); err != nil {
-		t.Fatal(err)
-	}
-	member := manifest.Server{Identity: coord.Identity{Host: "127.0.0.1", Port: 9199}, ID: "A", Disk: true}
-	_, err := store.Update(t.Context(), func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) {
-		return manifest.Manifest{Cluster: "C"}.Admit(member, nil), nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+// While a machine is absent, the rate of requests for its models does not grow with their number.
+func TestAbsentMembersCostFewRequests(t *testing.T) {
+	for _, models := range []int{1, 30, 100, 300} {
+		onSite(t, fmt.Sprint(models, " models"), "a", situation{}, func(x *site) {
+			record := Record{Models: map[string]Model{}}
+			for i := range models {
+				name := fmt.Sprint("m", i)
+				record.Models[name] = Model{ID: name, Type: "classifier"}
+				x.must(coord.Prepare(x.Context(), x.c, "classifier", name))
+				store := manifest.Store{Type: "classifier", Name: name}
+				x.create(store.Path(), manifest.Manifest{Cluster: name}.Admit(serverOn("b"), nil).Text())
+			}
 
-	for running, want := range map[string][]string{"mail": nil, "another": {"A"}} {
-		own := []Server{{Type: store.Type, Name: running, ID: member.Identity.String(), Registered: true}}
-		if got, err := readStopped(t.Context(), store, own); err != nil || !slices.Equal(got, want) {
-			t.Errorf("beside a server of %s: got %v, %v, want %v", running, got, err, want)
-		}
+			r := &round{Keeper: x.keeper, c: x.c, view: x.view, planner: x.planner}
+			requests := func(rounds int) int {
+				before := x.service.Calls()
+				for range rounds {
+					_, err := r.stranded(x.Context(), record, nil)
+					x.must(err)
+					time.Sleep(period)
+				}
+				return x.service.Calls() - before
+			}
+
+			requests(1)
+			if perSecond := requests(120) / 60; perSecond == 0 || perSecond > 120 {
+				x.Errorf("%d requests a second", perSecond)
+			}
+		})
 	}
+}
+
+// A member whose disk is here is stranded, unless a server of its model is starting. That takes no request to see.
+func TestAStartingServerIsNotStranded(t *testing.T) {
+	onSite(t, "one member", "a", situation{members: "a"}, func(x *site) {
+		x.keeper.Disks = func(_, _ string) []string { return []string{"a"} }
+		r := &round{Keeper: x.keeper, c: x.c, view: x.view, planner: x.planner}
+		record := x.record()
+		if names, err := r.stranded(x.Context(), record, nil); err != nil || !names["m"] {
+			x.Errorf("without a server: %v, %v", names, err)
+		}
+
+		synctest.Wait()
+		before := x.service.Calls()
+		names, err := r.stranded(x.Context(), record, []Server{{Type: "classifier", Name: "m"}})
+		if requests := x.service.Calls() - before; err != nil || names["m"] || requests > 0 {
+			x.Errorf("with a server: %v, %v, after %d requests", names, err, requests)
+		}
+	})
 }
