@@ -133,7 +133,8 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 	for _, s := range service.Services() {
 		follow(t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)))
 	}
-	var offline time.Time // when there was last no session
+	var offline time.Time    // when there was last no session
+	var nextSurvey time.Time // before which the last one is used, however often the session changes
 	for listed := false; ctx.Err() == nil; {
 		session, before := t.Coordinator.Session(), t.known.Models
 		pause := period
@@ -143,9 +144,9 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 			t.save(unwritten)
 		case !session.Valid || t.surveyed.Load() != nil:
 			listed, offline = false, time.Now()
-			t.survey(ctx, pool)
-			if !session.Valid {
-				pause = surveyPause(t.known.Models)
+			if t.surveyed.Load() == nil || !time.Now().Before(nextSurvey) {
+				t.survey(ctx, pool)
+				nextSurvey = time.Now().Add(surveyPause(t.known.Models))
 			}
 		}
 		updated(changed(before, t.known.Models))

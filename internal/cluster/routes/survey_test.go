@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -79,6 +80,48 @@ func TestSurveyOfManyServers(t *testing.T) {
 
 			if silent, err := table.Nodes(t.Context(), coord.ActivesPath("stat", "m")); err != nil || len(silent) > 0 {
 				t.Errorf("%d of %d ended servers keep their routes: %v", len(silent), servers, err)
+			}
+		})
+	}
+}
+
+// flapping is a coordinator without a session, which reports a change of that ten times a second.
+type flapping struct{ coord.Coordinator }
+
+func (flapping) Session() coord.Session { return coord.Session{} }
+
+func (flapping) SessionChanges(ctx context.Context) <-chan struct{} {
+	changes := make(chan struct{}, 1)
+	go func() {
+		for wait.Sleep(ctx, 100*time.Millisecond) {
+			wait.Wake(changes)
+		}
+	}()
+	return changes
+}
+
+func TestChangesOfTheSessionCauseNoFurtherSurveys(t *testing.T) {
+	for servers, want := range map[int]int64{3: 60, 300: 4} {
+		synctest.Test(t, func(t *testing.T) {
+			c := flapping{coordtest.NewFake().Open()}
+			defer c.Close()
+			pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
+				Dial: func(context.Context, string) (net.Conn, error) { return nil, syscall.EHOSTUNREACH },
+			}})
+			defer pool.Close()
+
+			m := model{Cluster: activity.Cluster{Type: "stat", Name: "m"}}
+			for port := range servers {
+				m.Servers = append(m.Servers, coord.Identity{Host: "127.0.0.1", Port: 1000 + port})
+			}
+			table := &Table{Coordinator: c, known: record{Models: []model{m}}}
+			results := map[*surveyed]bool{}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute-time.Millisecond)
+			defer cancel()
+			table.Run(ctx, pool, func([]activity.Cluster) { results[table.surveyed.Load()] = true })
+
+			if surveys := int64(len(results)); surveys > want || surveys < want/2 {
+				t.Errorf("%d servers are surveyed %d times a minute, want %d", servers, surveys, want)
 			}
 		})
 	}
