@@ -35,6 +35,10 @@
 // that hosts a member uses it over loopback like any other, so takeover,
 // restart and failover need no separate code. A call over loopback takes a
 // fraction of a millisecond, much less than the member's own write to disk.
+//
+// A client adds little to the load of an ensemble in trouble. While answers are
+// slow, it sends one request at a time. While there are none, it leaves most
+// retries to its session.
 package etcd
 
 import (
@@ -225,8 +229,7 @@ func (c *Client) followConnection() {
 
 // call calls f as endpoints.do does, and adds to an error what the client was
 // doing.
-func (c *Client) call(ctx context.Context, what, path string,
-	f func(ctx context.Context, etcd *clientv3.Client, again bool) error) error {
+func (c *Client) call(ctx context.Context, what, path string, f attempt) error {
 	ctx, cancel, err := c.begin(ctx, path)
 	if err == nil {
 		defer cancel()

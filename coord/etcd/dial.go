@@ -57,10 +57,11 @@ func lacksTLS(err error) bool {
 // DialOptions returns the options of a gRPC client that connects to members, never through a web
 // proxy. Its endpoints have the scheme http also with TLS, since gRPC does not see it.
 func DialOptions(certs *cert.Folder, insecure bool) []grpc.DialOption {
-	if certs == nil {
-		return []grpc.DialOption{grpc.WithNoProxy()}
-	}
+	return dialOptions(certs, insecure, 0)
+}
 
+// dialOptions is like DialOptions. The timeout is as in Dialer.
+func dialOptions(certs *cert.Folder, insecure bool, timeout time.Duration) []grpc.DialOption {
 	// An etcd that Jubatus does not host takes a connection for HTTP/1.1 unless the handshake has chosen HTTP/2.
-	return []grpc.DialOption{grpc.WithNoProxy(), grpc.WithContextDialer(dialer(certs, insecure, 0, "h2"))}
+	return []grpc.DialOption{grpc.WithNoProxy(), grpc.WithContextDialer(dialer(certs, insecure, timeout, "h2"))}
 }

@@ -29,6 +29,10 @@ const (
 	firstAttempt = 2 * time.Second
 	lastAttempt  = 8 * time.Second
 
+	// handshakeTimeout is the time for a new connection, whose TCP connection must take at most firstAttempt.
+	// Abandoning handshakes that soon would leave a busy member with nothing but new ones.
+	handshakeTimeout = 10 * time.Second
+
 	// firstPause and lastPause are the shortest and the longest pause after all
 	// endpoints have failed.
 	firstPause = 20 * time.Millisecond
@@ -46,12 +50,13 @@ type endpoint struct {
 // endpoints are the members of the ensemble. One endpoint is in use at a time, as
 // with ZooKeeper: all calls and watches use it until it fails.
 type endpoints struct {
-	identity identity
-	history  history
-	login    login
-	outage   outage
-	logger   *zap.Logger
-	options  []grpc.DialOption
+	identity   identity
+	history    history
+	login      login
+	outage     outage
+	congestion congestion
+	logger     *zap.Logger
+	options    []grpc.DialOption
 
 	mu      sync.Mutex
 	all     []*endpoint
@@ -66,7 +71,8 @@ func dial(c Config, restored func()) (*endpoints, error) {
 	e := &endpoints{
 		logger: etcdlog.New(c.Logger), identity: identity{logger: c.Logger},
 		history: history{restored: restored}, login: login{user: c.User, password: c.Password},
-		outage: outage{sessionTimeout: c.SessionTimeout}, options: DialOptions(c.TLS, c.Insecure),
+		outage:  outage{sessionTimeout: c.SessionTimeout, probe: make(chan struct{}, 1)},
+		options: dialOptions(c.TLS, c.Insecure, firstAttempt),
 	}
 	addrs := c.Endpoints
 	for _, addr := range addrs {
@@ -100,7 +106,7 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 		DialOptions: append([]grpc.DialOption{
 			grpc.WithChainUnaryInterceptor(ep.progress.intercept, e.history.intercept, e.identity.intercept),
 			grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
-			grpc.WithConnectParams(grpc.ConnectParams{Backoff: e.outage.reconnects(), MinConnectTimeout: firstAttempt}),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: e.outage.reconnects(), MinConnectTimeout: handshakeTimeout}),
 		}, e.options...),
 	})
 	if err != nil {
@@ -217,29 +223,59 @@ func (e *endpoints) change(to *endpoint) {
 	e.inUse, e.leave = context.WithCancel(context.Background())
 }
 
+// attempt is a call to one endpoint. A failed attempt may have been carried out all the
+// same; again reports whether there was one, so that the next can recognize its result.
+type attempt func(ctx context.Context, c *clientv3.Client, again bool) error
+
 // do calls f with the endpoint in use. While f fails with a transient error, it
-// calls f again, until the context ends. A failed attempt may have been carried
-// out all the same; again reports whether there was one, so that f can
-// recognize its result.
-func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clientv3.Client, again bool) error) error {
+// calls f again, until the context ends. During an outage, it waits before each attempt.
+func (e *endpoints) do(ctx context.Context, f attempt) error {
+	return e.retry(ctx, e.admit, f)
+}
+
+// probe is like do for the calls of the session, which wait for no others, and find out when an outage ends.
+func (e *endpoints) probe(ctx context.Context, f attempt) error {
+	return e.retry(ctx, func(context.Context) (func(), error) { return func() {}, nil }, f)
+}
+
+// admit waits until a request may be sent, after which the caller must call endTurn. If ctx ends during an
+// outage, it returns the cause of that.
+func (e *endpoints) admit(ctx context.Context) (endTurn func(), cause error) {
+	cause = e.outage.await(ctx)
+	return e.congestion.awaitTurn(ctx), cause
+}
+
+// retry implements do and probe. admit precedes each attempt.
+func (e *endpoints) retry(ctx context.Context, admit func(context.Context) (func(), error), f attempt) error {
 	var last error
 	again := false
 	limit, pause := firstAttempt, firstPause
 	failures, patience := 0, patientAttempts
 	for {
+		endTurn, cause := admit(ctx)
+		if cause != nil {
+			last = cause
+		}
 		if err := ctx.Err(); err != nil {
+			endTurn()
 			if last == nil {
 				return err
 			}
 			return fmt.Errorf("%w (%v)", err, last)
 		}
+
 		ep, inUse := e.use()
+		limit = max(limit, e.congestion.timeout())
 		began := time.Now()
 		err := e.try(ctx, inUse, limit, ep, again, f)
+		answered := err == nil || !transient(err)
+		e.congestion.observe(time.Since(began), answered)
+		endTurn()
+
 		if foreign, ok := errors.AsType[*foreignError](err); ok && e.identity.follow(ctx, ep, foreign) {
 			continue
 		}
-		if err == nil || !transient(err) {
+		if answered {
 			e.answered(ep)
 			e.outage.end()
 			return err
@@ -258,10 +294,10 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 		}
 
 		failures++
-		e.outage.failed()
+		e.outage.failed(last)
 		if count := e.failed(ep); failures%count == 0 {
 			wait.Sleep(ctx, pause)
-			e.outage.delay(ctx, callDelay)
+			e.outage.delay(ctx)
 			pause = min(2*pause, lastPause)
 			limit = min(limit*3/2, lastAttempt)
 		}
@@ -270,8 +306,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 
 // try makes one attempt, which ends early when its endpoint is not in use any
 // more. The limit applies to the login and to f separately.
-func (e *endpoints) try(ctx, inUse context.Context, limit time.Duration, ep *endpoint, again bool,
-	f func(context.Context, *clientv3.Client, bool) error) error {
+func (e *endpoints) try(ctx, inUse context.Context, limit time.Duration, ep *endpoint, again bool, f attempt) error {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	stop := context.AfterFunc(inUse, cancel)

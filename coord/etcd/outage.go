@@ -11,29 +11,33 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// outage slows down all retries of a client while no endpoint answers. A machine can have a hundred clients, each with
-// several calls and watches. At their usual rate, their retries would take the processors that the ensemble needs to recover.
+// outage slows down a client while no endpoint answers. Its calls and watches mostly leave the retries to its session.
+// A machine can have a hundred clients, each with several calls and watches, whose retries would take the processors
+// that the ensemble needs to recover.
 type outage struct {
 	sessionTimeout time.Duration
+	probe          chan struct{} // makes the session try at once
 
 	mu          sync.Mutex
 	first, last time.Time     // when attempts have failed
+	cause       error         // of the last failure
 	ended       chan struct{} // closed by the next answer; nil unless an attempt has failed since the last one
 }
 
 // failed records that an attempt has failed.
-func (o *outage) failed() {
+func (o *outage) failed(cause error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
 	o.last = time.Now()
+	o.cause = cause
 	if o.ended == nil {
 		o.first = o.last
 		o.ended = make(chan struct{})
 	}
 }
 
-// end records that an endpoint has answered, and wakes all retries.
+// end records that an endpoint has answered, and wakes all calls and watches.
 func (o *outage) end() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -44,19 +48,45 @@ func (o *outage) end() {
 	}
 }
 
-// Delays of a retry, as multiples of outagePause. A watch can wait longer, because the calls notice the end of the outage.
-const callDelay, watchDelay = 1, 4
-
-// delay waits before a retry, unless the outage is short or ends meanwhile.
-func (o *outage) delay(ctx context.Context, multiple time.Duration) {
+// state returns the channel that is closed at the end of the outage, and the longest pause between two attempts of the
+// session. That is 0 unless there is an outage, and it is no longer short.
+func (o *outage) state() (ended <-chan struct{}, pause time.Duration) {
 	o.mu.Lock()
-	ended := o.ended
-	longest := multiple * outagePause(o.last.Sub(o.first), o.sessionTimeout)
-	o.mu.Unlock()
+	defer o.mu.Unlock()
 
-	if ended != nil && longest > 0 {
+	if o.ended == nil {
+		return nil, 0
+	}
+	return o.ended, outagePause(o.last.Sub(o.first), o.sessionTimeout)
+}
+
+// delay waits before a retry of the session, unless the outage is short or ends meanwhile.
+func (o *outage) delay(ctx context.Context) {
+	if ended, longest := o.state(); longest > 0 {
 		wait.Within(ctx, ended, longest-rand.N(longest/2+1)) // so that the clients of a machine do not retry together
 	}
+}
+
+// callPauses is how many of the session's pauses another call waits at most. It may get an answer that the session does not.
+const callPauses = 5
+
+// await waits before an attempt of a call, unless the outage is short or ends meanwhile. If ctx ends first, it returns
+// the cause of the outage.
+func (o *outage) await(ctx context.Context) (cause error) {
+	ended, pause := o.state()
+	if pause == 0 {
+		return nil
+	}
+
+	wait.Wake(o.probe)
+	wait.Within(ctx, ended, callPauses*pause)
+	if ctx.Err() == nil {
+		return nil
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.cause
 }
 
 // reconnects returns gRPC's pauses between attempts to connect to a member, which grow like outagePause.
@@ -76,7 +106,7 @@ const (
 	outageShare = 8
 )
 
-// outagePause returns the longest delay of a call's retry after an outage has lasted for some time.
+// outagePause returns the longest delay of the session's retry after an outage has lasted for some time.
 func outagePause(lasted, sessionTimeout time.Duration) time.Duration {
 	return min(max(lasted-shortOutage, 0)/outageShare, longestOutagePause(sessionTimeout))
 }

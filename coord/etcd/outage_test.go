@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,7 +13,6 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -33,59 +32,84 @@ func TestOutagePause(t *testing.T) {
 	}
 }
 
-// Calls are retried rarely during a long outage, and all continue as soon as one is answered.
-func TestRetriesSlowDown(t *testing.T) {
+// threeEndpoints returns endpoints without connections, for attempts that do not use their client.
+func threeEndpoints(t *testing.T) *endpoints {
+	e := &endpoints{identity: identity{logger: slog.New(slog.DiscardHandler)}}
+	for range 3 {
+		e.all = append(e.all, &endpoint{addr: "member", client: new(clientv3.Client)})
+	}
+	e.outage = outage{sessionTimeout: 10 * time.Second, probe: make(chan struct{}, 1)}
+	e.current = e.all[0]
+	e.inUse, e.leave = context.WithCancel(t.Context())
+	return e
+}
+
+// During a long outage, the session tries rarely, and calls hardly at all. They continue as soon as it is answered.
+func TestCallsWaitForTheEndOfAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const calls = 5
-		e := &endpoints{all: []*endpoint{{}, {}, {}}, identity: identity{logger: slog.New(slog.DiscardHandler)}}
-		e.outage.sessionTimeout = 10 * time.Second
-		e.current = e.all[0]
-		e.inUse, e.leave = context.WithCancel(t.Context())
-
-		var attempts atomic.Int64
+		e := threeEndpoints(t)
 		var hasLeader atomic.Bool
-		call := func() {
-			err := e.do(t.Context(), func(context.Context, *clientv3.Client, bool) error {
+		counted := func(attempts *atomic.Int64) attempt {
+			return func(context.Context, *clientv3.Client, bool) error {
 				attempts.Add(1)
 				if hasLeader.Load() {
 					return nil
 				}
 				return rpctypes.ErrNoLeader
-			})
-			if err != nil && !errors.Is(err, context.Canceled) {
-				t.Error(err)
 			}
 		}
+
+		var ofCalls, ofSession atomic.Int64
 		var calling sync.WaitGroup
 		for range calls {
-			calling.Go(call)
+			calling.Go(func() {
+				if err := e.do(t.Context(), counted(&ofCalls)); err != nil {
+					t.Error(err)
+				}
+			})
 		}
-		perSecond := func(period time.Duration) float64 {
-			attempts.Store(0)
-			time.Sleep(period)
-			return float64(attempts.Load()) / calls / period.Seconds()
-		}
-
-		if rate := perSecond(shortOutage); rate < 12 {
+		time.Sleep(shortOutage)
+		if rate := float64(ofCalls.Load()) / calls / shortOutage.Seconds(); rate < 12 {
 			t.Errorf("during an election, a call makes %.1f attempts a second", rate)
 		}
+
+		time.Sleep(time.Second)
+		if len(e.outage.probe) == 0 {
+			t.Error("the session is not asked to try")
+		}
+		calling.Go(func() {
+			if err := e.probe(t.Context(), counted(&ofSession)); err != nil {
+				t.Error(err)
+			}
+		})
+
 		time.Sleep(time.Minute)
-		if rate := perSecond(time.Minute); rate < 1 || rate > 2.5 {
-			t.Errorf("during a long outage, a call makes %.1f attempts a second", rate)
+		ofCalls.Store(0)
+		ofSession.Store(0)
+		time.Sleep(time.Minute)
+		if n := ofSession.Load(); ofCalls.Load() > 6*calls || n < 60 || n > 150 {
+			t.Errorf("in a minute of a long outage, calls make %d attempts, and the session %d", ofCalls.Load(), n)
+		}
+
+		soon, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		err := e.do(soon, counted(&ofCalls))
+		if !errors.Is(err, context.DeadlineExceeded) || !strings.HasSuffix(err.Error(), "(etcd at member: etcdserver: no leader)") {
+			t.Errorf("a call that has only waited fails with: %v", err)
 		}
 
 		hasLeader.Store(true)
 		recovered := time.Now()
-		call()
 		calling.Wait()
-		if took := time.Since(recovered); took > lastPause {
-			t.Errorf("the last call has waited %v after the first answer", took)
+		if took := time.Since(recovered); took > lastPause+longestOutagePause(e.outage.sessionTimeout) {
+			t.Errorf("the last call has waited %v after the end of the outage", took)
 		}
 	})
 }
 
 // A watch starts again rarely during a long outage, and at its usual rate as soon as a call is answered.
-func TestWatchesSlowDown(t *testing.T) {
+func TestWatchesWaitForTheEndOfAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var attempts atomic.Int64
 		c := unavailableClient(t, func() { attempts.Add(1) })
@@ -95,11 +119,11 @@ func TestWatchesSlowDown(t *testing.T) {
 			return attempts.Load()
 		}
 
-		c.endpoints.outage.failed()
+		c.endpoints.outage.failed(rpctypes.ErrNoLeader)
 		time.Sleep(time.Minute)
-		c.endpoints.outage.failed()
+		c.endpoints.outage.failed(rpctypes.ErrNoLeader)
 		c.Watch(t.Context(), "/a")
-		if n := perMinute(); n < 5 || n > 15 {
+		if n := perMinute(); n < 4 || n > 6 {
 			t.Errorf("during a long outage, a watch makes %d attempts a minute", n)
 		}
 
@@ -116,22 +140,5 @@ func unavailableClient(t *testing.T, attempt func()) *Client {
 		attempt()
 		return nil, status.Error(codes.Unavailable, "no member answers")
 	}
-	noNetwork := func(context.Context, string) (net.Conn, error) { return nil, net.ErrClosed }
-
-	e := &endpoints{logger: zap.NewNop(), options: []grpc.DialOption{grpc.WithChainStreamInterceptor(refuse), grpc.WithContextDialer(noNetwork)}}
-	e.outage.sessionTimeout = 10 * time.Second
-	ep, err := e.endpoint("127.0.0.1:1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	e.current = ep
-	e.inUse = t.Context()
-
-	c := &Client{endpoints: e, ctx: t.Context()}
-	c.restart.Store(new(make(chan struct{})))
-	t.Cleanup(func() {
-		c.wg.Wait()
-		ep.client.Close()
-	})
-	return c
+	return hangingClient(t, func() {}, grpc.WithChainStreamInterceptor(refuse))
 }

@@ -36,7 +36,7 @@ type session struct {
 }
 
 func newSession(c *Client) *session {
-	s := &session{c: c, check: make(chan struct{}, 1)}
+	s := &session{c: c, check: c.endpoints.outage.probe}
 	s.expiry = time.AfterFunc(time.Hour, s.changes.NotifyAll)
 	s.expiry.Stop()
 	return s
@@ -75,7 +75,7 @@ func (s *session) current() (clientv3.LeaseID, error) {
 // open gets a new lease.
 func (s *session) open(ctx context.Context) error {
 	seconds := int64((s.c.config.SessionTimeout + time.Second - 1) / time.Second)
-	return s.c.endpoints.do(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
+	return s.c.endpoints.probe(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
 		sent := time.Now()
 		resp, err := c.Grant(ctx, seconds)
 		if err != nil {
@@ -161,7 +161,7 @@ func (s *session) run() {
 		}
 		lease, err := s.current()
 		if err == nil {
-			limited, cancel := context.WithTimeout(ctx, max(s.period(), time.Second))
+			limited, cancel := context.WithTimeout(ctx, max(s.period(), time.Second, 2*s.c.endpoints.congestion.timeout()))
 			err = s.renew(limited, lease)
 			cancel()
 		}
@@ -181,7 +181,7 @@ func (s *session) run() {
 			logger.Warn("etcd session lost", "error", err)
 		case err == nil && failed:
 			logger.Info("etcd session recovered", "endpoint", s.c.Endpoint())
-			s.c.watches.NotifyAll()
+			s.c.restartWatches()
 		}
 		if failed = err != nil; failed {
 			wait = lastPause
@@ -219,7 +219,7 @@ func (s *session) reopen(ctx context.Context) error {
 
 // renew renews the lease.
 func (s *session) renew(ctx context.Context, lease clientv3.LeaseID) error {
-	return s.c.endpoints.do(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
+	return s.c.endpoints.probe(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
 		sent := time.Now()
 		ttl, err := s.keepAlive(ctx, c, lease)
 		if err != nil {
@@ -279,7 +279,7 @@ func (s *session) revoke() {
 
 // end revokes a lease, unless it has expired.
 func (s *session) end(ctx context.Context, lease clientv3.LeaseID) error {
-	return s.c.endpoints.do(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
+	return s.c.endpoints.probe(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
 		if _, err := c.Revoke(ctx, lease); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			return err
 		}

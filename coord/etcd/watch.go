@@ -31,13 +31,15 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 		defer cancel()
 		defer context.AfterFunc(c.ctx, cancel)()
 		for pause := time.Duration(0); ctx.Err() == nil; {
-			began := time.Now()
-			c.watch(ctx, path)
+			endTurn, _ := c.endpoints.admit(ctx) // calls report an outage
+			began, restart := time.Now(), *c.restart.Load()
+			overdue := time.AfterFunc(firstAttempt, endTurn) // a watch waits for its endpoint without a timeout
+			c.watch(ctx, path, restart, endTurn)
+			overdue.Stop()
+			endTurn()
 			pause = watchPause(pause, time.Since(began))
 
-			restart := *c.restart.Load()
 			wait.Sleep(ctx, firstPause)
-			c.endpoints.outage.delay(ctx, watchDelay)
 			wait.Within(ctx, restart, rand.N(pause))
 		}
 	})
@@ -60,18 +62,16 @@ func watchPause(previous, lasted time.Duration) time.Duration {
 	return min(max(2*previous, firstPause), lastWatchPause)
 }
 
-// restartWatches notifies all subscribers, and replaces the watches, so that none
-// waits for a revision that a restored ensemble has not reached.
+// restartWatches replaces the watches, so that none waits for a revision that a restored ensemble has not
+// reached. Each new one notifies its subscribers.
 func (c *Client) restartWatches() {
 	close(*c.restart.Swap(new(make(chan struct{}))))
-	c.watches.NotifyAll()
 }
 
-// watch notifies the path's subscribers of changes until it must start again, or its
-// endpoint fails or is not in use any more. It also notifies them when the watch is established, since
-// changes may have been missed before.
-func (c *Client) watch(ctx context.Context, path string) {
-	restart := *c.restart.Load()
+// watch notifies the path's subscribers of changes until restart is closed, or its endpoint fails or is not in use
+// any more. When the watch is established, it calls endTurn, and also notifies them, since changes may have been
+// missed before.
+func (c *Client) watch(ctx context.Context, path string, restart <-chan struct{}, endTurn func()) {
 	ep, inUse := c.endpoints.use()
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
@@ -95,6 +95,7 @@ func (c *Client) watch(ctx context.Context, path string) {
 	defer detach()
 	err = streamChanges(token.attach(ctx), ep.client, path, func() {
 		detach()
+		endTurn()
 		c.watches.Notify(path)
 	})
 	if ctx.Err() != nil || interrupted(err) {
@@ -128,7 +129,8 @@ func streamChanges(ctx context.Context, c *clientv3.Client, path string, changed
 		return rpctypes.Error(err)
 	}
 	mark := directoryKey(path)
-	for _, key := range []string{path, mark} {
+	keys := []string{path, mark}
+	for _, key := range keys {
 		create := &pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(below(key)))}
 		err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}})
 		if err != nil && !errors.Is(err, io.EOF) { // after io.EOF, Recv returns the reason
@@ -139,7 +141,7 @@ func streamChanges(ctx context.Context, c *clientv3.Client, path string, changed
 		key := string(event.Kv.Key)
 		return affects(key, path) || affects(key, mark)
 	}
-	for {
+	for pending := len(keys); ; {
 		resp, err := stream.Recv()
 		switch {
 		case err != nil:
@@ -148,7 +150,12 @@ func streamChanges(ctx context.Context, c *clientv3.Client, path string, changed
 			return rpctypes.ErrCompacted
 		case resp.Canceled:
 			return fmt.Errorf("watch canceled: %s", resp.CancelReason)
-		case resp.Created || slices.ContainsFunc(resp.Events, relevant):
+		case resp.Created:
+			pending--
+			if pending == 0 {
+				changed()
+			}
+		case pending == 0 && slices.ContainsFunc(resp.Events, relevant):
 			changed()
 		}
 	}

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"context"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // etcd refuses all watches of a client whose token has expired. Here, the refusals arrive in bursts,
@@ -64,5 +66,26 @@ func TestWatchPause(t *testing.T) {
 		if got := watchPause(test.previous, test.lasted); got != test.want {
 			t.Errorf("%+v: %v", test, got)
 		}
+	}
+}
+
+// A watch has two ranges, but its subscribers need to read only once when both are established.
+func TestAWatchIsEstablishedOnce(t *testing.T) {
+	t.Parallel()
+	c := open(t, 0, startMember(t).client)
+	ep, _ := c.endpoints.use()
+	var calls atomic.Int64
+	stop := wait.Go(t.Context(), func(ctx context.Context) {
+		_ = streamChanges(ctx, ep.client, "/a", func() { calls.Add(1) })
+	})
+
+	poll.Until(t, "the watch is established", func() bool { return calls.Load() > 0 })
+	succeeds(t)(ep.client.Put(t.Context(), "/a", "x"))
+	poll.Until(t, "the change is reported", func() bool { return calls.Load() > 1 })
+	succeeds(t)(ep.client.Put(t.Context(), "/b", "x")) // which takes longer than a pending notification
+	stop()
+
+	if calls.Load() != 2 {
+		t.Errorf("%d notifications for the start and one change", calls.Load())
 	}
 }
