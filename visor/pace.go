@@ -10,7 +10,7 @@ const (
 
 	// stopsPerRestart is how many servers can stop for the cost of one start.
 	stopsPerRestart = 2
-	// longestStop is the time within which all children are told to stop. With their grace, that leaves some of the
+	// longestStop is the time within which all children get the signal to stop. With their grace, that leaves some of the
 	// minute after which systemd and Kubernetes kill them.
 	longestStop = 15 * time.Second
 )
@@ -44,7 +44,7 @@ func (p *pace) restarted(now time.Time) {
 	p.idleAt = p.idleAt.Add(p.interval)
 }
 
-// stopDelay returns how long a child waits until it is told to stop, given how many of all children precede it.
+// stopDelay returns how long a child waits for the signal to stop, given how many of all children precede it.
 func (p *pace) stopDelay(preceding, all int) time.Duration {
 	interval := min(p.interval/stopsPerRestart, longestStop/time.Duration(all))
 	return time.Duration(max(preceding+1-restartBurst, 0)) * interval

@@ -86,14 +86,14 @@ func TestStopsArePaced(t *testing.T) {
 		p.restartAll(t, noon)
 
 		began := after(time.Hour)
-		told := map[*child]time.Time{}
+		signaled := map[*child]time.Time{}
 		var took time.Duration
 		record := func(actions []action, now time.Time) {
 			for _, a := range actions {
-				at, wasTold := told[a.child]
+				at, wasSignaled := signaled[a.child]
 				switch {
-				case a.verb == terminate && !wasTold:
-					told[a.child] = now
+				case a.verb == terminate && !wasSignaled:
+					signaled[a.child] = now
 					took = now.Sub(began)
 				case a.verb == kill && now.Sub(at) == p.grace:
 					p.fall(a.child, crash, now)
@@ -105,7 +105,7 @@ func TestStopsArePaced(t *testing.T) {
 
 		record(p.stop(everything, began), began)
 		record(p.stop(everything, began), began) // which changes nothing
-		burst := len(told)
+		burst := len(signaled)
 		for now := p.next(); !now.IsZero(); now = p.next() {
 			record(p.tick(now), now)
 		}

@@ -67,7 +67,7 @@ type child struct {
 	Directory    *supervised.State `json:"directory,omitempty"` // nil unless the agent has assigned one
 	EndedCleanly bool              `json:"-"`                   // its last process has exited with status 0
 
-	Due      time.Time `json:"-"` // backoff: when it is to be started; stopping: when it is told to, or zero if it was
+	Due      time.Time `json:"-"` // backoff: when it is to be started; stopping: when its signal is to be sent, or zero if it was
 	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
 	Cleaning bool      `json:"-"` // its process crashed, and the nodes are being deleted
 	Adopted  bool      `json:"-"`
@@ -291,7 +291,7 @@ func (p *plan) awaitsRestart(c *child) bool {
 	return scheduled && !p.held && !c.Cleaning
 }
 
-// awaitsSignal reports whether a child has not been told to stop yet, because others precede it.
+// awaitsSignal reports whether the signal to stop has not been sent to a child yet, because others precede it.
 func (c *child) awaitsSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
 
 // tick returns the actions that are due.
