@@ -20,7 +20,7 @@ const (
 // their endpoints, start all watches again and read all they watch, which keeps the ensemble slow for good.
 type congestion struct {
 	mu      sync.Mutex
-	turn    chan struct{} // full during a request; nil unless the ensemble is congested
+	permit  chan struct{} // full during a request; nil unless the ensemble is congested
 	ended   chan struct{} // closed when it no longer is
 	began   time.Time
 	slowest time.Duration // of the recent attempts
@@ -31,11 +31,11 @@ func (c *congestion) observe(took time.Duration, answered bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.turn == nil {
+	if c.permit == nil {
 		if took < slowAnswer {
 			return
 		}
-		c.turn = make(chan struct{}, 1)
+		c.permit = make(chan struct{}, 1)
 		c.ended = make(chan struct{})
 		c.began = time.Now()
 		c.slowest = 0
@@ -45,7 +45,7 @@ func (c *congestion) observe(took time.Duration, answered bool) {
 	case took >= promptAnswer:
 		c.slowest = max(c.slowest, took)
 	case answered:
-		c.turn = nil
+		c.permit = nil
 		close(c.ended)
 	default: // the member may be down, and the next one slow
 		c.slowest -= c.slowest / 4
@@ -57,24 +57,24 @@ func (c *congestion) timeout() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.turn == nil || time.Since(c.began) < longCongestion {
+	if c.permit == nil || time.Since(c.began) < longCongestion {
 		return 0
 	}
 	return min(2*c.slowest, lastAttempt)
 }
 
-// awaitTurn waits until a request may be sent, or ctx is done. endTurn may be called more than once.
-func (c *congestion) awaitTurn(ctx context.Context) (endTurn func()) {
+// awaitPermit waits until a request may be sent, or ctx is done. release may be called more than once.
+func (c *congestion) awaitPermit(ctx context.Context) (release func()) {
 	c.mu.Lock()
-	turn, ended := c.turn, c.ended
+	permit, ended := c.permit, c.ended
 	c.mu.Unlock()
-	if turn == nil {
+	if permit == nil {
 		return func() {}
 	}
 
 	select {
-	case turn <- struct{}{}:
-		return sync.OnceFunc(func() { <-turn })
+	case permit <- struct{}{}:
+		return sync.OnceFunc(func() { <-permit })
 	case <-ended:
 	case <-ctx.Done():
 	}

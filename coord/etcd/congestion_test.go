@@ -39,7 +39,7 @@ func duration(t *testing.T, calls int, call func(context.Context, attempt) error
 	return time.Since(began)
 }
 
-func TestCallsTakeTurnsWhileAnswersAreSlow(t *testing.T) {
+func TestCallsAreSerialWhileAnswersAreSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := threeEndpoints(t)
 		const moderate, prompt = 500 * time.Millisecond, 10 * time.Millisecond
@@ -128,8 +128,8 @@ func hangingClient(t *testing.T, dial func(), options ...grpc.DialOption) *Clien
 	return c
 }
 
-// During a congestion, watches start one at a time. One that is never established does not keep its turn.
-func TestWatchesTakeTurns(t *testing.T) {
+// During a congestion, watches start one at a time. One that is never established does not keep its permit.
+func TestWatchesStartSerially(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var streams atomic.Int64
 		count := func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer,

@@ -238,11 +238,11 @@ func (e *endpoints) probe(ctx context.Context, f attempt) error {
 	return e.retry(ctx, func(context.Context) (func(), error) { return func() {}, nil }, f)
 }
 
-// admit waits until a request may be sent, after which the caller must call endTurn. If ctx ends during an
+// admit waits until a request may be sent, after which the caller must call release. If ctx ends during an
 // outage, it returns the cause of that.
-func (e *endpoints) admit(ctx context.Context) (endTurn func(), cause error) {
+func (e *endpoints) admit(ctx context.Context) (release func(), cause error) {
 	cause = e.outage.await(ctx)
-	return e.congestion.awaitTurn(ctx), cause
+	return e.congestion.awaitPermit(ctx), cause
 }
 
 // retry implements do and probe. admit precedes each attempt.
@@ -252,12 +252,12 @@ func (e *endpoints) retry(ctx context.Context, admit func(context.Context) (func
 	limit, pause := firstAttempt, firstPause
 	failures, patience := 0, patientAttempts
 	for {
-		endTurn, cause := admit(ctx)
+		release, cause := admit(ctx)
 		if cause != nil {
 			last = cause
 		}
 		if err := ctx.Err(); err != nil {
-			endTurn()
+			release()
 			if last == nil {
 				return err
 			}
@@ -270,7 +270,7 @@ func (e *endpoints) retry(ctx context.Context, admit func(context.Context) (func
 		err := e.try(ctx, inUse, limit, ep, again, f)
 		answered := err == nil || !transient(err)
 		e.congestion.observe(time.Since(began), answered)
-		endTurn()
+		release()
 
 		if foreign, ok := errors.AsType[*foreignError](err); ok && e.identity.follow(ctx, ep, foreign) {
 			continue

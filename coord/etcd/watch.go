@@ -31,12 +31,12 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 		defer cancel()
 		defer context.AfterFunc(c.ctx, cancel)()
 		for pause := time.Duration(0); ctx.Err() == nil; {
-			endTurn, _ := c.endpoints.admit(ctx) // calls report an outage
+			release, _ := c.endpoints.admit(ctx) // calls report an outage
 			began, restart := time.Now(), *c.restart.Load()
-			overdue := time.AfterFunc(firstAttempt, endTurn) // a watch waits for its endpoint without a timeout
-			c.watch(ctx, path, restart, endTurn)
+			overdue := time.AfterFunc(firstAttempt, release) // a watch waits for its endpoint without a timeout
+			c.watch(ctx, path, restart, release)
 			overdue.Stop()
-			endTurn()
+			release()
 			pause = watchPause(pause, time.Since(began))
 
 			wait.Sleep(ctx, firstPause)
@@ -69,9 +69,9 @@ func (c *Client) restartWatches() {
 }
 
 // watch notifies the path's subscribers of changes until restart is closed, or its endpoint fails or is not in use
-// any more. When the watch is established, it calls endTurn, and also notifies them, since changes may have been
+// any more. When the watch is established, it calls release, and also notifies them, since changes may have been
 // missed before.
-func (c *Client) watch(ctx context.Context, path string, restart <-chan struct{}, endTurn func()) {
+func (c *Client) watch(ctx context.Context, path string, restart <-chan struct{}, release func()) {
 	ep, inUse := c.endpoints.use()
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
@@ -95,7 +95,7 @@ func (c *Client) watch(ctx context.Context, path string, restart <-chan struct{}
 	defer detach()
 	err = streamChanges(token.attach(ctx), ep.client, path, func() {
 		detach()
-		endTurn()
+		release()
 		c.watches.Notify(path)
 	})
 	if ctx.Err() != nil || interrupted(err) {
