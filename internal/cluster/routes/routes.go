@@ -137,7 +137,6 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 	var nextSurvey time.Time // before which the last one is used, however often the session changes
 	for listed := false; ctx.Err() == nil; {
 		session, before := t.Coordinator.Session(), t.known.Models
-		pause := period
 		switch {
 		case session.Valid && t.read(ctx, !listed, time.Since(offline) < session.Timeout) == nil:
 			listed = true
@@ -156,7 +155,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 			listed = false
 		case <-wantedChanges: // which are frequent while servers move, and rarely concern a pair
 			listed = listed && !t.awaiting && t.samePairs(ctx)
-		case <-time.After(pause):
+		case <-time.After(period):
 		}
 	}
 }
