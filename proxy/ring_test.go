@@ -51,6 +51,7 @@ func onRing(t *testing.T, name, typ string, copies int, test func(*testRing)) {
 			x := &testRing{T: t, typ: typ, first: manifest.Manifest{Cluster: "first"}, failures: map[string][]error{}}
 			var unordered []*server
 			x.p, x.client, unordered, x.view = setup(t, typ, 3, func(o *Options) { o.InterconnectTimeout = callLimit })
+			x.delayProbes()
 
 			byID := map[string]*server{}
 			for i, s := range unordered {
@@ -70,6 +71,16 @@ func onRing(t *testing.T, name, typ string, copies int, test func(*testRing)) {
 			test(x)
 		})
 	})
+}
+
+// delayProbes lets each probe take some time. A lost connection starts both a probe and the call's next round. On a
+// network without delays, the scheduler would decide whether that round already knows the result of the probe.
+func (x *testRing) delayProbes() {
+	probe := x.p.backends.probe
+	x.p.backends.probe = func(ctx context.Context, addr string) error {
+		time.Sleep(time.Millisecond)
+		return probe(ctx, addr)
+	}
 }
 
 func (x *testRing) serve(i int) {
