@@ -193,8 +193,12 @@ func TestKeeperStopsServersOfAnEarlierModel(t *testing.T) {
 // A degraded machine gives the others a head start, so that its server does not become the only member of an empty model.
 func TestDegradedKeeperStartsLate(t *testing.T) {
 	onSite(t, "two servers", "b", situation{model: Model{Servers: 2, Machines: placedOn("ab")}, withdrawn: "b"}, func(x *site) {
-		x.connect("b")
+		reachable := make(chan struct{})
+		x.keeper.Reachable = reachable
 		x.runKeeper()
+		pass(period) // the keeper registers its machine beside its first round
+		close(reachable)
+
 		pass(headStart - period)
 		x.expectEffects("during the head start")
 		x.expectSoon("afterwards", "start 1")
