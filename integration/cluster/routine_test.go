@@ -177,8 +177,27 @@ func repeatInCluster(t *testing.T) {
 		levelsOff(t, step.name, func(round int) {
 			step.do(round)
 			train()
+
+			// A checkpoint has the mixed weights and the updates since. Unless each round ends with a MIX, it doubles
+			// in size in whichever round the first scheduled one occurs.
+			soleServer(t).Mix(t)
 		}, folder)
 	}
+}
+
+// soleServer returns the server of a cluster with one model.
+func soleServer(t *testing.T) *harness.Server {
+	t.Helper()
+	var models []struct{ Servers []string }
+	list := harness.ExpectOutput(t, 0, "[", "model", "list", "--format", "json")
+	if err := json.Unmarshal([]byte(list), &models); err != nil {
+		t.Fatal(err)
+	}
+
+	if len(models) != 1 || len(models[0].Servers) != 1 {
+		t.Fatalf("the models are %s", list)
+	}
+	return &harness.Server{Addr: models[0].Servers[0]}
 }
 
 func repeatOnZooKeeper(t *testing.T) {
