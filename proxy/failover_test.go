@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -182,28 +183,32 @@ func TestAnalysisSurvivesLostConnectionOfOnlyServer(t *testing.T) {
 }
 
 func TestBroadcastFailsWithAnyServer(t *testing.T) {
-	_, c, servers, _ := setup(t, "classifier", 3)
-	for _, s := range servers {
-		s.returns(0xc3)
-	}
-	servers[0].refuses(errors.New("no"))
-	if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != `rpc_server error: "no"`+outcome.Partial {
-		t.Errorf("clear with a server that refuses: %v", err)
-	}
-	for i, s := range servers {
-		if n := s.called(); n != 1 {
-			t.Errorf("server %d was called %d times", i, n)
+	nettest.Simulate(t, func(t *testing.T) {
+		_, c, servers, _ := setup(t, "classifier", 3)
+		for _, s := range servers {
+			s.returns(0xc3)
 		}
-	}
-	servers[1].kill()
-	for method, suffix := range map[string]string{"clear": outcome.Partial, "save": "", "get_status": ""} {
-		if _, err := c.CallArgs(t.Context(), method, "c", "x"); err == nil || err.Error() != "connect error in proxy"+suffix {
-			t.Errorf("%s with a missing server: %v", method, err)
+		servers[0].refuses(errors.New("no"))
+		if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != `rpc_server error: "no"`+outcome.Partial {
+			t.Errorf("clear with a server that refuses: %v", err)
 		}
-		if servers[0].called() != 1 || servers[2].called() != 1 {
-			t.Errorf("%s did not reach the others", method)
+		for i, s := range servers {
+			if n := s.called(); n != 1 {
+				t.Errorf("server %d was called %d times", i, n)
+			}
 		}
-	}
+
+		servers[1].kill()
+		synctest.Wait() // otherwise, the next call may be sent on the lost connection, and fail with another error
+		for method, suffix := range map[string]string{"clear": outcome.Partial, "save": "", "get_status": ""} {
+			if _, err := c.CallArgs(t.Context(), method, "c", "x"); err == nil || err.Error() != "connect error in proxy"+suffix {
+				t.Errorf("%s with a missing server: %v", method, err)
+			}
+			if servers[0].called() != 1 || servers[2].called() != 1 {
+				t.Errorf("%s did not reach the others", method)
+			}
+		}
+	})
 }
 
 func TestNobodyLeft(t *testing.T) {
