@@ -3,6 +3,7 @@ package model
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -142,6 +143,12 @@ func (s *schedule) withColumn(key string) string {
 	return s.file(strings.Replace(s.engine.Config, `"converter":{`, rule, 1))
 }
 
+// enginesOf returns the engines for the case of a table with the given index. In a plain go test, they take turns.
+func enginesOf(index int) []string {
+	both := []string{"classifier", "recommender"}
+	return need.Sample([]string{both[index%len(both)]}, both)
+}
+
 func TestChangesBesideAFaultyMachine(t *testing.T) {
 	for i, test := range []struct {
 		name, typ string
@@ -187,7 +194,7 @@ func TestChangesBesideAFaultyMachine(t *testing.T) {
 
 // The cluster is idle, so a command makes the first write that meets the hung disk.
 func TestCommandsFindAHungDisk(t *testing.T) {
-	for _, test := range []struct{ command, says string }{
+	for i, test := range []struct{ command, says string }{
 		{"update main --config CONFIG --yes", "is version"},
 		{"rollback main --to 1 --yes", "To undo that"},
 		{"rollback main --to FILE --yes", "To undo that"},
@@ -198,7 +205,7 @@ func TestCommandsFindAHungDisk(t *testing.T) {
 		{"scale main 1", "answers"},
 		{"delete main --yes", "deleted"},
 	} {
-		for _, typ := range []string{"classifier", "recommender"} {
+		for _, typ := range enginesOf(i) {
 			t.Run(typ+": "+test.command, func(t *testing.T) {
 				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
 					file := filepath.Join(s.root, "good.jubatus")
@@ -225,7 +232,7 @@ func TestCommandsFindAHungDisk(t *testing.T) {
 
 // A server that joins just before the load must not become an owner of rows.
 func TestRollbackRestartsServersBesideClosedPorts(t *testing.T) {
-	for _, noticed := range []bool{true, false} {
+	for _, noticed := range need.Sample([]bool{false}, []bool{true, false}) {
 		t.Run(fmt.Sprint("noticed=", noticed), func(t *testing.T) {
 			onThreeMachines(t, "recommender", func(s *schedule, l *ledgertest.Ledger) {
 				good := filepath.Join(s.root, "good.jubatus")
@@ -247,8 +254,10 @@ func TestRollbackRestartsServersBesideClosedPorts(t *testing.T) {
 
 // The faulty server is still a member, which an update of the configuration would end.
 func TestShrinkingBesideAFaultyMachine(t *testing.T) {
-	for _, typ := range []string{"classifier", "recommender"} {
-		for name, fault := range map[string]hostFault{"closed ports": closePorts, "no power": powerOff} {
+	faults := map[string]hostFault{"closed ports": closePorts, "no power": powerOff}
+	for i, name := range slices.Sorted(maps.Keys(faults)) {
+		fault := faults[name]
+		for _, typ := range enginesOf(i) {
 			t.Run(typ+" at once with "+name, func(t *testing.T) {
 				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
 					fault(s)
@@ -302,8 +311,10 @@ func TestAServerThatCannotLeaveIsNotRestartedForever(t *testing.T) {
 }
 
 func TestRemovalOfADegradedMachine(t *testing.T) {
-	for _, typ := range []string{"classifier", "recommender"} {
-		for name, fault := range map[string]hostFault{"a hung disk": hangDisk, "closed ports": closePorts} {
+	faults := map[string]hostFault{"a hung disk": hangDisk, "closed ports": closePorts}
+	for i, name := range slices.Sorted(maps.Keys(faults)) {
+		fault := faults[name]
+		for _, typ := range enginesOf(i) {
 			t.Run(typ+" with "+name, func(t *testing.T) {
 				onThreeMachines(t, typ, func(s *schedule, l *ledgertest.Ledger) {
 					direct := s.callOn(s.hosts[0])

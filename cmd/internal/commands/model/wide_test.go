@@ -33,6 +33,7 @@ func (s *schedule) hasConfig(want string) {
 }
 
 func TestWideUpdates(t *testing.T) {
+	need.Extra(t)
 	need.Sequential(t)
 	withModel(t, "classifier", []string{"--servers", "1"}, func(s *schedule, l *ledgertest.Ledger) {
 		weighted := func(weight string) string { return widen(strings.Replace(s.engine.Config, "1.0", weight, 1)) }
@@ -48,6 +49,7 @@ func TestWideUpdates(t *testing.T) {
 
 // Release 1.7.0 restores a backup by writing a record of any size, which it cannot change afterwards.
 func TestRecordBeyondTheLimit(t *testing.T) {
+	need.Extra(t)
 	need.Sequential(t)
 	withModel(t, "classifier", []string{"--servers", "1"}, func(s *schedule, l *ledgertest.Ledger) {
 		s.says("answers", "create", "copy", "--type", "classifier", "--servers", "1", "--config", s.file(s.engine.Config))
