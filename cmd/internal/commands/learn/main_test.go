@@ -2,9 +2,13 @@ package learn
 
 import (
 	"os"
+	"runtime/debug"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 )
 
-func TestMain(m *testing.M) { os.Exit(envtest.Isolate(m).Run()) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(300) // the heap is small, so collections would be frequent
+	os.Exit(envtest.Isolate(m).Run())
+}
