@@ -54,9 +54,9 @@ func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string
 	eachArchive(t, "*/"+fixture, test)
 }
 
-// clusterFixtures need a coordination service, and take seconds for each format. A plain go test opens only
-// their latest format, so that it does not get slower with each release. CI opens all.
-var clusterFixtures = []string{"backup", "cluster", "coordination", "promoted", "up", "wanted"}
+// clusterFixtures need a coordination service or many processes, and take seconds for each format. A plain go test
+// opens only their latest format, so that it does not get slower with each release. CI opens all.
+var clusterFixtures = []string{"backup", "cluster", "coordination", "members", "promoted", "up", "wanted"}
 
 // eachArchive is eachFormat for the archives that match a pattern.
 func eachArchive(t *testing.T, pattern string, test func(t *testing.T, dir string)) {
