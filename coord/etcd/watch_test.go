@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -21,7 +22,8 @@ import (
 // which is how they appear to a client on a busy machine.
 func TestRefusedWatches(t *testing.T) {
 	t.Parallel()
-	const watches, refusedStreams = 20, 200
+	const watches = 20
+	refusedStreams := need.Sample[int64](50, 200)
 	var streams atomic.Int64
 	refuse := func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, serve grpc.StreamHandler) error {
 		if info.FullMethod != pb.Watch_Watch_FullMethodName || streams.Add(1) > refusedStreams {

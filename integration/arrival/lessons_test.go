@@ -188,6 +188,7 @@ func TestIrisSpeciesBySpecies(t *testing.T) {
 
 // These servers have kept none of the rows of the earlier labels, or only some.
 func TestLabelByLabelWithoutEarlierRows(t *testing.T) {
+	need.Extra(t)
 	t.Parallel()
 	const labels, examples = 6, 15
 	inTurns := func(size int, between func(*servers)) func(*servers, []row) {

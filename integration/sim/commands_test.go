@@ -190,6 +190,7 @@ func TestCommandsDuringAFault(t *testing.T) {
 
 // The updates that c had not shared when it was saved must be in the other files, too.
 func TestLoadWithoutAFile(t *testing.T) {
+	need.Extra(t)
 	withBreakdowns(t, func(s site, fault breakdown) {
 		s.change("c")
 		whole := s.saveThrough("a")
@@ -205,6 +206,7 @@ func TestLoadWithoutAFile(t *testing.T) {
 
 // A save that meets a new fault fails, and c executes it when the fault ends. Its file is then the last one written.
 func TestASaveIsRepeatedDuringAFault(t *testing.T) {
+	need.Extra(t)
 	withBreakdowns(t, func(s site, fault breakdown) {
 		s.breakAtOnce(fault)
 		_, err := s.call(s.gateways["a"], "save", nightly)

@@ -146,8 +146,10 @@ func TestTornEnd(t *testing.T) {
 	for _, r := range records {
 		ends = append(ends, ends[len(ends)-1]+headSize+len(r))
 	}
+
+	paddings := []int{0, 1, 5000}
 	for size := range len(whole) + 1 {
-		for _, zeros := range []int{0, 1, 5000} {
+		for _, zeros := range need.Sample([]int{paddings[size%len(paddings)]}, paddings) {
 			dir, content := t.TempDir(), bytes.Clone(whole)
 			if zeros > 0 { // which only a power failure leaves
 				content = restarted(content)

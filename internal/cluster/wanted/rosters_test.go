@@ -8,11 +8,12 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // While a machine is absent, the rate of requests for its models does not grow with their number.
 func TestAbsentMembersCostFewRequests(t *testing.T) {
-	for _, models := range []int{1, 30, 100, 300} {
+	for _, models := range need.Sample([]int{1, 100}, []int{1, 30, 100, 300}) {
 		onSite(t, fmt.Sprint(models, " models"), "a", situation{}, func(x *site) {
 			record := Record{Models: map[string]Model{}}
 			for i := range models {
