@@ -28,6 +28,10 @@ type sink struct {
 	parts bool   // whether it has the methods for parts
 	calls int    // after which it stops; 0 means never
 
+	// collects says whether it collects the garbage of the process before each transfer. On a busy
+	// machine, the collector otherwise falls behind, and its backlog counts as the master's memory.
+	collects bool
+
 	sent     map[uint64]int // by id of the transfer
 	received *atomic.Int64  // bytes of results of MIXes
 }
@@ -75,6 +79,13 @@ func (s *sink) answer(w io.Writer, r *bufio.Reader) bool {
 	reply := mpack.AppendUint([]byte{0x94, 1}, request[1].(uint64))
 	args := request[3].([]any)
 	method := request[2].(string)
+
+	isWhole := method == "get_diff" || method == "put_diff"
+	startsParts := len(args) > 1 && args[1] == "get_diff"
+	if s.collects && (isWhole || startsParts) {
+		runtime.GC()
+	}
+
 	switch {
 	case s.parts && method == "get_part":
 		reply = s.part(append(reply, 0xc0), args[0].(uint64), int(args[1].(uint64)))
@@ -219,7 +230,8 @@ func TestMasterMemory(t *testing.T) {
 			diff := mpack.AppendRaw([]byte{0x91}, make([]byte, size))
 			var received atomic.Int64
 			for range nodes {
-				(&sink{diff: diff, parts: parts, sent: map[uint64]int{}, received: &received}).listen(t, master.Coordinator)
+				s := &sink{diff: diff, parts: parts, collects: true, sent: map[uint64]int{}, received: &received}
+				s.listen(t, master.Coordinator)
 			}
 			runtime.GC()
 			before := heap()
