@@ -11,7 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -352,6 +354,30 @@ func TestErrorsOfServers(t *testing.T) {
 	} {
 		if got := clientError(&rpc.RemoteError{Object: []byte(object)}).Error(); got != want {
 			t.Errorf("% x: %q, want %q", object, got, want)
+		}
+	}
+}
+
+func TestClassifyEnd(t *testing.T) {
+	remote := func(text string) error { return &rpc.RemoteError{Object: mpack.AppendRaw(nil, text)} }
+	reset := &rpc.SystemError{Errno: syscall.ECONNRESET}
+	for name, test := range map[string]struct {
+		err                    error
+		repeatable, replicated bool
+		want                   attemptEnd
+	}{
+		"a result":                          {nil, false, false, succeeded},
+		"a later manifest":                  {remote(manifest.ErrOutdated.Error()), false, false, manifestOutdated},
+		"another model, with a second copy": {remote(outcome.Misrouted.Error()), true, true, wrongModel},
+		"another model, with one copy":      {remote(outcome.Misrouted.Error()), true, false, refusedForNow},
+		"a server that leaves":              {remote(service.Leaving), false, false, refusedForNow},
+		"a reset that can be made up for":   {reset, true, false, connectionLost},
+		"a reset during the only update":    {reset, false, false, failedForGood},
+		"a timeout":                         {rpc.ErrTimeout, true, true, failedForGood},
+		"an error of the model":             {remote("unknown label"), true, true, failedForGood},
+	} {
+		if got := classifyEnd(test.err, test.repeatable, test.replicated); got != test.want {
+			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}
 }
