@@ -36,9 +36,9 @@ func TestQualityOfBandit(t *testing.T) {
 			figures = append(figures, average(set, func(rows []observation) float64 { return squareCB(t, python, rows) }))
 			theirs += figures[0]
 		}
-		figures = append(figures, average(set, func(rows []observation) float64 { return meanReward(t, rows, 0) }))
+		figures = append(figures, average(set, func(rows []observation) float64 { return meanReward(t, newBandit(t), rows, 0) }))
 		ours += figures[len(figures)-1]
-		figures = append(figures, average(set, func(rows []observation) float64 { return meanReward(t, rows, 300) }))
+		figures = append(figures, average(set, func(rows []observation) float64 { return meanReward(t, newBandit(t), rows, 300) }))
 		page.expect(name, figures...)
 	}
 	if ours < theirs {
@@ -54,9 +54,14 @@ func labelsOf(rows []observation) (labels []string) {
 	return slices.Compact(labels)
 }
 
-// seededBandit returns the recommended bandit with arms.
-func seededBandit(t *testing.T, arms []string) client.Bandit {
-	c := configured(t, "bandit", `{"edition": 2, "method": "adaptive", "parameter": {"seed": 1}}`).Bandit("")
+// seededBandit is the recommended bandit with a seed.
+const seededBandit = `{"edition": 2, "method": "adaptive", "parameter": {"seed": 1}}`
+
+func newBandit(t *testing.T) *client.Client { return configured(t, "bandit", seededBandit) }
+
+// withArms registers arms with a bandit, and returns it.
+func withArms(t *testing.T, model *client.Client, arms []string) client.Bandit {
+	c := model.Bandit(modelName)
 	for _, arm := range arms {
 		if _, err := c.RegisterArm(t.Context(), arm); err != nil {
 			t.Fatal(err)
@@ -91,9 +96,9 @@ func play(t *testing.T, c client.Bandit, n int, context func(i int) client.Datum
 }
 
 // meanReward returns the share of rows whose label the bandit chooses in one pass.
-func meanReward(t *testing.T, rows []observation, delay int) float64 {
+func meanReward(t *testing.T, model *client.Client, rows []observation, delay int) float64 {
 	right := 0.0
-	play(t, seededBandit(t, labelsOf(rows)), len(rows), func(i int) client.Datum { return rows[i].data }, func(i int, arm string) (float64, int) {
+	play(t, withArms(t, model, labelsOf(rows)), len(rows), func(i int) client.Datum { return rows[i].data }, func(i int, arm string) (float64, int) {
 		if arm != rows[i].label {
 			return 0, delay
 		}
@@ -173,7 +178,7 @@ func clicks(t *testing.T, seed uint64, personal float64, late bool) float64 {
 	}
 	var rates [10]float64
 	got, most := 0.0, 0.0
-	play(t, seededBandit(t, arms), rounds, func(int) client.Datum {
+	play(t, withArms(t, newBandit(t), arms), rounds, func(int) client.Datum {
 		visitor, logits := client.Datum{}, [10]float64{}
 		for i, size := range sizes {
 			v := int(math.Pow(float64(size+1), r.Float64())) - 1 // with a frequency near 1/rank

@@ -66,7 +66,11 @@ func TestQualityOfRecommendationsOverTime(t *testing.T) {
 			c.peers = measureRecommenders(t, python, c.log, c.repeats)
 		}
 
-		got := replayBaskets(t, c.log, c.repeats)
+		method := "items"
+		if c.repeats {
+			method = "items_repeats"
+		}
+		got := replayBaskets(t, inProcess(t, "recommender", method), c.log, c.repeats)
 		page.expect(c.name, append(c.peers, got)...)
 		if best := slices.Max(c.peers); got < best {
 			t.Errorf("%s: nDCG@10 is %.3f, and that of the best peer %.3f", c.name, got, best)
@@ -75,12 +79,8 @@ func TestQualityOfRecommendationsOverTime(t *testing.T) {
 }
 
 // replayBaskets learns a log, and returns the mean nDCG@10 for the tested baskets before they were learned.
-func replayBaskets(t *testing.T, log []basket, repeats bool) float64 {
-	example := "items"
-	if repeats {
-		example = "items_repeats"
-	}
-	c := inProcess(t, "recommender", example).Recommender("")
+func replayBaskets(t *testing.T, model *client.Client, log []basket, repeats bool) float64 {
+	c := model.Recommender(modelName)
 
 	var sum, tests float64
 	excluded := map[[2]string]bool{}

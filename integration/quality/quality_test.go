@@ -157,13 +157,7 @@ func rightAnswers(t *testing.T, model *client.Client, rows []observation, learne
 			if err != nil {
 				t.Fatal(err)
 			}
-			best := client.LabelScore{Score: math.Inf(-1)}
-			for _, s := range scores[0] {
-				if s.Score > best.Score {
-					best = s
-				}
-			}
-			if best.Label == row.label {
+			if bestLabel(scores[0]) == row.label {
 				right++
 			}
 		}
@@ -174,6 +168,17 @@ func rightAnswers(t *testing.T, model *client.Client, rows []observation, learne
 		}
 	}
 	return float64(right) / float64(len(rows)-learned)
+}
+
+// bestLabel returns the label with the highest score, or "" if there is none.
+func bestLabel(scores []client.LabelScore) string {
+	best := client.LabelScore{Score: math.Inf(-1)}
+	for _, s := range scores {
+		if s.Score > best.Score {
+			best = s
+		}
+	}
+	return best.Label
 }
 
 // estimates returns the root of the mean squared error for the rows that answers would test.
@@ -208,11 +213,17 @@ func inProcess(t *testing.T, typ, method string) *client.Client {
 	if method == "linear" {
 		return configured(t, typ, `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}}`)
 	}
+	return configured(t, typ, example(t, typ, method))
+}
+
+// example returns an example configuration.
+func example(t *testing.T, typ, method string) string {
+	t.Helper()
 	text, err := os.ReadFile(path.Join("../../docs/examples", typ, method+".json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return configured(t, typ, string(text))
+	return string(text)
 }
 
 func configured(t *testing.T, typ, text string) *client.Client {

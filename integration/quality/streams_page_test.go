@@ -15,7 +15,7 @@ var updateStreams = flag.Bool("update_streams", false, "write the tables of stre
 // streamTable is a table of the section "Streams".
 type streamTable struct {
 	labels string // when they arrive
-	delay  int
+	way    feedback
 	names  []string
 	errors [][]float64 // by stream: of the baselines, the peers and the recommended method
 }

@@ -30,6 +30,19 @@ type stream struct {
 	targets []float64 // of a regression
 }
 
+// feedback is the way in which a model gets the labels of a stream.
+type feedback struct {
+	name  string
+	byID  bool // through predict and label, instead of a query and train
+	delay int  // the number of rows by which a label follows its prediction
+}
+
+var (
+	byTrain     = feedback{name: "train"}
+	byLabel     = feedback{name: "label", byID: true}
+	byLateLabel = feedback{name: "late", byID: true, delay: lateBy}
+)
+
 var onlineStreams = []stream{
 	{name: "corn", regression: true, series: []string{"state"}},
 	{name: "demand", regression: true},
@@ -45,16 +58,16 @@ var onlineStreams = []stream{
 // The section "Streams" has the errors of the recommended methods, and those of the baselines and peers.
 func TestQualityOfStreams(t *testing.T) {
 	page := qualityPage(t)
-	tables := []*streamTable{{labels: "prompt"}, {labels: "late", delay: lateBy}}
+	tables := []*streamTable{{labels: "prompt", way: byTrain}, {labels: "late", way: byLateLabel}}
 	peers := streamPeers(t)
 	for _, s := range onlineStreams {
 		s.load(t)
 		for i, table := range tables {
-			errors := s.baselines(table.delay)
+			errors := s.baselines(table.way.delay)
 			for _, name := range peerNames {
 				errors = append(errors, peers[s.name][name][i])
 			}
-			table.add(&s, append(errors, s.errorOf(s.follow(t, table.delay))))
+			table.add(&s, append(errors, s.errorAlone(t, table.way)))
 		}
 	}
 	page.expectStreams(tables)
@@ -66,22 +79,22 @@ func TestRulesOnStreams(t *testing.T) {
 	need.CI(t)
 	for _, c := range []struct {
 		stream
-		delay int
+		way   feedback
 		limit float64
 	}{
 		// In a burst, the stack learns from late labels at its full pace.
-		{stream{name: "corn", regression: true}, lateBy, 14},
+		{stream{name: "corn", regression: true}, byLateLabel, 14},
 		// A common category does not hide the upload of another one.
-		{stream{name: "demand", regression: true}, lateBy, 340},
+		{stream{name: "demand", regression: true}, byLateLabel, 340},
 		// The stack ignores what the experts answered when they knew far less.
-		{stream{name: "stocks", regression: true}, lateBy, 10.25},
+		{stream{name: "stocks", regression: true}, byLateLabel, 10.25},
 		// Rows that depend on each other are weaker evidence for a burst.
-		{stream{name: "tweets"}, 0, 0.462},
+		{stream{name: "tweets"}, byTrain, 0.462},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			c.load(t)
-			if got := c.errorOf(c.follow(t, c.delay)); got > c.limit {
+			if got := c.errorAlone(t, c.way); got > c.limit {
 				t.Errorf("the error is %.4g, want at most %v", got, c.limit)
 			}
 		})
@@ -134,47 +147,84 @@ func (s *stream) errorOf(answers []float64) float64 {
 	return mean
 }
 
-// follow returns the answers of an empty model that gets each label after a delay: through train if
-// that is 0, and otherwise through label.
-func (s *stream) follow(t *testing.T, delay int) []float64 {
+// engine returns the type of the model that learns the stream.
+func (s *stream) engine() string {
 	if s.regression {
-		return s.followTargets(t, delay)
+		return "regression"
 	}
-	return s.followLabels(t, delay)
+	return "classifier"
 }
 
-func (s *stream) followTargets(t *testing.T, delay int) (answers []float64) {
-	c := inProcess(t, "regression", "adaptive").Regression("")
+// errorAlone returns the error of the recommended method on one server.
+func (s *stream) errorAlone(t *testing.T, way feedback) float64 {
+	return s.errorOf(s.follow(t, inProcess(t, s.engine(), "adaptive"), way))
+}
+
+// follow returns the answers of an empty model to the rows.
+func (s *stream) follow(t *testing.T, model *client.Client, way feedback) []float64 {
+	switch {
+	case s.regression && way.byID:
+		return s.predictTargets(t, model.Regression(modelName), way.delay)
+	case s.regression:
+		return s.trainTargets(t, model.Regression(modelName))
+	case way.byID:
+		return s.predictLabels(t, model.Classifier(modelName), way.delay)
+	}
+	return s.trainLabels(t, model.Classifier(modelName))
+}
+
+func (s *stream) trainTargets(t *testing.T, c client.Regression) (answers []float64) {
+	for i, row := range s.rows {
+		values, err := c.Estimate(t.Context(), row.data)
+		must(t, err)
+		answers = append(answers, values[0])
+
+		_, err = c.Train(t.Context(), client.Observation{Value: s.targets[i], Data: row.data})
+		must(t, err)
+	}
+	return answers
+}
+
+func (s *stream) trainLabels(t *testing.T, c client.Classifier) (answers []float64) {
+	for _, row := range s.rows {
+		scores, err := c.Classify(t.Context(), row.data)
+		must(t, err)
+		answers = append(answers, softmaxOf(row.label, scores[0]))
+
+		_, err = c.Train(t.Context(), client.Example{Label: row.label, Data: row.data})
+		must(t, err)
+	}
+	return answers
+}
+
+func (s *stream) predictTargets(t *testing.T, c client.Regression, delay int) (answers []float64) {
 	var ids []string
 	for i, row := range s.rows {
 		p, err := c.Predict(t.Context(), row.data)
 		must(t, err)
 		ids = append(ids, p.ID)
 		answers = append(answers, p.Value)
-		if delay == 0 {
-			_, err = c.Train(t.Context(), client.Observation{Value: s.targets[i], Data: row.data})
-		} else if i >= delay {
+
+		if i >= delay {
 			_, err = c.Label(t.Context(), ids[i-delay], s.targets[i-delay])
+			must(t, err)
 		}
-		must(t, err)
 	}
 	return answers
 }
 
-func (s *stream) followLabels(t *testing.T, delay int) (answers []float64) {
-	c := inProcess(t, "classifier", "adaptive").Classifier("")
+func (s *stream) predictLabels(t *testing.T, c client.Classifier, delay int) (answers []float64) {
 	var ids []string
 	for i, row := range s.rows {
 		p, err := c.Predict(t.Context(), row.data)
 		must(t, err)
 		ids = append(ids, p.ID)
 		answers = append(answers, softmaxOf(row.label, p.Scores))
-		if delay == 0 {
-			_, err = c.Train(t.Context(), client.Example{Label: row.label, Data: row.data})
-		} else if i >= delay {
+
+		if i >= delay {
 			_, err = c.Label(t.Context(), ids[i-delay], s.rows[i-delay].label)
+			must(t, err)
 		}
-		must(t, err)
 	}
 	return answers
 }

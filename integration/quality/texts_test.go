@@ -48,15 +48,19 @@ func TestQualityOfTexts(t *testing.T) {
 			figures = textPeers(t, python, set.learned, set.tested)
 		}
 
-		var rows []observation
-		for _, x := range slices.Concat(set.learned, set.tested) {
-			rows = append(rows, observation{x[1], client.Datum{"text": x[0]}})
-		}
+		rows := textRows(slices.Concat(set.learned, set.tested))
 		for _, text := range textConfigs {
 			figures = append(figures, rightAnswers(t, configured(t, "classifier", text), rows, len(set.learned)))
 		}
 		page.expect(set.name, figures...)
 	}
+}
+
+func textRows(texts []labeledText) (rows []observation) {
+	for _, x := range texts {
+		rows = append(rows, observation{x[1], client.Datum{"text": x[0]}})
+	}
+	return rows
 }
 
 // readTexts returns the rows of a data set in a random order.
