@@ -1,6 +1,6 @@
 package compat
 
-// This file opens the models that format 7 has added or changed.
+// This file opens the models that formats 7 and 8 have added or changed.
 
 import (
 	"path/filepath"
@@ -21,6 +21,11 @@ func TestManySeries(t *testing.T) { eachFormat(t, "series", expectStatesAndFiles
 
 // A model from before release 1.6.0 keeps its kind of scores after a later release has stored it.
 func TestLegacyModels(t *testing.T) { eachFormat(t, "legacy", expectStatesAndFiles) }
+
+func TestNgrams(t *testing.T) { eachFormat(t, "ngrams", expectStatesAndFiles) }
+
+// After a clear, a replay applies the declarations in the journal instead of those of the server's configuration.
+func TestDeclarationsAfterClear(t *testing.T) { eachFormat(t, "cleared", expectStatesAndFiles) }
 
 // expectStatesAndFiles opens the state directory and the model file of each case.
 func expectStatesAndFiles(t *testing.T, dir string) {

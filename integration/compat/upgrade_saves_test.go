@@ -135,8 +135,6 @@ func (m *names) expect(want []string) {
 // awaitServers waits until the proxies call all three servers.
 func (m *names) awaitServers(proxies []*process) {
 	for _, p := range proxies {
-		waitUntil(m.t, "a proxy knows all servers", func() bool {
-			return len(call[map[string]map[string]string](m.t, dial(m.t, p.addr), "get_status", clusterName)) == 3
-		})
+		awaitServerCount(m.t, p, 3)
 	}
 }

@@ -36,6 +36,7 @@ func TestWriteFixtures(t *testing.T) {
 		"kept": w.kept, "trends": w.trends, "positions": w.positions, "ancestors": w.ancestors,
 		"supplements": w.supplements, "notes": w.notes, "machines": w.machines,
 		"notations": w.notations, "series": w.series, "legacy": w.legacy, "tables": w.tables, "agent": w.agent,
+		"ngrams": w.ngrams, "cleared": w.cleared, "saves": w.saves, "references": w.references,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers

@@ -1,0 +1,58 @@
+package compat
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// ngrams writes a classifier and a regression whose texts have n-grams. The queries are misspelled, or have the learned
+// words in another order, so a program that ignored the n-grams would answer differently.
+func (w writer) ngrams(t *testing.T, dir string) {
+	const config = `{"edition": 3, "method": "adaptive", "parameter": {"linear": true},
+	"columns": {"text": {"kind": "text", "ngrams": true}}}`
+	phrases := []string{"refund missing", "card lost", "lost card", "parcel delayed"}
+
+	var labeled, valued [][]any
+	for i := range 200 {
+		phrase := i % len(phrases)
+		data := datum(map[string]any{"text": fmt.Sprintf("%s since day%d", phrases[phrase], i%7)})
+		labeled = append(labeled, []any{fmt.Sprint("queue", phrase), data})
+		valued = append(valued, []any{float64(10*phrase) + 0.5, data})
+	}
+	var queries []any
+	for _, text := range []string{"refnud misssing", "card lost", "lost card", "parcels delay"} {
+		queries = append(queries, datum(map[string]any{"text": text}))
+	}
+
+	for _, m := range []struct {
+		engine, query string
+		examples      [][]any
+	}{{"classifier", "classify", labeled}, {"regression", "estimate", valued}} {
+		a := addition{sample: sample{m.engine, "texts", config}}
+		a.checkpointed = []exchange{newExchange(t, "train", "", m.examples)}
+		a.reads = []exchange{newExchange(t, "get_columns", ""), newExchange(t, m.query, "", queries)}
+		w.writeAddition(t, a, dir)
+	}
+}
+
+// cleared writes a classifier that was cleared while its server's configuration guessed another zone than the fixture's.
+// Only the journal's record of that call has this zone.
+func (w writer) cleared(t *testing.T, dir string) {
+	const config = `{"edition": 3, "method": "adaptive", "columns": {"at": {"kind": "time", "zone": "Asia/Tokyo", "guessed": true}}}`
+	const laterZone = "America/New_York"
+	regenerated := writeFile(t, []byte(strings.Replace(config, "Asia/Tokyo", laterZone, 1)), t.TempDir(), configFile)
+	train := func(label string) exchange {
+		return newExchange(t, "train", "", []any{[]any{label, datum(map[string]any{"at": "2025-07-01T12:00:00Z"})}})
+	}
+
+	a := addition{sample: sample{"classifier", "zones", config}, second: []any{"-f", regenerated}}
+	a.checkpointed = []exchange{train("before")}
+	a.journaled = []exchange{newExchange(t, "clear", ""), train("after")}
+	a.reads = []exchange{newExchange(t, "get_config", ""), newExchange(t, "get_labels", "")}
+	w.writeAddition(t, a, dir)
+
+	if calls := readFile(t, dir, a.engine, a.name, callsFile); !strings.Contains(string(calls), laterZone) {
+		t.Fatalf("the replayed model lacks the zone %s: %s", laterZone, calls)
+	}
+}
