@@ -32,11 +32,12 @@ var releases = []release{
 	{"1.5.0", "bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.7.0", "77ec528f", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.8.0", "a828ab2a", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
 // firstInCI is the earliest release whose program runs in each CI. Building and running the earlier ones takes
 // minutes, so that is left to the stage long.
-const firstInCI = "1.5.0"
+const firstInCI = "1.6.0"
 
 // program returns the release's program, or skips the test if that is left to the stage long.
 func (r release) program(t testing.TB) program {

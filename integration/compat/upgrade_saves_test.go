@@ -13,7 +13,7 @@ import (
 )
 
 // The servers of a cluster are upgraded one by one. At each step, the last save loads through either release, and
-// a backup works.
+// a backup works. The upgrade begins with release 1.7.0, because that is the last one which records no saves.
 func TestSavesDuringAnUpgrade(t *testing.T) {
 	need.System(t) // it builds the release
 	t.Parallel()
@@ -31,7 +31,7 @@ func TestSavesDuringAnUpgrade(t *testing.T) {
 
 func saveDuringUpgrade(t *testing.T, s sample) {
 	now := current(t)
-	old := released(t, releases[len(releases)-1].commit).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+	old := released(t, releasesSince("1.7.0")[0].commit).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
 	old.configure(t, s, t.TempDir())
 	upgraded := *old
 	upgraded.program = now
