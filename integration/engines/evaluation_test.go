@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +72,32 @@ func TestEvaluationOfCluster(t *testing.T) {
 	} {
 		if got, want := overHTTP(t, url), fmt.Sprintf(`{"examples":%d,"right":%d,`, n, right); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", url, got, want)
+		}
+	}
+}
+
+// All servers have learned easy examples. Then one of them gets 500 that no model could answer, and the others are idle.
+func TestWindowBesideIdleServers(t *testing.T) {
+	t.Parallel()
+	g := harness.StartGroup(t, harness.StartEmbedded(t).Location, harness.ClusterConfig, 3, "--interval_sec", "0", "--interval_count", "0")
+	train := func(addr, label string, n int) {
+		t.Helper()
+		c := jubatus.Dial(addr)
+		defer c.Close()
+		examples := slices.Repeat([]jubatus.Example{{Label: label, Data: jubatus.Datum{"x": 1.0}}}, n)
+		if _, err := c.Classifier(g.Name).Train(t.Context(), examples...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, s := range g.Servers {
+		train(s.Addr, "usual", 1)
+		train(s.Addr, "usual", 500)
+	}
+	train(g.Servers[0].Addr, "new", 500)
+
+	for _, url := range []string{g.Proxy.Addr + "/evaluation", g.Servers[2].Addr + "/evaluation"} {
+		if got, want := overHTTP(t, url), `"last_500":{"examples":500,"right":0,`; !strings.Contains(got, want) {
+			t.Errorf("%s: %.1000s, want %s", url, got, want)
 		}
 	}
 }

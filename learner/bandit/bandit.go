@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -78,7 +79,7 @@ func (b *Bandit) Handlers() map[string]engine.Handler {
 		"get_arm_info":    engine.Append1(b.getArmInfo),
 		"get_arms":        engine.Append0(b.getArms),
 		"reset":           engine.Do1(b.reset),
-		"get_evaluation":  engine.Append0(b.getEvaluation),
+		"get_evaluation":  b.getEvaluation,
 		"clear":           engine.Do0(b.clear),
 	}
 }
@@ -210,11 +211,13 @@ func (b *Bandit) gain(c *engine.Call, player []byte, place int, reward float64) 
 	return compute() // standalone servers record nothing
 }
 
-func (b *Bandit) getEvaluation(out []byte) ([]byte, error) {
+func (b *Bandit) getEvaluation(call *engine.Call) error {
 	if b.quality == nil {
-		return nil, evaluation.ErrOff
+		return evaluation.ErrOff
 	}
-	return b.quality.Append(out), nil
+	call.Acquire()
+	call.Out = (*prequential.Rewards)(b.quality).Respond(call.Out, call.Args)
+	return nil
 }
 
 var _ engine.Evaluated = (*Bandit)(nil)

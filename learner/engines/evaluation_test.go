@@ -11,7 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	wire "github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/engines"
 	table "github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -194,6 +196,28 @@ func TestConcurrentBatchesCountOnce(t *testing.T) {
 			if got := m.totals(t, typ); got.Examples != 400 {
 				t.Errorf("%s %s: %v examples, want 400", typ, config, got.Examples)
 			}
+		}
+	}
+}
+
+// Without these lists, a proxy could only add up the windows of its servers.
+func TestServersOfClustersListTheirLatestExamples(t *testing.T) {
+	request := mpack.NewReader(wire.AskForLatest(array(raw("name"))))
+	must(request.ArrayHeader())
+	must(request.Raw())
+	params := append(mpack.AppendArrayHeader(nil, 2), request.Rest()...) // handlers do not get the name
+
+	for _, model := range [][2]string{
+		{"classifier", third}, {"classifier", `{"method":"adaptive"}`},
+		{"regression", third}, {"regression", `{"method":"adaptive"}`},
+		{"bandit", third}, {"bandit", `{"method":"ucb1","parameter":{"assume_unrewarded":false}}`},
+		{"recommender", `{"edition":3,"method":"items"}`},
+	} {
+		factory, _ := engines.Lookup(model[0])
+		call := goldentest.InProcess(goldentest.Build(t, factory, model[1], goldentest.Env(true)))
+		result, err := call("get_evaluation", params)
+		if _, list := wire.SplitLatest(result); err != nil || list == nil {
+			t.Errorf("%v returns no list: %v", model, err)
 		}
 	}
 }

@@ -77,14 +77,14 @@ func (u *users) eventOf(c *call) timeline.Event {
 }
 
 // getEvaluation appends the evaluation, which is empty for the methods that recommend no items.
-func (r Recommender) getEvaluation(out []byte, _ *call) ([]byte, error) {
+func (r Recommender) getEvaluation(out []byte, c *call) ([]byte, error) {
 	if !r.hasItems() {
 		return new(prequential.Rankings).Append(out), nil
 	}
 	if !r.Model.users.evaluates {
 		return nil, prequential.ErrOff
 	}
-	return r.Model.users.quality.Append(out), nil
+	return r.Model.users.quality.Respond(out, c.Call.Args), nil
 }
 
 // Quality implements engine.Evaluated.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/redact"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
@@ -103,7 +104,8 @@ func (s *site) evaluate(ctx context.Context, of activity.Cluster, redacted bool)
 	ctx, cancel := context.WithTimeout(ctx, evaluationLimit)
 	defer cancel()
 	t := target{Method: m, cluster: of.Name, named: true}
-	results, err := s.Overview.CallServers(ctx, of, m.Name, t.appendTail(t.appendHead(nil)))
+	params := optional.AskForLatest(t.appendTail(t.appendHead(nil)))
+	results, err := s.Overview.CallServers(ctx, of, m.Name, params)
 	if outcome.Has(err, outcome.NotEvaluated) {
 		return []byte("null"), nil
 	}

@@ -89,3 +89,18 @@ func FuzzResult(f *testing.F) {
 		}
 	})
 }
+
+// The errors of single examples would show their targets.
+func TestLatestExamplesAreDropped(t *testing.T) {
+	regression, _ := service.Lookup("regression")
+	window := []any{0, 0.0, 0.0}
+	result, err := rpc.AppendArgs(nil, 0, 0.0, 0.0, window, window, []any{}, 0, []any{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := Result(regression, "get_evaluation", optional.AppendWithLatest(nil, result, []byte("secret")))
+	if err != nil || bytes.Contains(got, []byte("secret")) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

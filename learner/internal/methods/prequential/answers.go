@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -96,7 +97,7 @@ func (a *Answers) AddLate(label []byte, x Answer, guess Guess) (explain bool) {
 	} else if a.predicted != nil {
 		a.predicted(x.Label, 0)
 	}
-	a.record(label, x, guess, 1)
+	a.record(label, x, guess, 1, a.arrival(nil))
 	a.watch(x, 1)
 	return !x.Right && a.mistakes.due(a.now)
 }
@@ -123,7 +124,7 @@ func (a *Answers) Learned(b *Batch, label []byte) {
 		if x.None { // it counts as a uniform guess, or a first call would have a perfect loss
 			x.Loss = math.Log(float64(max(len(a.names), 1)))
 		}
-		a.record(recorded.label, x, b.guess, recorded.size)
+		a.record(recorded.label, x, b.guess, recorded.size, a.arrival(b))
 	}
 	if watched != nil {
 		a.watch(watched.answer, watched.size)
@@ -132,7 +133,7 @@ func (a *Answers) Learned(b *Batch, label []byte) {
 }
 
 // record counts one example of a stratum of some size.
-func (a *Answers) record(label []byte, x Answer, guess Guess, weight int) {
+func (a *Answers) record(label []byte, x Answer, guess Guess, weight int, at time.Time) {
 	truth := code(label)
 	v := verdict{
 		label: numberOf(a, label), answer: noLabel, right: x.Right, loss: x.Loss, weight: int32(weight),
@@ -144,7 +145,7 @@ func (a *Answers) record(label []byte, x Answer, guess Guess, weight int) {
 		v.answer = numberOf(a, x.Label)
 	}
 	a.weight = weight
-	a.latest.add(v)
+	a.latest.add(v, at)
 	a.count(v)
 	a.add(v.sums())
 }
@@ -267,7 +268,7 @@ func (a *Answers) part() part {
 func (a *Answers) Append(b []byte) []byte { return answers.append(b, a.report()) }
 
 // Handler returns the handler of get_evaluation.
-func (a *Answers) Handler() engine.Handler { return answers.handler(a != nil, a.report) }
+func (a *Answers) Handler() engine.Handler { return answers.handler(a != nil, a) }
 
 func (a *Answers) report() *result { return a.result(a.part(), a.last(few), a.last(many)) }
 

@@ -3,6 +3,7 @@ package prequential
 import (
 	"iter"
 	"math/bits"
+	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -29,6 +30,7 @@ type Evaluation[H any] interface {
 //  3. Evaluation.Learned is called for each learned example, and records the answer of its stratum.
 type Batch struct {
 	sampler *sampler
+	began   time.Time
 	guess   Guess // what the baselines answered at the start of the call; they must not see its examples either
 	strata  []stratum
 

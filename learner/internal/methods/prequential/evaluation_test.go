@@ -48,7 +48,7 @@ func TestWindows(t *testing.T) {
 		var l latest[int]
 		n := rapid.IntRange(0, 3*many).Draw(t, "values")
 		for i := range n {
-			l.add(i)
+			l.add(i, time.Time{})
 		}
 		if newest := l.newest(); n == 0 && newest != nil || n > 0 && *newest != n-1 {
 			t.Fatalf("the newest of %d is %v", n, newest)

@@ -13,6 +13,11 @@ func FuzzMerge(f *testing.F) {
 	for _, result := range [][]byte{a.Append(nil), v.Append(nil), r.Append(nil), {0xc0}} {
 		f.Add(result, result)
 	}
+	for _, newServer := range serverKinds {
+		s := newServer(c.clusterEnv())
+		s.learn(1)
+		f.Add(s.respond(true), s.respond(true))
+	}
 	f.Fuzz(func(t *testing.T, a, b []byte) {
 		sum, err := Merge(nil, [][]byte{a, b})
 		if err != nil {

@@ -1,22 +1,44 @@
 package prequential
 
-import "iter"
+import (
+	"iter"
+	"time"
+)
 
 // latest keeps the latest values, up to many.
 type latest[T any] struct {
 	list   []T
 	oldest int // once the list is full
+
+	// times has for each value how long after origin it has arrived, unless the values have no times. These
+	// differences come from the monotonic clock, so setting the system's clock changes no age.
+	times  []time.Duration
+	origin time.Time
 }
 
-func (l *latest[T]) add(x T) {
-	if len(l.list) < many {
-		l.list = append(l.list, x)
-		return
+// add adds a value with its time of arrival. That is zero either for all values or for none.
+func (l *latest[T]) add(x T, at time.Time) {
+	if len(l.list) == 0 {
+		l.origin = at
 	}
-	l.list[l.oldest] = x
-	if l.oldest++; l.oldest == many {
-		l.oldest = 0
+	if !at.IsZero() {
+		l.times = put(l.times, l.oldest, at.Sub(l.origin))
 	}
+
+	full := len(l.list) == many
+	l.list = put(l.list, l.oldest, x)
+	if full {
+		l.oldest = (l.oldest + 1) % many
+	}
+}
+
+// put appends x to a ring, or replaces the element at the index oldest if the ring is full.
+func put[T any](ring []T, oldest int, x T) []T {
+	if len(ring) < many {
+		return append(ring, x)
+	}
+	ring[oldest] = x
+	return ring
 }
 
 // newest returns the value that was added last, or nil.

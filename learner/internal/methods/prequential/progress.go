@@ -2,7 +2,7 @@
 // Package evaluation exports the released part of it.
 //
 // There is one type for each kind of answer: Answers for labels, Values for estimates, Rewards for a bandit's choices and
-// Rankings for recommendations. Each has totals, windows of the latest examples, and a curve. A proxy adds up the evaluations
+// Rankings for recommendations. Each has totals, windows of the latest examples, and a curve. A proxy combines the evaluations
 // of its servers with Merge.
 //
 // An evaluation must show what a client would have seen. A client gets no answers in the middle of a call, so the examples of
@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // ErrOff is the error of get_evaluation if evaluation is off.
@@ -90,6 +91,7 @@ type progress struct {
 	predicted func(label string, value float64) // engine.Env.Predicted; may be nil
 	version   func(time.Time) uint64            // engine.Env.VersionBefore; may be nil
 	sampler   *sampler
+	cluster   bool // whether the evaluation will be merged with those of other servers
 
 	// total and curve cover the same examples: all since the last clear.
 	total     sums
@@ -105,7 +107,19 @@ type progress struct {
 
 func newProgress(env engine.Env) progress {
 	return progress{now: env.Now, log: env.Log, predicted: env.Predicted, version: env.VersionBefore,
-		sampler: &sampler{now: env.Now}, mistakes: new(mistakes)}
+		sampler: &sampler{now: env.Now}, cluster: env.Cluster, mistakes: new(mistakes)}
+}
+
+// arrival returns the time of an example of a batch, which may be nil. Only Merge needs that time, so a standalone
+// server saves reading the clock, and gets the zero time.
+func (p *progress) arrival(b *Batch) time.Time {
+	switch {
+	case !p.cluster:
+		return time.Time{}
+	case b != nil:
+		return b.began
+	}
+	return p.now()
 }
 
 // add records an example.
@@ -159,19 +173,27 @@ func (p *progress) warnSince(began time.Time, text string) {
 
 // clear forgets everything.
 func (p *progress) clear() {
-	*p = progress{now: p.now, log: p.log, predicted: p.predicted, version: p.version, sampler: p.sampler, mistakes: new(mistakes)}
+	*p = progress{now: p.now, log: p.log, predicted: p.predicted, version: p.version,
+		sampler: p.sampler, cluster: p.cluster, mistakes: new(mistakes)}
 }
 
-// handler returns the handler of get_evaluation.
-func (k kind) handler(on bool, report func() *result) engine.Handler {
+// reporter is an evaluation whose result has optional fields.
+type reporter interface {
+	report() *result
+	appendLatest(b []byte) []byte
+	respond(out []byte, args mpack.Reader, result []byte, appendLatest func([]byte) []byte) []byte
+}
+
+// handler returns the handler of get_evaluation. It only uses e if on is set.
+func (k kind) handler(on bool, e reporter) engine.Handler {
 	return func(call *engine.Call) error {
 		if !on {
 			return ErrOff
 		}
 		call.Acquire()
-		r := report()
+		r := e.report()
 		r.extended = optional.Wanted(call.Args, 0)
-		call.Out = k.append(call.Out, r)
+		call.Out = e.respond(call.Out, call.Args, k.append(nil, r), e.appendLatest)
 		return nil
 	}
 }

@@ -27,7 +27,7 @@ func (r *Rankings) Restart() { r.latest = latest[sums]{} }
 // Add records the nDCG of both rankings for one update.
 func (r *Rankings) Add(model, popular float64) {
 	one := sums{examples: 1, first: model, second: popular}
-	r.latest.add(one)
+	r.latest.add(one, r.arrival(nil))
 	r.add(one)
 }
 
@@ -42,6 +42,11 @@ func (r *Rankings) last(n int) (p part) {
 // Append appends the result of get_evaluation.
 func (r *Rankings) Append(b []byte) []byte {
 	return appendRankings(b, &result{total: part{sums: r.total}, few: r.last(few), many: r.last(many), curve: r.curve.list(r.now)})
+}
+
+// Respond is like Append for a call with some arguments, which may ask for what Merge needs.
+func (r *Rankings) Respond(b []byte, args mpack.Reader) []byte {
+	return r.respond(b, args, r.Append(nil), r.appendLatest)
 }
 
 // Quality returns the figures for engine.Evaluated.
@@ -110,8 +115,8 @@ func areRankings(results [][]byte) bool {
 	return err == nil
 }
 
-// mergeRankings is Merge for recommenders.
-func mergeRankings(out []byte, results [][]byte) ([]byte, error) {
+// mergeRankings is Merge for recommenders. lists has the latest examples of each result.
+func mergeRankings(out []byte, results, lists [][]byte) ([]byte, error) {
 	var sum result
 	for _, encoded := range results {
 		next, err := readRankings(encoded)
@@ -121,5 +126,9 @@ func mergeRankings(out []byte, results [][]byte) ([]byte, error) {
 		sum.add(next)
 	}
 	sum.finish()
+
+	if err := sum.mergeWindows(lists, rankingWindows); err != nil {
+		return out, err
+	}
 	return appendRankings(out, &sum), nil
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Rewards evaluates a bandit by the rewards that its choices brought.
@@ -48,7 +49,7 @@ func (r *Rewards) Add(t Pull) {
 }
 
 func (r *Rewards) count(t Pull) {
-	r.latest.add(rewarded{t.Reward, t.sums(1)})
+	r.latest.add(rewarded{t.Reward, t.sums(1)}, r.arrival(nil))
 	r.add(sums{examples: 1, first: t.Reward})
 	r.baselines.pulls.add(t.sums(1))
 }
@@ -109,8 +110,13 @@ func (r *Rewards) report() *result {
 // Append appends the result of get_evaluation, without the optional fields.
 func (r *Rewards) Append(b []byte) []byte { return rewards.append(b, r.report()) }
 
+// Respond is like Append for a call with some arguments, which may ask for what Merge needs.
+func (r *Rewards) Respond(b []byte, args mpack.Reader) []byte {
+	return r.respond(b, args, r.Append(nil), r.appendLatest)
+}
+
 // Handler returns the handler of get_evaluation.
-func (r *Rewards) Handler() engine.Handler { return rewards.handler(r != nil, r.report) }
+func (r *Rewards) Handler() engine.Handler { return rewards.handler(r != nil, r) }
 
 // Quality returns the figures for engine.Evaluated.
 func (r *Rewards) Quality() []engine.Figure {

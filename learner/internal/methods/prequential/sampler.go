@@ -36,8 +36,9 @@ func (s *sampler) plan(b *Batch, n int, guess Guess) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	b.began = s.now()
 	from := 0
-	for left := s.take(n); left > 0; left-- {
+	for left := s.take(n, b.began); left > 0; left-- {
 		size := (n - from) / left
 		example := from + int(s.random.Uint64()%uint64(size))
 		from += size
@@ -51,9 +52,8 @@ func (s *sampler) plan(b *Batch, n int, guess Guess) {
 	}
 }
 
-// take returns how many of n examples may be answered.
-func (s *sampler) take(n int) int {
-	now := s.now()
+// take returns how many of n examples may be answered now.
+func (s *sampler) take(n int, now time.Time) int {
 	if s.slow {
 		if now.Before(s.budget.free) {
 			return 0

@@ -2,6 +2,7 @@ package prequential
 
 import (
 	"math"
+	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -70,7 +71,7 @@ func (v *Values) AddLate(target float64, x Estimate, guess Guess) (explain bool)
 		return false
 	}
 	explain = v.isLarge(&r)
-	v.record(&r)
+	v.record(&r, v.arrival(nil))
 	v.watch(&r)
 	return explain && v.mistakes.due(v.now)
 }
@@ -92,7 +93,7 @@ func (v *Values) Hold(b *Batch, target float64, x Estimate) (explain bool) {
 func (v *Values) Learned(b *Batch, target float64) {
 	recorded, watched := b.advance()
 	if recorded != nil {
-		v.record(&recorded.residual)
+		v.record(&recorded.residual, v.arrival(b))
 	}
 	if watched != nil {
 		v.watch(&watched.residual)
@@ -117,9 +118,9 @@ func (v *Values) isLarge(r *residual) bool {
 }
 
 // record counts an example.
-func (v *Values) record(r *residual) {
+func (v *Values) record(r *residual, at time.Time) {
 	v.weight = int(r.weight)
-	v.latest.add(*r)
+	v.latest.add(*r, at)
 	v.add(r.sums())
 	r.compare(&v.baselines)
 }
@@ -192,17 +193,19 @@ func (v *Values) last(n int) (s sums) {
 func (v *Values) Append(b []byte) []byte { return values.append(b, v.report()) }
 
 // Handler returns the handler of get_evaluation.
-func (v *Values) Handler() engine.Handler { return values.handler(v != nil, v.report) }
+func (v *Values) Handler() engine.Handler { return values.handler(v != nil, v) }
 
 func (v *Values) report() *result {
-	window := func(n int) part {
-		p := part{sums: v.last(n)}
-		for r := range v.latest.last(n) {
-			r.compare(&p.baselines)
-		}
-		return p
+	return v.result(part{sums: v.total, baselines: v.baselines}, v.window(few), v.window(many))
+}
+
+// window is like last, but also compares the examples with the baselines.
+func (v *Values) window(n int) part {
+	p := part{sums: v.last(n)}
+	for r := range v.latest.last(n) {
+		r.compare(&p.baselines)
 	}
-	return v.result(part{sums: v.total, baselines: v.baselines}, window(few), window(many))
+	return p
 }
 
 // Quality returns the figures for engine.Evaluated.
