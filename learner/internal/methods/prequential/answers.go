@@ -97,7 +97,7 @@ func (a *Answers) AddLate(label []byte, x Answer, guess Guess) (explain bool) {
 	} else if a.predicted != nil {
 		a.predicted(x.Label, 0)
 	}
-	a.record(label, x, guess, 1, a.arrival(nil))
+	a.record(label, x, guess, 1, a.arrive(nil))
 	a.watch(x, 1)
 	return !x.Right && a.mistakes.due(a.now)
 }
@@ -124,7 +124,7 @@ func (a *Answers) Learned(b *Batch, label []byte) {
 		if x.None { // it counts as a uniform guess, or a first call would have a perfect loss
 			x.Loss = math.Log(float64(max(len(a.names), 1)))
 		}
-		a.record(recorded.label, x, b.guess, recorded.size, a.arrival(b))
+		a.record(recorded.label, x, b.guess, recorded.size, a.arrive(b))
 	}
 	if watched != nil {
 		a.watch(watched.answer, watched.size)

@@ -64,16 +64,19 @@ func (c *curve) add(one sums, now func() time.Time) {
 	}
 }
 
-// list returns the points.
-func (c *curve) list(now func() time.Time) []point {
+// list returns the points. If the last one is not complete, end returns its time.
+func (c *curve) list(end func() time.Time) []point {
 	list := slices.Clone(c.points)
 	if last := len(list) - 1; last >= 0 && list[last].until == 0 {
 		c.read.mu.Lock()
 		defer c.read.mu.Unlock()
 		if all := uint64(last)*c.span + list[last].examples; c.read.examples != all {
-			c.read.examples, c.read.at = all, now().UnixNano()
+			c.read.examples, c.read.at = all, end().UnixNano()
 		}
 		list[last].until = c.read.at
+		if last > 0 { // a batch has the time of its beginning, which is before the points that it completes
+			list[last].until = max(c.read.at, list[last-1].until)
+		}
 	}
 	return list
 }

@@ -98,7 +98,8 @@ type progress struct {
 	curve     curve
 	baselines baselines
 	mistakes  *mistakes
-	weight    int // the size of the latest example's stratum
+	arrived   time.Time // the time of the latest example; zero on a standalone server
+	weight    int       // the size of the latest example's stratum
 
 	detector detector
 	drifts   uint64    // how often the detector has found that the answers have become worse
@@ -110,16 +111,26 @@ func newProgress(env engine.Env) progress {
 		sampler: &sampler{now: env.Now}, cluster: env.Cluster, mistakes: new(mistakes)}
 }
 
-// arrival returns the time of an example of a batch, which may be nil. Only Merge needs that time, so a standalone
-// server saves reading the clock, and gets the zero time.
-func (p *progress) arrival(b *Batch) time.Time {
+// arrive notes and returns the time of an example of a batch, which may be nil. Only Merge needs that time, so a
+// standalone server saves reading the clock, and gets the zero time.
+func (p *progress) arrive(b *Batch) time.Time {
 	switch {
 	case !p.cluster:
-		return time.Time{}
 	case b != nil:
-		return b.began
+		p.arrived = b.began
+	default:
+		p.arrived = p.now()
 	}
-	return p.now()
+	return p.arrived
+}
+
+// points returns the points of the curve. In a cluster, the last one ends with its latest example. If it ended when it
+// is read, Merge would put the old examples of an idle server after the new ones of the others.
+func (p *progress) points() []point {
+	if !p.cluster {
+		return p.curve.list(p.now)
+	}
+	return p.curve.list(func() time.Time { return p.arrived })
 }
 
 // add records an example.

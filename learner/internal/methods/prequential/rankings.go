@@ -27,7 +27,7 @@ func (r *Rankings) Restart() { r.latest = latest[sums]{} }
 // Add records the nDCG of both rankings for one update.
 func (r *Rankings) Add(model, popular float64) {
 	one := sums{examples: 1, first: model, second: popular}
-	r.latest.add(one, r.arrival(nil))
+	r.latest.add(one, r.arrive(nil))
 	r.add(one)
 }
 
@@ -41,7 +41,7 @@ func (r *Rankings) last(n int) (p part) {
 
 // Append appends the result of get_evaluation.
 func (r *Rankings) Append(b []byte) []byte {
-	return appendRankings(b, &result{total: part{sums: r.total}, few: r.last(few), many: r.last(many), curve: r.curve.list(r.now)})
+	return appendRankings(b, &result{total: part{sums: r.total}, few: r.last(few), many: r.last(many), curve: r.points()})
 }
 
 // Respond is like Append for a call with some arguments, which may ask for what Merge needs.

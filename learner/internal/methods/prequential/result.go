@@ -34,7 +34,7 @@ type confusion struct {
 }
 
 func (p *progress) result(total, few, many part) *result {
-	return &result{total: total, few: few, many: many, curve: p.curve.list(p.now), drifts: p.drifts, mistakes: p.mistakes.newestFirst()}
+	return &result{total: total, few: few, many: many, curve: p.points(), drifts: p.drifts, mistakes: p.mistakes.newestFirst()}
 }
 
 // kind is what is evaluated. It determines how a result is encoded: as means

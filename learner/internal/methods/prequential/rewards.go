@@ -49,7 +49,7 @@ func (r *Rewards) Add(t Pull) {
 }
 
 func (r *Rewards) count(t Pull) {
-	r.latest.add(rewarded{t.Reward, t.sums(1)}, r.arrival(nil))
+	r.latest.add(rewarded{t.Reward, t.sums(1)}, r.arrive(nil))
 	r.add(sums{examples: 1, first: t.Reward})
 	r.baselines.pulls.add(t.sums(1))
 }

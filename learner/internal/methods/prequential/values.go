@@ -71,7 +71,7 @@ func (v *Values) AddLate(target float64, x Estimate, guess Guess) (explain bool)
 		return false
 	}
 	explain = v.isLarge(&r)
-	v.record(&r, v.arrival(nil))
+	v.record(&r, v.arrive(nil))
 	v.watch(&r)
 	return explain && v.mistakes.due(v.now)
 }
@@ -93,7 +93,7 @@ func (v *Values) Hold(b *Batch, target float64, x Estimate) (explain bool) {
 func (v *Values) Learned(b *Batch, target float64) {
 	recorded, watched := b.advance()
 	if recorded != nil {
-		v.record(&recorded.residual, v.arrival(b))
+		v.record(&recorded.residual, v.arrive(b))
 	}
 	if watched != nil {
 		v.watch(&watched.residual)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -163,21 +164,27 @@ func TestWindowsOfCluster(t *testing.T) {
 	}
 }
 
+// trainBatch records a call whose n examples have the errors 0, 1, 2 and so on. It calls learn for each of them.
+func trainBatch(v *Values, n int, learn func()) {
+	var b Batch
+	v.Plan(&b, n)
+	_ = b.Ask(func(example int) error { // it returns only this function's errors
+		v.Hold(&b, float64(example), Estimate{})
+		return nil
+	})
+	for example := range n {
+		learn()
+		v.Learned(&b, float64(example))
+	}
+}
+
 // The examples of one call have the same age. The window ends within such a call.
 func TestWindowsOfBatches(t *testing.T) {
 	c := newClock()
 	first, second := NewValues(c.clusterEnv()), NewValues(c.clusterEnv())
 	train := func(v *Values, n int) {
 		c.at = c.at.Add(time.Second)
-		var b Batch
-		v.Plan(&b, n)
-		_ = b.Ask(func(example int) error { // it returns only this function's errors
-			v.Hold(&b, float64(example), Estimate{})
-			return nil
-		})
-		for example := range n {
-			v.Learned(&b, float64(example))
-		}
+		trainBatch(v, n, func() {})
 	}
 	train(second, 1000)
 	train(first, 1000)
@@ -187,6 +194,38 @@ func TestWindowsOfBatches(t *testing.T) {
 	const wantErrors = 400*(600+999)/2 + 100*99/2
 	if got := decode(t, values, merged).few; got.examples != few || !cmp.Equal(got.first, float64(wantErrors), exactly) {
 		t.Errorf("the window has %d examples, whose errors add up to %v; want %v", got.examples, got.first, wantErrors)
+	}
+}
+
+// The last point of an idle server's curve is not complete. It precedes the later examples of another server.
+func TestCurveBesideIdleServer(t *testing.T) {
+	for name, newServer := range serverKinds {
+		c := newClock()
+		idle, busy := newServer(c.clusterEnv()), newServer(c.clusterEnv())
+		for i := range curvePoints + 1 {
+			idle.learn(i)
+		}
+		c.at = c.at.Add(time.Hour)
+		busy.learn(0)
+		want := c.at.UnixNano()
+		c.at = c.at.Add(time.Hour)
+
+		curve := busy.decode(t, mustMerge(t, idle.respond(true), busy.respond(true))).curve
+		if got := curve[len(curve)-1].until; got != want {
+			t.Errorf("%s: the curve ends at %d, want %d", name, got, want)
+		}
+	}
+}
+
+// A call takes time. The last point of its examples does not end before the others.
+func TestCurveOfSlowBatch(t *testing.T) {
+	c := newClock()
+	v := NewValues(c.clusterEnv())
+	trainBatch(v, curvePoints+1, func() { c.at = c.at.Add(time.Second) })
+
+	byTime := func(a, b point) int { return time.Unix(0, a.until).Compare(time.Unix(0, b.until)) }
+	if points := v.points(); !slices.IsSortedFunc(points, byTime) {
+		t.Errorf("the last points are %+v", points[len(points)-2:])
 	}
 }
 
