@@ -107,17 +107,39 @@ func (s State) examples(last *Entry, base uint64) uint64 {
 	return base + now.examples(servers) - was.examples(servers)
 }
 
-// quality returns the means of the servers' figures, or nil.
-func quality(reports []Report) map[string]float64 {
-	var means map[string]float64
-	servers := map[string]float64{}
+// quality returns the means of the servers' figures, or nil. last is the model's last version, or nil.
+//
+// An idle server keeps figures of examples that may be days old. So each server counts by its examples since that version.
+// If no server with figures has any, it counts by those of its whole run, and otherwise all count equally.
+func quality(reports []Report, last *Entry) map[string]float64 {
+	var before State
+	if last != nil {
+		before = last.State
+	}
+
+	for _, weight := range []func(Report) uint64{
+		func(r Report) uint64 { return r.Tally.examples(1) - before.Runs[r.Run].examples(1) },
+		func(r Report) uint64 { return r.Tally.examples(1) },
+		func(Report) uint64 { return 1 },
+	} {
+		if means := weightedMeans(reports, weight); len(means) > 0 {
+			return means
+		}
+	}
+	return nil
+}
+
+// weightedMeans returns the mean of each figure that a report with a weight above 0 has.
+func weightedMeans(reports []Report, weight func(Report) uint64) map[string]float64 {
+	means, weights := map[string]float64{}, map[string]float64{}
 	for _, r := range reports {
+		w := float64(weight(r))
+		if w == 0 {
+			continue
+		}
 		for name, value := range r.Quality {
-			if means == nil {
-				means = map[string]float64{}
-			}
-			servers[name]++
-			means[name] += (value - means[name]) / servers[name]
+			weights[name] += w
+			means[name] += (value - means[name]) * (w / weights[name])
 		}
 	}
 	return means

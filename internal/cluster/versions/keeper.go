@@ -206,7 +206,7 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 		}
 		v := Version{
 			Time: cmp.Or(reports[0].Ended, time.Now()), Examples: now.examples(last, m.Base(known, now.Epoch)), Size: info.Size(),
-			Quality: quality(reports), Cause: cause, After: after,
+			Quality: quality(reports, last), Cause: cause, After: after,
 		}
 		v.Number, err = m.Number(ctx, lastNumber(known))
 		e = Entry{Version: v, State: now}
