@@ -248,10 +248,15 @@ groups:
 
   - name: quality
     rules:
+      # An idle server keeps its last accuracy, so each server counts by its recent examples.
       - alert: JubatusWorse
         expr: |
-          avg by (type, cluster) (jubatus_quality_accuracy)
-          < 0.9 * avg by (type, cluster) (avg_over_time(jubatus_quality_accuracy[1d]))
+          sum by (type, cluster) (jubatus_quality_accuracy * rate(jubatus_quality_evaluated_total[20m]))
+          / sum by (type, cluster) (rate(jubatus_quality_evaluated_total[20m]) > 0 and jubatus_quality_accuracy)
+          < 0.9 * avg_over_time((
+            sum by (type, cluster) (jubatus_quality_accuracy * rate(jubatus_quality_evaluated_total[20m]))
+            / sum by (type, cluster) (rate(jubatus_quality_evaluated_total[20m]) > 0 and jubatus_quality_accuracy)
+          )[1d:5m])
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -43,6 +43,7 @@ tests:
       - {series: 'jubatus_ensemble_hosted{job="one machine"}', values: 1x30}
       - {series: 'jubatus_ensemble_members{job="one machine"}', values: 1x30}
       - {series: 'jubatus_quality_accuracy', values: 0.9x15 0.85x15}
+      - {series: 'jubatus_quality_evaluated_total', values: 0+100x30}
       - {series: 'jubatus_quality_drifts_total', values: 2x30}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 25m, exp_samples: []}
@@ -174,8 +175,31 @@ tests:
     interval: 1m
     input_series:
       - {series: 'jubatus_quality_accuracy', values: 0.9x600 0.6x60}
+      - {series: 'jubatus_quality_evaluated_total', values: 0+100x660}
     promql_expr_test:
       - {expr: *fires, eval_time: 650m, exp_samples: [{labels: '{alertname="JubatusWorse"}', value: 1}]}
+
+  - name: the accuracy falls beside idle servers, and after a pause
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_quality_accuracy{instance="learns"}', values: 0.9x600 0.75x60}
+      - {series: 'jubatus_quality_evaluated_total{instance="learns"}', values: 0+100x300 30000x100 30000+100x260}
+      - {series: 'jubatus_quality_accuracy{instance="idle"}', values: 0.9x660}
+      - {series: 'jubatus_quality_evaluated_total{instance="idle"}', values: 500x660}
+      - {series: 'jubatus_quality_accuracy{instance="also idle"}', values: 0.9x660}
+      - {series: 'jubatus_quality_evaluated_total{instance="also idle"}', values: 500x660}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 650m, exp_samples: [{labels: '{alertname="JubatusWorse"}', value: 1}]}
+
+  - name: a server becomes idle with a bad accuracy, and the next one is good
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_quality_accuracy{instance="first"}', values: 0.9x599 0.5x60}
+      - {series: 'jubatus_quality_evaluated_total{instance="first"}', values: 0+100x600 60000x60}
+      - {series: 'jubatus_quality_accuracy{instance="next"}', values: _x600 0.9x60}
+      - {series: 'jubatus_quality_evaluated_total{instance="next"}', values: 0x600 0+100x60}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 650m, exp_samples: []}
 
   - name: the data have changed
     interval: 1m
