@@ -13,6 +13,8 @@ import (
 
 // Any server can list the columns, but each knows only the skew of its own queries. A call of get_columns that asks
 // for skew therefore goes to all healthy servers. Unlike a broadcast, it succeeds if any of them answers.
+//
+// The columns are those of the server that has learned the most. An idle server lacks the examples since the last MIX.
 
 // skewWait is how long such a call waits for further answers after the first.
 const skewWait = 250 * time.Millisecond
@@ -48,8 +50,9 @@ type gathering struct {
 	mu      sync.Mutex
 	client  replier // nil once it has its reply
 	pending int
-	first   []byte      // the first valid result
-	timer   *time.Timer // runs from then on
+	fullest []byte      // the valid result with the most values
+	values  uint64      // their number
+	timer   *time.Timer // runs from the first valid result on
 	skew    map[string]string
 }
 
@@ -60,13 +63,21 @@ func (g *gathering) Send(b *rpc.Batch, result []byte) {
 		g.Fail(b, errNoResult)
 		return
 	}
+	values, err := optional.CountValues(result)
+	if err != nil {
+		g.Fail(b, errNoResult)
+		return
+	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	maps.Copy(g.skew, skew)
-	if g.first == nil {
-		g.first = bytes.Clone(result)
+	first := g.fullest == nil
+	if first {
 		g.timer = time.AfterFunc(skewWait, g.expire)
+	}
+	if first || values > g.values {
+		g.fullest, g.values = bytes.Clone(result), values
 	}
 
 	g.pending--
@@ -83,7 +94,7 @@ func (g *gathering) Fail(b *rpc.Batch, err error) {
 	g.pending--
 	switch {
 	case g.pending > 0:
-	case g.first == nil:
+	case g.fullest == nil:
 		g.client.Fail(b, err)
 	default:
 		g.reply(b)
@@ -96,14 +107,14 @@ func (g *gathering) expire() {
 	g.reply(nil)
 }
 
-// reply sends the first result with the skew of all, unless that has been done. The caller holds the lock.
+// reply sends the fullest result with the skew of all, unless that has been done. The caller holds the lock.
 func (g *gathering) reply(b *rpc.Batch) {
 	if g.client == nil {
 		return
 	}
 
 	g.timer.Stop()
-	merged, _ := optional.AppendWithSkew(nil, g.first, g.skew) // Send has read it without an error
+	merged, _ := optional.AppendWithSkew(nil, g.fullest, g.skew) // Send has read it without an error
 	g.client.Send(b, merged)
 	g.client = nil
 }

@@ -46,3 +46,25 @@ func TestSkewOfAllServersIsMerged(t *testing.T) {
 		expectMerged("a server hangs")
 	})
 }
+
+// Until the next MIX, only one server has the new examples. It answers neither first nor last.
+func TestColumnsBesideIdleServers(t *testing.T) {
+	columns := func(count int) []byte {
+		result, _ := rpc.AppendArgs(nil, []any{"a", "number", false, count, 0.0, 1.0, 0, []any{}})
+		return result
+	}
+	nettest.Simulate(t, func(t *testing.T) {
+		_, client, servers, _ := setup(t, "classifier", 3)
+		for i, count := range []int{10, 30, 10} {
+			servers[i].does(func(string, []byte) ([]byte, error) {
+				time.Sleep(time.Duration(i) * time.Millisecond)
+				return columns(count), nil
+			})
+		}
+
+		result, err := client.CallArgs(t.Context(), "get_columns", "c", true, true)
+		if got, _ := optional.CountValues(result); err != nil || got != 30 {
+			t.Errorf("the columns have %d values, %v; want 30", got, err)
+		}
+	})
+}

@@ -57,6 +57,17 @@ func ReadSkew(result []byte) (map[string]string, error) {
 	return skew, d.Err()
 }
 
+// CountValues returns the sum of the columns' counts in a result of get_columns.
+func CountValues(result []byte) (sum uint64, err error) {
+	d := mpack.Decode(new(mpack.NewReader(result)))
+	for n := d.Array(); n > 0 && d.Err() == nil; n-- {
+		var count uint64
+		d.Fields(nil, nil, nil, &count) // after the key, the kind and whether it is declared
+		sum += count
+	}
+	return sum, d.Err()
+}
+
 // AppendWithSkew appends a result of get_columns with remarks for some keys.
 func AppendWithSkew(b, result []byte, skew map[string]string) ([]byte, error) {
 	r := mpack.NewReader(result)
