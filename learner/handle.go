@@ -51,6 +51,7 @@ func (n *Node) registerMethods() {
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
 		n.addWatchdog()
+		n.addWorkload()
 		n.registerRouting()
 		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
 	}

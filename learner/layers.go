@@ -32,9 +32,9 @@ const (
 // layers returns the layers, the innermost first. A call passes them in the opposite order. Some layers also make calls of
 // their own, which pass only the layers before them in this list.
 func (n *Node) layers(mode startMode) []layer {
-	outermost := n.skew.recordQueries
+	beforeCalls := n.skew.recordQueries
 	if mode == inProcess { // the node has no goroutines to compare queries or to notice expired predictions
-		outermost = n.late.LearnBeforeCalls
+		beforeCalls = n.late.LearnBeforeCalls
 	}
 	noAnswer := unanswered{model: &n.model, counter: n.can.Counter, hasColumns: n.skew != nil}
 
@@ -55,7 +55,10 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// Trials precede the recording of queries. Otherwise, the queries that score a model would count as those of clients.
 		n.trials(),
-		outermost,
+		beforeCalls,
+
+		// The load includes the work of all other layers.
+		onlyIf(n.hasLearningServer(), n.measureLoad),
 	}
 }
 

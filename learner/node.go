@@ -81,6 +81,7 @@ type Node struct {
 	unshared *unshared.Keeper // nil if the node is standalone
 	late     *latelabel.Service
 	drain    drain
+	meters   loadMeters // zero if the node is standalone
 	growth   growth
 	scratch  *footprint.Limit
 }

@@ -84,6 +84,7 @@ type Store struct {
 	late      late
 
 	preserving atomic.Bool
+	wasCrowded atomic.Bool   // the latest result of Crowded
 	added      chan struct{} // receives a value after new entries or labels; see AwaitExpiring
 }
 

@@ -1,0 +1,95 @@
+// Package workload defines how a server reports its load to proxies.
+//
+// A recommended model learns best if one server gets all examples in their order. Proxies therefore spread its calls
+// only while they are too many for one server. No proxy sees the calls of the others, so the servers measure them.
+package workload
+
+import (
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// Method takes no arguments, and returns an encoded Report.
+const Method = "__workload__"
+
+// Class says what the calls of a method have to do with the model's learning server.
+type Class uint8
+
+// The classes.
+const (
+	Other      Class = iota // no server is better for these calls than another
+	Query                   // they should reflect the latest updates
+	Prediction              // their server later learns their labels
+	Update                  // their server learns from them
+	Classes                 // the number of classes
+)
+
+// ClassOf returns the class of a method of the service s.
+func ClassOf(s *service.Service, m *service.Method) Class {
+	// The other updates of anomaly go to the owner of their series or row.
+	if s.Type == "anomaly" && m.Name == "add_bulk" {
+		return Update
+	}
+
+	supervised := s.Type == "classifier" || s.Type == "regression"
+	oneServer := m.Routing == service.Random || m.Routing == service.Issuer
+	switch {
+	case !supervised || !oneServer || m.Name == "get_config":
+		return Other
+	case m.Name == attemptid.Predict:
+		return Prediction
+	case m.Role == service.Write:
+		return Update
+	}
+	return Query
+}
+
+// LearnsBestOnOneServer reports whether models learn better on one server than on several, given the member "method" of their
+// configuration. The original's methods are spread as the original spreads them.
+func LearnsBestOnOneServer(method string) bool { return method == "adaptive" || method == "tails" }
+
+// Report describes the load of one server.
+type Report struct {
+	// AlwaysSpread is set if the model's calls go to all servers at any load.
+	AlwaysSpread bool
+	// Crowded is set if the server is near its limit of predictions that wait for labels.
+	Crowded bool
+	// Learning is the total time that the server has spent on updates and predictions, and Querying that for queries.
+	// They include the calls in progress, and concurrent calls add up. Both start again at 0 after twelve days.
+	Learning, Querying time.Duration
+}
+
+// An encoded Report is one number. It has the two flags in its lowest bits, and then the two times in milliseconds.
+const (
+	alwaysSpreadBit = 1
+	crowdedBit      = 2
+	timeBits        = 30
+	timeMask        = 1<<timeBits - 1
+	learningShift   = 2
+	queryingShift   = learningShift + timeBits
+)
+
+// Encode returns the result of Method.
+func (r Report) Encode() (n uint64) {
+	if r.AlwaysSpread {
+		n |= alwaysSpreadBit
+	}
+	if r.Crowded {
+		n |= crowdedBit
+	}
+	n |= uint64(r.Learning.Milliseconds()) & timeMask << learningShift
+	n |= uint64(r.Querying.Milliseconds()) & timeMask << queryingShift
+	return n
+}
+
+// Decode returns the report in a result of Method.
+func Decode(n uint64) Report {
+	return Report{
+		AlwaysSpread: n&alwaysSpreadBit != 0,
+		Crowded:      n&crowdedBit != 0,
+		Learning:     time.Duration(n>>learningShift&timeMask) * time.Millisecond,
+		Querying:     time.Duration(n>>queryingShift&timeMask) * time.Millisecond,
+	}
+}

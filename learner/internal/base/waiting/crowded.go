@@ -1,0 +1,44 @@
+package waiting
+
+// Crowded reports whether the store is so full that new predictions should go to another server. It waits for no disk.
+func (s *Store) Crowded() bool {
+	// The holder of the lock may be writing to a disk that hangs.
+	if !s.mu.TryLock() {
+		return s.wasCrowded.Load()
+	}
+	defer s.mu.Unlock()
+
+	// A store drops overdue entries when it is used. One that proxies avoid still has them, so they must not count.
+	crowded := s.memory.mostlyFull(s.oldest()) || s.disk.mostlyFull(s.oldest())
+	s.wasCrowded.Store(crowded)
+	return crowded
+}
+
+// mostly returns the amount from which a store is crowded. That leaves time to notice it before nearly applies.
+func mostly(limit int64) int64 { return limit - limit/4 }
+
+// mostlyFull reports whether the entries from after the time oldest fill most of the memory.
+func (m *memory) mostlyFull(oldest int64) bool {
+	count, bytes := int64(len(m.entries)), int64(m.bytes)
+	for at := m.byAge.Front(); count > mostly(maxCount) || bytes > mostly(maxBytes); at = at.Next() {
+		x := at.Value.(*entry)
+		if x.At > oldest {
+			return true
+		}
+		count--
+		bytes -= int64(x.size())
+	}
+	return false
+}
+
+// mostlyFull reports whether the segments with entries from after the time oldest fill most of the log.
+func (d *disk) mostlyFull(oldest int64) bool {
+	var count, bytes int64
+	for _, s := range d.segments {
+		if s.last > oldest {
+			count += int64(s.waiting)
+			bytes += s.end - s.next
+		}
+	}
+	return count > mostly(maxRecords) || bytes > mostly(d.limit)
+}

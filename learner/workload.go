@@ -1,0 +1,59 @@
+package learner
+
+import (
+	"context"
+
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file measures the load of a cluster's server, from which proxies decide whether one server is enough.
+
+// loadMeters has the time that a node has spent on its clients' calls.
+type loadMeters struct{ learning, querying *workload.Meter }
+
+// addWorkload creates the meters, and registers the method that reports them.
+func (n *Node) addWorkload() {
+	n.meters = loadMeters{workload.NewMeter(), workload.NewMeter()}
+	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workload().Encode() })
+}
+
+// hasLearningServer reports whether proxies send the examples of the node's model to one server.
+func (n *Node) hasLearningServer() bool {
+	if n.cluster == nil {
+		return false
+	}
+	method, ok := n.config.Member("method")
+	return ok && workload.LearnsBestOnOneServer(method.Str)
+}
+
+// measureLoad is the layer that adds the time of a call to the meter of its class.
+func (n *Node) measureLoad(m *service.Method, next rpc.Handler) rpc.Handler {
+	meter := n.meters.learning
+	switch workload.ClassOf(n.service, m) {
+	case workload.Other:
+		return next
+	case workload.Query:
+		meter = n.meters.querying
+	}
+
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		meter.Begin()
+		defer meter.End()
+		return next(ctx, req, out)
+	}
+}
+
+// workload returns the node's report. It waits for no lock and no disk, because proxies take a delay for a failure.
+func (n *Node) workload() workload.Report {
+	if !n.prepared() {
+		return workload.Report{}
+	}
+	return workload.Report{
+		AlwaysSpread: !n.hasLearningServer(),
+		Crowded:      n.can.Waiting != nil && n.can.Waiting.Crowded(),
+		Learning:     n.meters.learning.Total(),
+		Querying:     n.meters.querying.Total(),
+	}
+}
