@@ -63,6 +63,7 @@ type backend struct {
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them
 
 	withdrawn atomic.Bool // it counts as unreachable, whatever its condition is
+	crowded   atomic.Bool // it has reported that it is near its limit of waiting predictions
 
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
@@ -247,10 +248,20 @@ func (s *backends) examine(b *backend, now time.Duration) {
 	s.startProbes(b)
 }
 
+// doubt probes a server, which counts as unreachable if it does not answer.
+func (s *backends) doubt(b *backend) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.wanted.Store(time.Now().UnixNano())
+	b.quiet = true
+	s.startProbes(b)
+}
+
 // ended records that a call has ended, with an error or nil.
 func (s *backends) ended(c *call, a *attempt, err error) {
 	b := a.server
-	b.flight.end()
+	now := s.clock.now()
+	b.flight.end(c.class, now)
 	if err != nil && !isRemote(err) {
 		return
 	}
@@ -260,7 +271,6 @@ func (s *backends) ended(c *call, a *attempt, err error) {
 	if err == nil && condition(b.condition.Load()) != healthy {
 		s.recovered(b, true)
 	}
-	now := s.clock.now()
 	b.flight.hear(now)
 	if int64(a.began) >= b.resumed.Load() { // otherwise the server hung meanwhile
 		b.flight.learn(c.method, now-a.began)

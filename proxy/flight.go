@@ -3,6 +3,8 @@ package proxy
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
 )
 
 // flight describes the calls that a server has to answer. Every call changes it twice, which
@@ -12,17 +14,35 @@ type flight struct {
 	heard atomic.Int64   // when the server last answered, or had no calls
 	asked atomic.Int64   // when the present probe was sent; 0 if there is none
 	usual []atomic.Int64 // usualTime of each method
+
+	backlogs [workload.Classes]backlog // that of the class Other stays empty
 }
 
-// begin counts a call.
-func (f *flight) begin(now time.Duration) {
+// begin counts a call of a class.
+func (f *flight) begin(class workload.Class, now time.Duration) {
+	if class != workload.Other {
+		f.backlogs[class].begin(now)
+	}
 	if f.load.Add(1) == 1 {
 		f.heard.Store(int64(now))
 	}
 }
 
-// end counts the end of a call.
-func (f *flight) end() { f.load.Add(-1) }
+// end counts the end of a call of a class.
+func (f *flight) end(class workload.Class, now time.Duration) {
+	if class != workload.Other {
+		f.backlogs[class].end(now)
+	}
+	f.load.Add(-1)
+}
+
+// oldestBacklog returns the greatest age of the backlogs.
+func (f *flight) oldestBacklog(now time.Duration) (age time.Duration) {
+	for i := range f.backlogs {
+		age = max(age, f.backlogs[i].age(now))
+	}
+	return age
+}
 
 // hear records that the server answered.
 func (f *flight) hear(now time.Duration) {

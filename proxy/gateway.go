@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/redact"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -24,6 +25,7 @@ type served struct {
 	*service.Method
 	of     *service.Service
 	number int
+	class  workload.Class
 }
 
 // methodsOf returns the methods of a service, or of all if it is nil.
@@ -35,7 +37,7 @@ func methodsOf(only *service.Service) (all []served) {
 	for _, s := range services {
 		for _, m := range slices.Concat(service.Common(), s.Methods, positions.Methods(s), attemptid.Methods(s)) {
 			if m.Routing != service.Internal {
-				all = append(all, served{&m, s, len(all)})
+				all = append(all, served{&m, s, len(all), workload.ClassOf(s, &m)})
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"hash/fnv"
@@ -141,7 +142,7 @@ func (m *mirror) send(ctx context.Context, c *duplicate) {
 		if server := healthyFor(c.id, to.actives(ctx, nil)); server != nil {
 			r := outgoing{m: c.m, params: c.params, key: key, deadline: c.deadline}
 			if c.id != nil {
-				r.server = server
+				r.server = cmp.Or(to.awaitLearningServer(ctx, nil, c.m.class), server)
 			}
 			p.start(ctx, nil, r, to, c)
 			return
@@ -154,7 +155,7 @@ func (m *mirror) send(ctx context.Context, c *duplicate) {
 }
 
 // healthyFor returns a healthy server, or nil. By rendezvous hashing, all proxies choose the same one for an id, so
-// the copy of a label finds that of its prediction.
+// the copy of a label finds that of its prediction even if the cluster has no learning server.
 func healthyFor(id []byte, servers []*backend) (best *backend) {
 	var highest uint64
 	for _, server := range servers {

@@ -49,10 +49,11 @@ func (p *Proxy) watch() {
 	last := time.Now()
 	for idle := 0; wait.For(p.ctx, tick.C); {
 		now := time.Now()
-		clock.time.Add(int64(min(now.Sub(last), 2*interval)))
+		elapsed := min(now.Sub(last), 2*interval)
+		clock.time.Add(int64(elapsed))
 		last = now
 		idle++
-		if w.examine() {
+		if w.examine(elapsed) {
 			idle = 0
 		}
 		if idle < restAfter {
@@ -89,7 +90,8 @@ type lateCall struct {
 }
 
 // examine looks at all calls in flight and their servers. It reports whether there were any.
-func (w *watcher) examine() (busy bool) {
+// elapsed is how far the clock has advanced since the previous examination.
+func (w *watcher) examine(elapsed time.Duration) (busy bool) {
 	w.servers = w.p.backends.loaded(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
@@ -97,6 +99,9 @@ func (w *watcher) examine() (busy bool) {
 	now := w.p.backends.clock.now()
 	for _, b := range w.servers {
 		w.p.backends.examine(b, now)
+		for i := range b.flight.backlogs {
+			b.flight.backlogs[i].elapse(elapsed)
+		}
 	}
 	requests := w.p.requests.Load()
 	w.budget = refill(w.budget, requests-w.requests)
@@ -281,7 +286,7 @@ func (c *call) another() *backend {
 	switch c.m.Routing {
 	case service.Random:
 		c.noteTried()
-		if b := chooseRandom(c.cluster.last.Load().backends, c.tried); b != nil && b.state() == healthy {
+		if b := c.chooseUntried(c.cluster.last.Load().backends); b != nil && b.state() == healthy {
 			return b
 		}
 	case service.Hashed:

@@ -1,0 +1,81 @@
+package proxy
+
+import (
+	"math"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
+)
+
+// This file decides whether the calls of a model are too many for one server.
+
+// concurrency describes the calls of one kind during some time. Both numbers are means over that time.
+type concurrency struct {
+	executing  float64 // calls from all clients that the model's servers were executing
+	unanswered float64 // calls that this proxy had received and not answered
+}
+
+// manyCalls is a number of unanswered calls that distance alone does not explain.
+const manyCalls = 8
+
+// overloads reports whether one server would keep calls waiting at the concurrency l.
+//
+// A client that waits for each answer never exceeds 1 in either number, however large its calls are. More servers would
+// not make it faster.
+func (l concurrency) overloads() bool {
+	const (
+		severalCalls = 1.2
+		busy         = 0.25 // a server at its limit spends much of its time between calls, on the network
+	)
+
+	// A few calls are also unanswered while they travel to a distant server that is mostly idle.
+	queued := l.unanswered > severalCalls && l.executing > busy
+	return l.executing > severalCalls || queued || l.unanswered > manyCalls
+}
+
+const (
+	// learningMemory and queryMemory are the time constants of demand. Examples are spread after two seconds of overload, so
+	// that one server learns a small import. Spreading queries only makes answers older, so that begins sooner.
+	learningMemory = 3 * time.Second
+	queryMemory    = 500 * time.Millisecond
+	// demandLifetime is how long an overload counts without a further survey. Only calls cause surveys.
+	demandLifetime = 3 * time.Second
+)
+
+// demand is what the surveys of a cluster have found. The zero value is that of an idle cluster with a learning server.
+type demand struct {
+	at           time.Time // of the latest survey
+	alwaysSpread bool      // a server has one of the original's methods, or cannot report its load
+
+	// learning is the recent share of the time in which updates and predictions would have overloaded one server.
+	// all is the same for these and the queries together.
+	learning, all float64
+}
+
+// after returns the demand at the time now, given the concurrency since d.at.
+func (d demand) after(now time.Time, learning, querying concurrency) demand {
+	approach := func(share float64, l concurrency, memory time.Duration) float64 {
+		kept := math.Exp(-float64(now.Sub(d.at)) / float64(memory))
+		if l.overloads() {
+			return share*kept + 1 - kept
+		}
+		return share * kept
+	}
+
+	all := concurrency{learning.executing + querying.executing, learning.unanswered + querying.unanswered}
+	return demand{
+		at:       now,
+		learning: approach(d.learning, learning, learningMemory),
+		all:      approach(d.all, all, queryMemory),
+	}
+}
+
+// spreads reports whether the calls of a class go to all servers now.
+func (d *demand) spreads(class workload.Class) bool {
+	share := d.learning
+	if class == workload.Query {
+		share = d.all
+	}
+	overloaded := share > 0.5 && time.Since(d.at) < demandLifetime
+	return d.alwaysSpread || overloaded
+}

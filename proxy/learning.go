@@ -1,0 +1,105 @@
+package proxy
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file chooses the learning server of a recommended model.
+//
+// Such a model learns best if one server gets all examples in their order: an average of what several servers have learned
+// is worse, and far worse if their examples differ. So all proxies put a model's servers in the same order, and call the
+// first one that works. They need not agree on which that is, because MIX merges what several servers have learned.
+
+const (
+	// queryPatience is how long a server may leave calls unanswered before queries and predictions go to the next one.
+	queryPatience = 50 * time.Millisecond
+	// updatePatience is the same for updates. It is longer, because an update on another server makes the model worse.
+	updatePatience = 500 * time.Millisecond
+	// holdPause is the time between the checks whether an update that waits can be sent.
+	holdPause = time.Millisecond
+)
+
+// ranked returns the servers of the cluster with the given name in the order in which they become its learning server.
+// The order differs between clusters, and that of two servers does not depend on the others (rendezvous hashing).
+func ranked(name string, servers []*backend) []*backend {
+	rank := func(server *backend) []byte {
+		sum := sha256.Sum256([]byte(name + "\x00" + server.addr))
+		return sum[:]
+	}
+	return slices.SortedFunc(slices.Values(servers), func(a, b *backend) int { return bytes.Compare(rank(a), rank(b)) })
+}
+
+// awaitLearningServer returns the server for a new call of a class, or nil if any will do. The cluster has active servers.
+//
+// An update cannot be hedged, so it is lost to a server that has just frozen or whose disk hangs. Therefore it waits
+// here while an earlier update is late, until the server answers or is passed over. Waiting here also keeps the order
+// of the connection's calls.
+func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class) *backend {
+	if class == workload.Other || c.currentDemand(ctx, b).spreads(class) {
+		return nil
+	}
+
+	for {
+		server := c.learningServer(class, nil)
+		if server == nil || class != workload.Update {
+			return server
+		}
+		updates := &server.flight.backlogs[workload.Update]
+		if updates.age(c.p.backends.clock.now()) == 0 {
+			return server
+		}
+
+		if b != nil {
+			b.Flush()
+		}
+		updates.held.Add(1)
+		running := wait.Sleep(c.p.ctx, holdPause)
+		updates.held.Add(-1)
+		if !running {
+			return nil
+		}
+	}
+}
+
+// nextLearningServer returns the server for a call that those in tried have not executed, or nil if any will do.
+func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *backend {
+	if d := c.survey.result.Load(); class == workload.Other || d == nil || d.spreads(class) {
+		return nil
+	}
+	return c.learningServer(class, tried)
+}
+
+// learningServer returns the first active server that suits a call of a class and is not in tried, or nil.
+func (c *cluster) learningServer(class workload.Class, tried []*backend) *backend {
+	now := c.p.backends.clock.now()
+	for _, server := range c.last.Load().ranked {
+		if server.suits(class, now) && !slices.Contains(tried, server) {
+			return server
+		}
+	}
+	return nil
+}
+
+// suits reports whether the server can be the learning server for a call of a class. now is the time of the proxy's clock.
+func (b *backend) suits(class workload.Class, now time.Duration) bool {
+	// Queries also avoid a server that cannot record updates, because they should follow the updates.
+	if b.state() != healthy || b.readOnly() {
+		return false
+	}
+
+	if class == workload.Update {
+		return b.flight.backlogs[workload.Update].age(now) < updatePatience
+	}
+	if class == workload.Prediction && b.crowded.Load() {
+		return false
+	}
+	return b.flight.oldestBacklog(now) < queryPatience
+}

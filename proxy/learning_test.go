@@ -1,0 +1,393 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// recommended is a classifier with three servers that report their load.
+type recommended struct {
+	t       *testing.T
+	proxy   *Proxy
+	client  *rpc.Client
+	view    *fakeView
+	servers []*reporting // in the order in which they become the learning server
+}
+
+// reporting is a server whose calls take a given time.
+type reporting struct {
+	*server
+	callTime              atomic.Int64
+	crowded, alwaysSpread atomic.Bool
+	diskHangs             atomic.Bool // calls of train do not end
+	trained, predicted    atomic.Int32
+	classified            atomic.Int32
+}
+
+func withRecommended(t *testing.T, f func(t *testing.T, m *recommended)) {
+	nettest.Simulate(t, func(t *testing.T) {
+		p, client, servers, view := setup(t, "classifier", 3)
+		m := &recommended{t: t, proxy: p, client: client, view: view}
+
+		var backends []*backend
+		for _, s := range servers {
+			backends = append(backends, p.backends.get(s.id))
+		}
+		for _, b := range ranked("c", backends) {
+			m.servers = append(m.servers, report(t, servers[slices.Index(backends, b)]))
+		}
+		f(t, m)
+	})
+}
+
+func report(t *testing.T, s *server) *reporting {
+	r := &reporting{server: s}
+	learning, querying := workload.NewMeter(), workload.NewMeter()
+	s.srv.HandleProbe(workload.Method, func(context.Context) uint64 {
+		return workload.Report{
+			AlwaysSpread: r.alwaysSpread.Load(), Crowded: r.crowded.Load(), Learning: learning.Total(), Querying: querying.Total(),
+		}.Encode()
+	})
+
+	counts := map[string]*atomic.Int32{"train": &r.trained, "predict": &r.predicted, "classify": &r.classified}
+	s.does(func(method string, _ []byte) ([]byte, error) {
+		meter := learning
+		if method == "classify" {
+			meter = querying
+		}
+		meter.Begin()
+		defer meter.End()
+
+		counts[method].Add(1)
+		if method == "train" && r.diskHangs.Load() {
+			<-t.Context().Done()
+		}
+		time.Sleep(time.Duration(r.callTime.Load()))
+		return mpack.AppendNil(nil), nil
+	})
+	return r
+}
+
+func (m *recommended) setCallTime(d time.Duration) {
+	for _, s := range m.servers {
+		s.callTime.Store(int64(d))
+	}
+}
+
+// anotherProxy starts a further proxy, and returns a client of it.
+func (m *recommended) anotherProxy() *rpc.Client {
+	return nettest.Client(m.t, start(m.t, New(m.proxy.opt)))
+}
+
+// connections returns n further clients of the proxy.
+func (m *recommended) connections(n int) (clients []*rpc.Client) {
+	for range n {
+		clients = append(clients, nettest.Client(m.t, m.client.Addr()))
+	}
+	return clients
+}
+
+// repeat lets each of clients call a method for some time, with a pause after each answer.
+func (m *recommended) repeat(method string, during, pause time.Duration, clients ...*rpc.Client) {
+	var calling sync.WaitGroup
+	end := time.Now().Add(during)
+	for _, c := range clients {
+		calling.Go(func() {
+			for time.Now().Before(end) {
+				answers(m.t, c, waitLimit, method, "c", []any{})
+				time.Sleep(pause)
+			}
+		})
+	}
+	calling.Wait()
+}
+
+// trickle makes calls of train, predict and classify at a low rate.
+func (m *recommended) trickle(c *rpc.Client) {
+	for _, method := range []string{"train", "predict", "classify"} {
+		m.repeat(method, time.Second, 20*time.Millisecond, c)
+	}
+}
+
+// used returns the indexes of the servers that have had calls of a method since the last time.
+func (m *recommended) used(method string) (indexes []int) {
+	for i, s := range m.servers {
+		counts := map[string]*atomic.Int32{"train": &s.trained, "predict": &s.predicted, "classify": &s.classified}
+		if counts[method].Swap(0) > 0 {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+func (m *recommended) expect(method string, want ...int) {
+	m.t.Helper()
+	if got := m.used(method); !slices.Equal(got, want) {
+		m.t.Errorf("%s has gone to the servers %v, want %v", method, got, want)
+	}
+}
+
+func (m *recommended) expectAll(want ...int) {
+	m.t.Helper()
+	for _, method := range []string{"train", "predict", "classify"} {
+		m.expect(method, want...)
+	}
+}
+
+func TestAllProxiesChooseOneLearningServer(t *testing.T) {
+	withRecommended(t, func(_ *testing.T, m *recommended) {
+		m.trickle(m.client)
+		m.view.set("classifier", "c", m.servers[2].id, m.servers[0].id, m.servers[1].id)
+		m.trickle(m.anotherProxy())
+		m.expectAll(0)
+	})
+}
+
+func TestModelsHaveDifferentLearningServers(t *testing.T) {
+	var servers []*backend
+	for host := range 3 {
+		servers = append(servers, &backend{addr: coord.Identity{Host: fmt.Sprint("10.0.0.", host), Port: 9199}.Addr()})
+	}
+
+	models := map[*backend]int{}
+	for i := range 90 {
+		models[ranked(fmt.Sprint("m", i), servers)[0]]++
+	}
+	for _, s := range servers {
+		if models[s] < 20 {
+			t.Errorf("%s learns %d of 90 models", s.addr, models[s])
+		}
+	}
+}
+
+func TestOtherModelsAreAlwaysSpread(t *testing.T) {
+	t.Run("a method of the original", func(t *testing.T) {
+		withRecommended(t, func(_ *testing.T, m *recommended) {
+			m.servers[1].alwaysSpread.Store(true)
+			m.trickle(m.client)
+			m.expectAll(0, 1, 2)
+		})
+	})
+
+	t.Run("until all servers report their load", func(t *testing.T) {
+		withRecommended(t, func(t *testing.T, m *recommended) {
+			earlier := newServer(t, "classifier")
+			m.view.set("classifier", "c", m.servers[0].id, m.servers[1].id, m.servers[2].id, earlier.id)
+			m.trickle(m.client)
+			m.expectAll(0, 1, 2)
+
+			m.view.set("classifier", "c", m.servers[0].id, m.servers[1].id, m.servers[2].id)
+			m.repeat("train", spreadInterval, 20*time.Millisecond, m.client)
+			m.used("train")
+			m.trickle(m.client)
+			m.expectAll(0)
+		})
+	})
+}
+
+func TestConsumersKeepTheirServers(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		to := m.proxy.cluster([]byte("c"), nil)
+		actives := to.actives(t.Context(), nil)
+		for i := range 20 {
+			key := []byte(strconv.Itoa(i))
+			c := &call{request: request{p: m.proxy, m: &service.Method{}, class: workload.Update, cluster: to, key: key}}
+			if err := c.route(t.Context(), nil, key); err != nil || c.attempts[0].server != healthyFor(key, actives) {
+				t.Errorf("the consumer %d has got the server %v, %v", i, c.attempts[0].server.addr, err)
+			}
+		}
+	})
+}
+
+func TestExamplesAreSpreadOnlyDuringAnOverload(t *testing.T) {
+	const callTime = 5 * time.Millisecond
+	for name, test := range map[string]struct {
+		load   func(m *recommended)
+		spread bool
+	}{
+		"one client without pauses": {func(m *recommended) { m.repeat("train", 10*time.Second, 0, m.client) }, false},
+		"one client with long calls": {func(m *recommended) {
+			m.setCallTime(4 * time.Second)
+			m.repeat("train", 20*time.Second, 0, m.client)
+		}, false},
+		"a short import of several clients": {func(m *recommended) { m.repeat("train", 1500*time.Millisecond, 0, m.connections(4)...) }, false},
+		"short bursts of many calls": {func(m *recommended) {
+			clients := m.connections(100)
+			for range 5 {
+				m.repeat("train", time.Millisecond, 0, clients...)
+				time.Sleep(2 * time.Second)
+			}
+		}, false},
+		"several clients with pauses": {func(m *recommended) { m.repeat("train", 10*time.Second, 20*callTime, m.connections(4)...) }, false},
+		"many queries": {func(m *recommended) {
+			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("classify", 5*time.Second, 0, m.connections(16)...) })()
+			m.repeat("train", 5*time.Second, 20*callTime, m.client)
+		}, false},
+
+		"several clients without pauses": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.connections(4)...) }, true},
+		"one client on each proxy": {func(m *recommended) {
+			m.repeat("train", 4*time.Second, 0, m.client, m.anotherProxy(), m.anotherProxy())
+		}, true},
+		"calls that share a connection": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.client, m.client, m.client) }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRecommended(t, func(t *testing.T, m *recommended) {
+				m.setCallTime(callTime)
+				test.load(m)
+				if used := m.used("train"); (len(used) > 1) != test.spread {
+					t.Errorf("the servers %v have learned", used)
+				}
+
+				m.setCallTime(callTime)
+				m.trickle(m.client)
+				m.used("train")
+				m.repeat("train", time.Second, 4*callTime, m.client)
+				m.expect("train", 0)
+			})
+		})
+	}
+}
+
+func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
+	withRecommended(t, func(_ *testing.T, m *recommended) {
+		m.setCallTime(time.Millisecond)
+		m.repeat("classify", time.Second, 0, m.connections(4)...)
+		m.expect("classify", 0, 1, 2)
+
+		// The first calls after a pause come before a new survey.
+		time.Sleep(demandLifetime)
+		d := m.proxy.cluster([]byte("c"), nil).survey.result.Load()
+		if d.spreads(workload.Query) {
+			m.t.Error("an overload counts after a long pause")
+		}
+	})
+}
+
+func TestOverloads(t *testing.T) {
+	for name, test := range map[string]struct {
+		concurrency
+		want bool
+	}{
+		"a client that waits for each answer": {concurrency{executing: 1, unanswered: 1}, false},
+		"a distant server that is idle":       {concurrency{executing: 0.05, unanswered: 3}, false},
+		"a queue at a busy server":            {concurrency{executing: 0.5, unanswered: 3}, true},
+		"a long queue for tiny calls":         {concurrency{executing: 0.1, unanswered: 12}, true},
+		"the clients of other proxies":        {concurrency{executing: 2, unanswered: 0.1}, true},
+	} {
+		if got := test.overloads(); got != test.want {
+			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		}
+	}
+}
+
+func TestPredictionsAvoidCrowdedServers(t *testing.T) {
+	withRecommended(t, func(_ *testing.T, m *recommended) {
+		for i, want := range [][]int{{1}, {2}, {0, 1, 2}} {
+			m.servers[i].crowded.Store(true)
+			m.trickle(m.client)
+			m.expect("train", 0)
+			m.expect("classify", 0)
+			m.expect("predict", want...)
+		}
+	})
+}
+
+// failuresAtRate sends 30 calls a second for three seconds, each on its own connection. It returns how many fail or take a second.
+func (m *recommended) failuresAtRate(method string) int32 {
+	var failures atomic.Int32
+	var calling sync.WaitGroup
+	for _, c := range m.connections(90) {
+		calling.Go(func() {
+			ctx, cancel := context.WithTimeout(m.t.Context(), time.Second)
+			defer cancel()
+			if _, err := c.CallArgs(ctx, method, "c", []any{}); err != nil {
+				failures.Add(1)
+			}
+		})
+		time.Sleep(time.Second / 30)
+	}
+	calling.Wait()
+	return failures.Load()
+}
+
+func TestTheNextServerLearnsAfterAFailure(t *testing.T) {
+	for name, test := range map[string]struct {
+		fail func(t *testing.T, s *reporting)
+		lost int32
+	}{
+		"a kill":      {func(_ *testing.T, s *reporting) { s.kill() }, 0},
+		"a freeze":    {func(t *testing.T, s *reporting) { t.Cleanup(s.accept.freeze()) }, 1},
+		"a hung disk": {func(_ *testing.T, s *reporting) { s.diskHangs.Store(true) }, 1},
+		"a full disk": {func(_ *testing.T, s *reporting) { s.refuses(errors.New(diskFull + service.NotExecuted)) }, 0},
+		"a refusal":   {func(_ *testing.T, s *reporting) { s.refuses(errors.New(service.Leaving)) }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRecommended(t, func(t *testing.T, m *recommended) {
+				m.trickle(m.client)
+				m.expectAll(0)
+				test.fail(t, m.servers[0])
+				time.Sleep(time.Millisecond)
+
+				if lost := m.failuresAtRate("train"); lost != test.lost {
+					t.Errorf("%d updates have failed, want %d", lost, test.lost)
+				}
+				if failed := m.failuresAtRate("classify"); failed > 0 {
+					t.Errorf("%d queries have failed", failed)
+				}
+				m.servers[0].trained.Store(0)
+				m.expect("train", 1)
+				m.expect("classify", 1)
+			})
+		})
+	}
+}
+
+func TestQueriesOfAFrozenLearningServerAreHedged(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		m.trickle(m.client)
+		m.expectAll(0)
+		thaw := m.servers[0].accept.freeze()
+		for range 20 {
+			answers(t, m.client, hedging, "classify", "c", []any{})
+			time.Sleep(interval)
+		}
+		m.expect("classify", 1)
+
+		thaw()
+		time.Sleep(3 * time.Second)
+		m.used("classify")
+		m.trickle(m.client)
+		m.expectAll(0)
+	})
+}
+
+// No call goes to the second server, so only the surveys can show that it has frozen.
+func TestAFrozenIdleServerDoesNotBecomeTheLearningServer(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		t.Cleanup(m.servers[1].accept.freeze())
+		m.repeat("train", 2*reportTimeout+silenceLimit(waitLimit), 100*time.Millisecond, m.client)
+		m.expect("train", 0)
+
+		m.servers[0].kill()
+		time.Sleep(time.Millisecond)
+		if lost := m.failuresAtRate("train"); lost > 0 {
+			t.Errorf("%d updates have failed", lost)
+		}
+		m.expect("train", 2)
+	})
+}

@@ -1,0 +1,149 @@
+package proxy
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file asks the servers of a cluster for their load, while the cluster gets calls.
+
+const (
+	// surveyInterval is the least time between two surveys of a cluster.
+	surveyInterval = 250 * time.Millisecond
+	// spreadInterval replaces it while calls are always spread. Only a restart of servers can end that.
+	spreadInterval = 5 * time.Second
+	// firstSurveyWait is how long the first calls of a cluster wait for its survey.
+	firstSurveyWait = 100 * time.Millisecond
+	// reportTimeout is how long a server may take for its report.
+	reportTimeout = time.Second
+)
+
+// survey is the state of the surveys of one cluster.
+type survey struct {
+	result  atomic.Pointer[demand] // nil until the first survey has ended, or calls have waited for it
+	first   chan struct{}          // closed when the first survey has ended
+	running atomic.Bool
+
+	reports map[*backend]workload.Report // of the previous survey; only the running survey uses it
+}
+
+// currentDemand returns the result of the latest survey, and starts the next one if that is due. The cluster has active servers.
+func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
+	s := &c.survey
+	d := s.result.Load()
+	if d.isOutdated() && !s.running.Load() && !s.running.Swap(true) {
+		c.p.spawn(c.surveyServers)
+	}
+	if d != nil {
+		return d
+	}
+
+	if b != nil {
+		b.Flush()
+	}
+	wait.Within(ctx, s.first, firstSurveyWait)
+	// In doubt, one server learns. For a short time, that harms no method.
+	s.result.CompareAndSwap(nil, new(demand))
+	return s.result.Load()
+}
+
+// isOutdated reports whether the next survey is due. d may be nil.
+func (d *demand) isOutdated() bool {
+	switch {
+	case d == nil:
+		return true
+	case d.alwaysSpread:
+		return time.Since(d.at) >= spreadInterval
+	}
+	return time.Since(d.at) >= surveyInterval
+}
+
+// surveyServers asks the cluster's active servers for their reports, and publishes the demand that follows from these.
+func (c *cluster) surveyServers() {
+	s := &c.survey
+	defer s.running.Store(false)
+	reports := c.p.askWorkloads(c.last.Load().backends)
+
+	var previous demand
+	if d := s.result.Load(); d != nil {
+		previous = *d
+	}
+	now := time.Now()
+	elapsed := now.Sub(previous.at)
+
+	var learning, querying concurrency
+	alwaysSpread := false
+	for server, report := range reports {
+		alwaysSpread = alwaysSpread || report.AlwaysSpread
+		server.crowded.Store(report.Crowded)
+
+		backlogs := &server.flight.backlogs
+		learning.unanswered += meanCalls(backlogs[workload.Update].takeTime()+backlogs[workload.Prediction].takeTime(), elapsed)
+		querying.unanswered += meanCalls(backlogs[workload.Query].takeTime(), elapsed)
+		if before, ok := s.reports[server]; ok {
+			learning.executing += meanCalls(report.Learning-before.Learning, elapsed)
+			querying.executing += meanCalls(report.Querying-before.Querying, elapsed)
+		}
+	}
+
+	next := previous.after(now, learning, querying)
+	next.alwaysSpread = alwaysSpread
+	s.result.Store(&next)
+	if s.reports == nil {
+		close(s.first)
+	}
+	s.reports = reports
+}
+
+// meanCalls returns the mean number of calls during the time elapsed, if their durations add up to total. A negative
+// total means that the server has restarted.
+func meanCalls(total, elapsed time.Duration) float64 {
+	return float64(max(total, 0)) / float64(elapsed)
+}
+
+// askWorkloads returns the reports of those servers that are healthy and answer.
+func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	reports := map[*backend]workload.Report{}
+	for _, server := range servers {
+		if server.state() != healthy {
+			continue
+		}
+		asking.Go(func() {
+			if report, ok := p.askWorkload(server); ok {
+				mu.Lock()
+				defer mu.Unlock()
+				reports[server] = report
+			}
+		})
+	}
+	asking.Wait()
+	return reports
+}
+
+// askWorkload returns the report of a server, and whether it has answered.
+func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
+	ctx, cancel := context.WithTimeout(p.ctx, reportTimeout)
+	defer cancel()
+	result, err := p.probes.Call(ctx, server.addr, 0, workload.Method, nil)
+	switch {
+	case isRemote(err): // a server of the original, or of an earlier release
+		return workload.Report{AlwaysSpread: true}, true
+	case err != nil:
+		// A server that does not learn may get no other call. It must not seem healthy when the learning server fails.
+		p.backends.doubt(server)
+		return workload.Report{}, false
+	}
+
+	r := mpack.NewReader(result)
+	encoded, err := r.Uint64()
+	return workload.Decode(encoded), err == nil
+}
