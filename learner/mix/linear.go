@@ -96,6 +96,7 @@ func (m *linear) Start(ctx context.Context) error {
 	if m.restoredUpdates() {
 		m.backlog.add() // their age counts from now
 	}
+	m.counter.planFollowUp(m.isHeldBack())
 	m.start(m.run)
 	m.server.Status.Report(membership.Started)
 	m.wg.Go(m.server.Protocol.Run)
@@ -242,8 +243,8 @@ func (m *linear) needed() bool {
 	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.due() || m.server.Protocol.CommitDue())
 }
 
-// mixOnce makes one MIX. It waits for the lock until ctx is done.
-func (m *linear) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mix) }
+// mixOnce handles do_mix. It waits for the lock until ctx is done.
+func (m *linear) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mixCompletely) }
 
 // mix makes one MIX. This node is the master.
 func (m *linear) mix(ctx context.Context) error {

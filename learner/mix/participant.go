@@ -219,7 +219,7 @@ var errRepeated = errors.New("the model has this diff already")
 func (p *participant) put(diff, message []byte, parts [][]byte, from origin, working func()) (t member.Transition, vs []uint64, err error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
-	var accepted, touched, again bool
+	var accepted, touched, again, incomplete bool
 	var verdict changes.Verdict
 	p.change(func() {
 		working()
@@ -243,6 +243,7 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 			}
 		}
 		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, unsettled)
+		incomplete = heldBack(p.mixables)
 	})
 	if err != nil && !touched {
 		return t, nil, err
@@ -269,6 +270,7 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 	if again && !t.After.Draining {
 		p.counter.updated(0)
 	}
+	p.counter.planFollowUp(incomplete && !t.After.Draining)
 	return t, vs, err
 }
 

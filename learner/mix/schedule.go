@@ -22,6 +22,7 @@ type counter struct {
 	pace          pace
 	began         time.Time     // the present round, with this node's diff
 	full          chan struct{} // receives a value when the mixer may have something to do
+	followUp      *time.Timer   // see planFollowUp; may be nil
 }
 
 // examples counts the examples of a node's updates.

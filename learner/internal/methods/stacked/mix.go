@@ -100,6 +100,9 @@ func (m *Model) Requeue() { m.waiting = false }
 // Unsettled reports whether the model wants another MIX, even without new rows.
 func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettled() }
 
+// HeldBack reports whether a node may have learned more than its last diff had. A MIX without new rows shares that.
+func (m *Model) HeldBack() bool { return m.network != nil && m.network.HeldBack() }
+
 // Diff implements engine.Mixable.
 func (m *Model) Diff(b []byte) []byte {
 	m.waiting = true

@@ -21,6 +21,8 @@ type exchange struct {
 
 	sent     progress
 	sentRows uint64
+
+	lacksWeights bool // the last result had rows, and no weights
 }
 
 // Diff is the network of a node or the result of a MIX. It has only what has changed.
@@ -33,13 +35,33 @@ type Diff struct {
 // Diff returns the node's diff. It changes nothing that queries read.
 func (n *Network) Diff(c *Context) *Diff {
 	n.sent, n.sentRows = n.own, n.trained
-	d := &Diff{rows: n.rows, own: n.own}
+	if n.holdsBack() {
+		n.sent.trained = 0
+		n.sentRows = n.mixed
+	}
+
+	d := &Diff{rows: n.rows, own: n.sent}
 	if n.own == (progress{}) && n.Unsettled() {
 		d.delta, d.own.trained = n.settled(c).since(&n.base), 1
-	} else if n.own.trained > 0 {
+	} else if n.sent.trained > 0 {
 		d.delta = n.since(&n.base)
 	}
 	return d
+}
+
+// holdsBack reports whether the next diff leaves out what the weights have learned. Even one row changes most weights, and
+// every node writes each result to its disk. So while a few rows keep coming, they share a diff. A diff without new rows
+// holds nothing back.
+func (n *Network) holdsBack() bool {
+	const least, most = 32, 256 // rows that share a diff
+	enough := min(max(n.rows/32, least), most)
+	return n.own.seen > 0 && n.own.trained > 0 && n.own.trained < enough
+}
+
+// HeldBack reports whether a node may have weights that the last result lacks. A MIX without new rows shares them.
+func (n *Network) HeldBack() bool {
+	// Checkpoints do not have lacksWeights, so a restarted node only knows of its own weights.
+	return n.lacksWeights || n.own.seen == 0 && n.own.trained > 0
 }
 
 // An average of networks has made the progress of one node, not that of all. When rows stop coming after
@@ -87,6 +109,7 @@ func (n *Network) Put(result *Diff, numbers []int, included bool) {
 		n.trained, n.own.trained = n.mixed, 0
 	}
 	n.rows = result.rows + n.own.seen
+	n.lacksWeights = result.own.seen > 0 && result.own.trained == 0
 }
 
 // Fold averages the weights of diffs by the rows that they have learned. The zero value is empty.

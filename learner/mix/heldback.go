@@ -1,0 +1,49 @@
+package mix
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+)
+
+// While a few updates keep coming, a mixable may leave a large part out of its diffs. It shares that part in the first
+// round without new updates. This file causes that round, so that all nodes end up with the same model.
+
+// followUpDelay is how long after the last round that round begins. Updates that come more often never cause it.
+const followUpDelay = 5 * time.Second
+
+// heldBack reports whether some node may have held back a part of its diff. The model is locked.
+func heldBack(mixables []engine.Mixable) bool {
+	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
+		holder, ok := m.(interface{ HeldBack() bool })
+		return ok && holder.HeldBack()
+	})
+}
+
+// planFollowUp makes a MIX due after followUpDelay if one is needed, and cancels the previous plan.
+func (c *counter) planFollowUp(needed bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.followUp != nil {
+		c.followUp.Stop()
+	}
+	if needed {
+		c.followUp = time.AfterFunc(followUpDelay, func() { c.updated(0) })
+	}
+}
+
+// mixCompletely makes a MIX, and a second one if the first has not shared everything. This node is the master.
+func (m *linear) mixCompletely(ctx context.Context) error {
+	if err := m.mix(ctx); err != nil || !m.isHeldBack() {
+		return err
+	}
+	return m.mix(ctx)
+}
+
+// isHeldBack is heldBack for this node's model, which it locks.
+func (m *linear) isHeldBack() (held bool) {
+	m.read(func() { held = heldBack(m.rounds.mixables) })
+	return held
+}
