@@ -272,11 +272,11 @@ func (c *cluster) watch(own string) {
 }
 
 // stopMixing shares what the node has learned since the last MIX, and with leave removes it from the roster.
-// size is that of its data, in bytes. bequeath hands over those that MIX does not carry.
-func (c *cluster) stopMixing(leave bool, size int64, bequeath func(context.Context) error) {
+// size is that of its data, in bytes. bequeath hands over those that MIX does not carry. grace is further time for last calls.
+func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
-		c.drain(leave, size, bequeath)
+		c.drain(leave, size, grace, bequeath)
 	}
 	c.stopHandover()
 	c.mixer.Stop()
@@ -303,8 +303,8 @@ const slowestHandover = 256 << 10
 
 // drain removes the node from the ring and shares what it has learned since the
 // last MIX. Leaving may take the longer the larger the model is.
-func (c *cluster) drain(leave bool, size int64, bequeath func(context.Context) error) {
-	limit := c.DrainTimeout
+func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
+	limit := c.DrainTimeout + grace
 	if leave && c.member.Epochs {
 		limit += time.Duration(size/slowestHandover) * time.Second
 	}

@@ -18,6 +18,10 @@ const (
 	// clients may keep calling this node.
 	quietLimit = 2 * time.Second
 	quietPoll  = 10 * time.Millisecond
+
+	// labelGrace extends quietLimit on a learning server with predictions that wait for labels. That server has all of
+	// the model's predictions, so every label is refused from its end until its restart.
+	labelGrace = 3 * time.Second
 )
 
 // finishUpdates waits until the model no longer changes, so that the last MIX
@@ -35,6 +39,8 @@ func (n *Node) finishUpdates(ctx context.Context) {
 type drain struct {
 	updates atomic.Int64 // current calls that change the model
 	changes atomic.Int64 // current calls that change or replace the model, also those for all servers
+
+	grace time.Duration // extends quietLimit; it is set before the node begins to leave
 
 	counting atomic.Bool
 	calls    atomic.Int64 // counts the calls of clients while counting is set
@@ -58,7 +64,7 @@ func (d *drain) asUpdate(h rpc.Handler) rpc.Handler {
 
 // awaitQuiet waits until there are no calls.
 func (d *drain) awaitQuiet(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, quietLimit)
+	ctx, cancel := context.WithTimeout(ctx, quietLimit+d.grace)
 	defer cancel()
 	tick := time.NewTicker(quietPoll)
 	defer tick.Stop()

@@ -252,10 +252,13 @@ func (n *Node) shutdownCluster(leave bool) {
 		n.life.End(lifecycle.Draining)
 		if n.cluster.mixer != nil {
 			size := n.growth.size.Load()
-			if store := n.can.Waiting; store != nil {
+			if store := n.can.Waiting; store != nil && store.Size() > 0 {
 				size += store.Size()
+				if n.hasLearningServer() {
+					n.drain.grace = labelGrace
+				}
 			}
-			n.cluster.stopMixing(leave, size, n.late.Bequeath)
+			n.cluster.stopMixing(leave, size, n.drain.grace, n.late.Bequeath)
 		}
 		if joined {
 			n.unshared.Report()
