@@ -95,7 +95,9 @@ func TestWindowBesideIdleServers(t *testing.T) {
 	}
 	train(g.Servers[0].Addr, "new", 500)
 
-	for _, url := range []string{g.Proxy.Addr + "/evaluation", g.Servers[2].Addr + "/evaluation"} {
+	for _, url := range []string{
+		g.Proxy.Addr + "/v1/" + g.Name + "/get_evaluation", g.Proxy.Addr + "/evaluation", g.Servers[2].Addr + "/evaluation",
+	} {
 		if got, want := overHTTP(t, url), `"last_500":{"examples":500,"right":0,`; !strings.Contains(got, want) {
 			t.Errorf("%s: %.1000s, want %s", url, got, want)
 		}
