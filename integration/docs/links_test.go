@@ -52,14 +52,6 @@ func TestDocumentationLinks(t *testing.T) {
 	}
 }
 
-// The README stays short. Words are counted as by wc.
-func TestReadmeIsShort(t *testing.T) {
-	t.Parallel()
-	if n := len(strings.Fields(harness.ReadFile(t, "README.md"))); n > 700 {
-		t.Errorf("the README has %d words, want at most 700", n)
-	}
-}
-
 // allPages returns the paths of all pages.
 func allPages(t *testing.T) []string {
 	t.Helper()
