@@ -9,6 +9,10 @@
 // do not have to be combined. A gateway is a proxy for all types: it finds the type of
 // a call by the cluster's name, or by a name of the form TYPE/NAME.
 //
+// The examples, predictions and queries of a recommended model are an exception to random routing. They go to the
+// model's learning server (learning.go), unless surveys of the servers' load (survey.go) show that they are too many
+// for one server (demand.go).
+//
 // A few methods have special cases. The proxy answers get_proxy_status itself, and asks
 // all healthy servers for the skew in get_columns (skew.go). With a challenger, train,
 // predict, label and clear have rules of their own (challenger.go).
