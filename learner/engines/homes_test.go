@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -127,4 +128,48 @@ func FuzzPutRows(f *testing.F) {
 		c.Checkpoint()
 		c.Repeat(t, 0)
 	})
+}
+
+// A home collects the removals that it lacks. Near its limit, it leaves out those that are older than all of its own.
+func TestHomesCollectRemovals(t *testing.T) {
+	need.CI(t)
+	t.Parallel()
+	for own, wantOldest := range map[int]bool{10: true, 1 << 18: false} {
+		c := clusterOf(t, "recommender", `{"method": "inverted_index", `+numberRules+`}`)
+		c.Homes = func(key string) []int {
+			if key == "oldest" || key == "latest" {
+				return []int{0, 1, 2}
+			}
+			return []int{0, 2, 1}
+		}
+		remove := func(node int, id string) {
+			c.Passed.Add(int64(time.Millisecond))
+			if _, err := c.Caller(node)("clear_row", goldentest.Append(nil, goldentest.List{id})); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		remove(1, "oldest")
+		for i := range own {
+			remove(0, fmt.Sprint(i))
+		}
+		remove(1, "latest")
+		if err := c.Return(0); err != nil {
+			t.Fatal(err)
+		}
+
+		for id, want := range map[string]bool{"oldest": wantOldest, "latest": true} {
+			copies := make([]string, 2)
+			for node := range copies {
+				call := engine.Call{Args: mpack.NewReader(goldentest.Append(nil, goldentest.List{id}))}
+				if err := c.Engines[node].Handlers()["get_rows_here"](&call); err != nil {
+					t.Fatal(err)
+				}
+				copies[node] = string(call.Out)
+			}
+			if got := copies[0] == copies[1]; got != want {
+				t.Errorf("with %d removals, the home has collected the %s one: %t, want %t", own, id, got, want)
+			}
+		}
+	}
 }

@@ -2,6 +2,7 @@ package similar
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -17,6 +18,7 @@ func (h *Homes) Return(c *engine.Call) error {
 	}
 	c.RLock()
 	x := comparison{Homes: h, call: c, others: others, generation: h.clears(), rows: h.index.originals.Len()}
+	x.forgotten = h.index.forgottenUntil()
 	c.Unlock()
 	x.listOthers(0, 0) // only their sizes
 	parts := uint32(1 + x.rows/listedRows)
@@ -31,6 +33,23 @@ func (h *Homes) Return(c *engine.Call) error {
 	return others.Err()
 }
 
+// forgottenUntil returns the time up to which this node may have dropped removals for lack of room, or 0. If it collected
+// those again, they would only make it drop others.
+func (x *Index) forgottenUntil() uint64 {
+	const nearLimit = 1 << 18 // fewer removals than remain at the limit, unless ids are long
+	count, oldest := 0, uint64(math.MaxUint64)
+	for id := range x.originals.RemovedIDs {
+		if _, removed := x.originals.Times([]byte(id)); removed != stoodIn {
+			count++
+			oldest = min(oldest, removed)
+		}
+	}
+	if count < nearLimit {
+		return 0
+	}
+	return oldest
+}
+
 // listedRows is about the largest number of digests in a message.
 const listedRows = 1 << 17
 
@@ -41,7 +60,8 @@ type comparison struct {
 	others     *engine.Others[listing]
 	own        listing
 	generation uint64
-	rows       int // of the node with the most
+	rows       int    // of the node with the most
+	forgotten  uint64 // see Index.forgottenUntil
 }
 
 // listing has the digests of some of a node's rows, by id.
@@ -79,7 +99,11 @@ func (x *comparison) different() []string {
 	ids := map[string]bool{}
 	for _, o := range x.others.List {
 		for id, digest := range o.Data {
-			if own, ok := x.own[id]; own != digest && (ok || x.index.env.Owns([]byte(id), copies)) {
+			// A removed row has the digest 0. A home that knows nothing of it must still collect it.
+			own, listed := x.own[id]
+			differs := listed && own != digest
+			lacks := !listed && x.index.env.Owns([]byte(id), copies)
+			if differs || lacks {
 				ids[id] = true
 			}
 		}
@@ -131,7 +155,9 @@ func (x *comparison) repair(ids []string) {
 		digest := row.digest()
 		// An outdated copy here must not reach others through MIX. Later, it may have: then the homes,
 		// which get all updates, share theirs again.
-		outdated := x.own[id] != digest
+		own, listed := x.own[id]
+		lacksRemoval := !listed && row.removed > x.forgotten
+		outdated := own != digest || lacksRemoval
 		shareAgain := outdated && x.returned && !x.index.env.Owns(row.id, copies)
 		if outdated && !shareAgain || x.overruled(id) {
 			x.store(x.call, x.generation, row)
