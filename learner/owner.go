@@ -26,10 +26,16 @@ func (n *Node) newHandover() *handover.Handover {
 		copies = max(copies, m.Copies)
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: "remove_node",
+		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.conditional,
 		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
+}
+
+// conditional reports whether only an owner with complete data may execute a method. A graph of edition 1 refuses to remove
+// a node if its own copy has edges. Later editions ask all servers, so a stand-in can keep the second copy of the removal.
+func (n *Node) conditional(method string) bool {
+	return method == "remove_node" && !n.can.ReadsAllServers
 }
 
 // collect compares the node's data with those of other nodes, and puts the result on disk.

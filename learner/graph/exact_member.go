@@ -35,6 +35,9 @@ func newMember(env engine.Env) *member {
 	return &member{env: env, own: newLedger(), peers: &peerClient{Peers: env.Peers, now: env.Now}}
 }
 
+// ReadsAllServers declares that the server decides about a removal from the whole graph.
+func (m *member) ReadsAllServers() {}
+
 // Handlers implements engine.Engine.
 func (m *member) Handlers() map[string]engine.Handler {
 	handlers := m.exact.Handlers()

@@ -24,6 +24,8 @@ type Set struct {
 	Waiting *waiting.Store
 	// PacksArrays is set if copying the model costs much less than replaying the journal.
 	PacksArrays bool
+	// ReadsAllServers is set if the engine decides about an update from the data of all servers, not only from its own.
+	ReadsAllServers bool
 }
 
 // Of returns the capabilities of an engine.
@@ -38,6 +40,7 @@ func Of(e engine.Engine) Set {
 	s.Resumer, _ = e.(waiting.Resumer)
 	s.Scorer, _ = e.(Scorer)
 	_, s.PacksArrays = e.(arrayPacker)
+	_, s.ReadsAllServers = e.(clusterReader)
 
 	if predicting, ok := e.(waiting.Engine); ok {
 		s.Waiting = predicting.Waiting()
@@ -80,3 +83,6 @@ type Scorer interface {
 
 // arrayPacker is an engine that declares Set.PacksArrays.
 type arrayPacker interface{ PacksArrays() }
+
+// clusterReader is an engine that declares Set.ReadsAllServers.
+type clusterReader interface{ ReadsAllServers() }

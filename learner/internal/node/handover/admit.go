@@ -72,7 +72,7 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return errNoOwner
 	case reserved:
 		return errReserved
-	case (reads || c.Method.Name == h.Conditional) && !complete():
+	case (reads || h.Conditional(c.Method.Name)) && !complete():
 		return errCollecting
 	}
 

@@ -27,9 +27,9 @@ type Server struct {
 	Copies int // as in manifest.Ring
 	// Releases is set if the engine drops data of keys that it no longer owns; see Releasing.
 	Releases bool
-	// Conditional names a method that leaves another result on outdated data than on complete ones,
+	// Conditional reports whether a method leaves another result on outdated data than on complete ones,
 	// such as the removal of a node that seems to have edges. Only a complete owner executes it.
-	Conditional string
+	Conditional func(method string) bool
 
 	// Compare lets the engine compare its data with those of the Owners, and puts the result on disk.
 	Compare func(ctx context.Context) error
