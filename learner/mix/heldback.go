@@ -22,18 +22,6 @@ func heldBack(mixables []engine.Mixable) bool {
 	})
 }
 
-// planFollowUp makes a MIX due after followUpDelay if one is needed, and cancels the previous plan.
-func (c *counter) planFollowUp(needed bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.followUp != nil {
-		c.followUp.Stop()
-	}
-	if needed {
-		c.followUp = time.AfterFunc(followUpDelay, func() { c.updated(0) })
-	}
-}
-
 // mixCompletely makes a MIX, and a second one if the first has not shared everything. This node is the master.
 func (m *linear) mixCompletely(ctx context.Context) error {
 	if err := m.mix(ctx); err != nil || !m.isHeldBack() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -96,8 +97,11 @@ func (m *linear) Start(ctx context.Context) error {
 	if m.restoredUpdates() {
 		m.backlog.add() // their age counts from now
 	}
-	m.counter.planFollowUp(m.isHeldBack())
+	if m.isHeldBack() {
+		m.counter.planRound(followUpDelay)
+	}
 	m.start(m.run)
+	m.wg.Go(func() { wait.Each(m.ctx, m.participant.stragglers.changed, m.awaitStragglers) })
 	m.server.Status.Report(membership.Started)
 	m.wg.Go(m.server.Protocol.Run)
 	return nil
@@ -130,6 +134,14 @@ func (m *linear) Status(set func(key, value string)) {
 	set("linear_mixer.ticktime", fmt.Sprint(last.Unix()))
 	set("linear_mixer.is_obsolete", flag[!m.current()])
 	set("linear_mixer.is_running", flag[m.running.Load()])
+
+	var missed []string
+	for _, id := range m.participant.stragglers.list() {
+		missed = append(missed, id.Addr())
+	}
+	if len(missed) > 0 {
+		set("missed_last_mix", strings.Join(missed, ","))
+	}
 }
 
 // run mixes when a MIX is due, and copies the model of another node if this
@@ -174,8 +186,7 @@ func (m *linear) run() {
 // node's state, and a manifest that asks for a commit all wake the mixer.
 func (m *linear) atRest() bool {
 	s := m.server.Status.State()
-	updates, _ := m.counter.state()
-	return updates == 0 && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
+	return !m.counter.wantsRound() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
 // step does what is due now. If that fails, it returns how long to wait before the
@@ -282,7 +293,9 @@ func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Rou
 			return seal(*r)
 		}
 	}
+	m.participant.stragglers.beginRound()
 	o, err := m.rounds.run(ctx, p)
+	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.complete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
 	case errors.Is(err, membership.ErrEpoch): // which passes, unlike the other reasons

@@ -235,7 +235,7 @@ func (m *mixer) Stop() {
 		m.running.Store(false)
 		m.cancel()
 		m.wg.Wait()
-		m.counter.planFollowUp(false)
+		m.counter.planRound(0)
 		m.transfers.close()
 		m.conns.close()
 		m.roundLock.Lock() // waits for the current round and prevents others

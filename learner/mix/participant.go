@@ -31,6 +31,8 @@ type participant struct {
 	encoder  encoder
 	copies   packed.Copies // for other nodes
 
+	stragglers stragglers
+
 	// What was sent since the last result; guarded by exchange.
 	sent    []uint64    // the ids of the diffs
 	sentOwn changes.Set // this node's changes that the model has together with the last one
@@ -42,6 +44,7 @@ var errConfigNotSet = errors.New("config_not_set")
 func newParticipant(m *mixer) *participant {
 	p := &participant{mixer: m, mixables: m.Engine.Mixables(), journal: replica.Memory(m.replica), encoder: newEncoder(m.Engine.Mixables())}
 	p.stored = positioned.Wrap(m.Engine)
+	p.stragglers.changed = make(chan struct{}, 1)
 	if m.State != nil {
 		p.journal = m.State
 	}
@@ -158,6 +161,12 @@ func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
 			b = p.stored.Positions.AppendTrailer(b)
 		}
 	})
+
+	// The master may end after only some nodes have received its result. A node with stragglers leads a round anyway
+	// when these answer. Until then, two nodes that miss each other's results would cause rounds in turn.
+	if len(p.stragglers.list()) == 0 {
+		p.counter.planRound(p.CallTimeout())
+	}
 	return b, nil
 }
 
@@ -249,6 +258,8 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 		return t, nil, err
 	}
 	p.sent = nil
+	p.counter.planRound(0)
+	p.stragglers.received()
 	examples, took := p.counter.mixed(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.shared()
@@ -270,7 +281,9 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 	if again && !t.After.Draining {
 		p.counter.updated(0)
 	}
-	p.counter.planFollowUp(incomplete && !t.After.Draining)
+	if incomplete && !t.After.Draining {
+		p.counter.planRound(followUpDelay)
+	}
 	return t, vs, err
 }
 

@@ -65,6 +65,7 @@ type roundResult struct {
 	from   []coord.Identity // the nodes whose diffs are in the result
 	diffs  []changes.Diff   // the descriptions of these diffs, as far as they have one
 	result *changes.Result  // nil if no diff was described
+	missed []coord.Identity // the nodes that have not received the result
 }
 
 var (
@@ -94,7 +95,7 @@ func (r *rounds) run(ctx context.Context, p plan) (o roundResult, err error) {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailing(replica.AppendCalls(origin, calls)))
 	}
 	sent := newResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
-	r.distribute(ctx, p.nodes, described, sent)
+	o.missed = r.distribute(ctx, p.nodes, described, sent)
 	r.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.size)))
 	return o, nil
@@ -240,8 +241,8 @@ func newResult(e encoder, mixed *accumulator, origin []byte, compact, original b
 }
 
 // distribute sends a mixed diff to all nodes, including those that did not
-// contribute: their models must stay up to date.
-func (r *rounds) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent result) {
+// contribute: their models must stay up to date. It returns the nodes that have not received it.
+func (r *rounds) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent result) (missed []coord.Identity) {
 	pool := r.conns.acquire()
 	errs := make([]error, len(list))
 	var calls sync.WaitGroup
@@ -260,6 +261,7 @@ func (r *rounds) distribute(ctx context.Context, list []coord.Identity, describe
 	for i, id := range list {
 		if errs[i] != nil {
 			r.log.Warn("put_diff failed at " + id.Addr() + " : " + errs[i].Error())
+			missed = append(missed, id)
 			continue
 		}
 		received = append(received, id)
@@ -267,6 +269,7 @@ func (r *rounds) distribute(ctx context.Context, list []coord.Identity, describe
 	if len(received) > 0 {
 		r.routine("success to put_diff to " + addresses(received))
 	}
+	return missed
 }
 
 // putDiffTo sends a mixed diff to one node.

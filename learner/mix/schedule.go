@@ -22,7 +22,8 @@ type counter struct {
 	pace          pace
 	began         time.Time     // the present round, with this node's diff
 	full          chan struct{} // receives a value when the mixer may have something to do
-	followUp      *time.Timer   // see planFollowUp; may be nil
+	requested     bool          // a round is wanted even without updates
+	planned       *time.Timer   // see planRound; may be nil
 }
 
 // examples counts the examples of a node's updates.
@@ -83,6 +84,7 @@ func (c *counter) mixed(with bool) (examples uint64, took time.Duration) {
 		c.examples.covered = c.examples.sent
 	}
 	c.last = time.Now()
+	c.requested = false
 	if !with {
 		c.began = c.last
 	}
@@ -128,12 +130,42 @@ func (c *counter) state() (updates uint64, last time.Time) {
 	return c.updates - c.covered, c.last
 }
 
+// requestRound makes a MIX due as one update would.
+func (c *counter) requestRound() {
+	c.mu.Lock()
+	c.requested = true
+	c.mu.Unlock()
+	c.wake()
+}
+
+// planRound calls requestRound after delay, instead of the previous plan. With a delay of 0, it only cancels that plan.
+func (c *counter) planRound(delay time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.planned != nil {
+		c.planned.Stop()
+	}
+	if delay > 0 {
+		c.planned = time.AfterFunc(delay, c.requestRound)
+	}
+}
+
+// wantsRound reports whether there are updates that no MIX covers, or a round has been requested.
+func (c *counter) wantsRound() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.updates != c.covered || c.requested
+}
+
 // due reports whether it is time for a MIX.
 func (c *counter) due() bool {
 	if c.prompt {
 		return c.wait() <= 0
 	}
 	updates, last := c.state()
+	if c.wantsRound() {
+		updates = max(updates, 1)
+	}
 	return c.trigger.due(updates, time.Since(last))
 }
 
@@ -142,7 +174,8 @@ func (c *counter) due() bool {
 func (c *counter) wait() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.prompt || c.updates == c.covered {
+	idle := c.updates == c.covered && !c.requested
+	if !c.prompt || idle {
 		return period
 	}
 	return min(period, c.pace.wait(time.Now(), c.examples.young()))

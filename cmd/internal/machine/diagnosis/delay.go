@@ -2,7 +2,9 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 )
 
 // maxDelay is the number of seconds within which servers should share an update.
@@ -42,4 +44,17 @@ func (o Observation) diagnoseDelay() (what, do string) {
 			"give the servers more CPU or bandwidth, use fewer of them, or leave out columns with ids. To accept the delay, set --interval_sec"
 	}
 	return what + ", because no MIX includes them", `look for "mix" and "diff" in the servers' logs, and check the network between them`
+}
+
+// diagnoseMissedMix returns a problem and its solution if the server at addr has missed the latest MIX. It does not
+// know that itself, so the master of that MIX reports it.
+func (o Observation) diagnoseMissedMix(addr string) (what, do string) {
+	for _, s := range o.registered {
+		master := s.Identity.Addr()
+		if slices.Contains(strings.Split(o.answers[master].status["missed_last_mix"], ","), addr) {
+			return addr + " has an outdated model, because the latest MIX has not reached it",
+				"check the network between it and " + master + ", and its log. It then catches up by itself"
+		}
+	}
+	return "", ""
 }

@@ -56,6 +56,10 @@ func diagnose(clusters []Observation) (findings []finding) {
 		for _, s := range o.registered {
 			what, do := o.diagnoseServer(s)
 			add(s.Identity.Addr(), what, do)
+			if what == "" {
+				what, do = o.diagnoseMissedMix(s.Identity.Addr())
+				add(s.Identity.Addr(), what, do)
+			}
 			what, do = o.diagnoseRelease(s.Identity.Addr())
 			add(s.Identity.Addr(), what, do)
 		}

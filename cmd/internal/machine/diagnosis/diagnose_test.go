@@ -84,6 +84,9 @@ func TestDiagnose(t *testing.T) {
 			[]change{prompt, late, func(o *Observation) { o.answers[addrA] = answer{err: errors.New("timeout")} }},
 			[]want{{"does not answer", "see its log"}, {"14 s", "problem of " + addrA}},
 		},
+		"missed the last MIX": {
+			[]change{set("missed_last_mix", "10.9.9.9:1,"+addrA)}, []want{{addrA + " has an outdated model", "between it and " + addrB}},
+		},
 		"empty roster":            {[]change{noServers}, nil},
 		"away":                    {[]change{unregistered, silent}, []want{{"the server b, last at " + addrB + ", is away", forgetB}}},
 		"away, address reused":    {[]change{unregistered, set("server_id", "c")}, []want{{"is away", forgetB}}},

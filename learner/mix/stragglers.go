@@ -1,0 +1,113 @@
+package mix
+
+import (
+	"context"
+	"errors"
+	"math/bits"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// A node that the result of a round has not reached does not know that its model is old. Only a further round shows it
+// that, and without updates there would be none. So the master pings such nodes, and leads a round when one answers.
+
+// stragglers are the registered nodes that have missed the latest round, if this node has led it.
+type stragglers struct {
+	changed chan struct{} // receives a value when there are some
+
+	mu      sync.Mutex
+	nodes   []coord.Identity
+	leading bool // this node is leading a round
+}
+
+// beginRound is called before this node leads a round.
+func (s *stragglers) beginRound() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leading = true
+}
+
+// endRound is called after that round. If it has sent no result, the stragglers stay the same.
+func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leading = false
+	if sent {
+		s.nodes = missed
+	}
+	if len(s.nodes) > 0 {
+		wait.Wake(s.changed)
+	}
+}
+
+// received is called when this node receives a result. The master of that round now looks after the stragglers.
+func (s *stragglers) received() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.leading {
+		s.nodes = nil
+	}
+}
+
+// among returns the stragglers that are in registered. A node that has lost its session catches up by itself.
+func (s *stragglers) among(registered []coord.Identity) []coord.Identity {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.nodes = slices.DeleteFunc(s.nodes, func(id coord.Identity) bool { return !slices.Contains(registered, id) })
+	return slices.Clone(s.nodes)
+}
+
+// list returns the stragglers.
+func (s *stragglers) list() []coord.Identity {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.nodes)
+}
+
+// pingPause is the time between two pings of a straggler, and the timeout of each.
+const pingPause = time.Second
+
+// retriesAfter reports whether a round is due when stragglers have answered n pings in a row. A node may answer pings
+// and still fail in every round, so the pauses double, and the rounds end after about two minutes.
+func retriesAfter(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
+
+// awaitStragglers requests rounds for the stragglers, until there are none or the mixer stops.
+func (m *linear) awaitStragglers() {
+	for answers := uint(0); wait.Sleep(m.ctx, pingPause); {
+		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
+		if err != nil {
+			continue
+		}
+		nodes := m.participant.stragglers.among(registered)
+		if len(nodes) == 0 {
+			return
+		}
+
+		answers++
+		if !slices.ContainsFunc(nodes, m.answersPing) {
+			answers = 0
+		}
+		if retriesAfter(answers) {
+			m.counter.requestRound()
+		}
+	}
+}
+
+// answersPing reports whether a node answers a call of a method that it does not have.
+func (m *linear) answersPing(id coord.Identity) bool {
+	ctx, cancel := context.WithTimeout(m.ctx, pingPause)
+	defer cancel()
+	pool := m.newPool()
+	defer pool.Close()
+
+	// A link with a wrong MTU carries only small messages.
+	padding := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), make([]byte, 10_000))
+	_, err := pool.Call(ctx, id.Addr(), 0, "__ping__", padding)
+	return errors.Is(err, rpc.ErrMethodNotFound)
+}
