@@ -11,6 +11,21 @@ func init() {
 		deletion: kind{owned, removeNamedEdge},
 		read:     eachKey("there is no node", countNamedPaths),
 	})
+
+	// In this variant, an update is a node without edges, which is deleted again.
+	nodes := engineOf("graph/starter")
+	nodes.variant = "nodes"
+	nodes.updates = []kind{by(owned, "update_node", func(id string) []any { return []any{id, map[string]string{}} })}
+	nodes.deletion = by(owned, "remove_node", just)
+	nodes.read = eachKey("there is no node", countNode)
+	engines = append(engines, nodes)
+}
+
+func countNode(_ client, get getter, id string) (int64, error) {
+	if _, err := get("get_node", id); err != nil {
+		return 0, err
+	}
+	return 1, nil
 }
 
 func createNamedEdge(c client, id string) error {

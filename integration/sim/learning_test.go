@@ -71,14 +71,8 @@ func (s site) teachAtRate(label string, during time.Duration, gateways ...string
 // learners returns the machines whose servers have executed updates since they started.
 func (s site) learners() (machines []*machine) {
 	for _, m := range s.machines {
-		var status map[string]map[string]string
-		result, err := s.call(m.addr(), "get_status")
-		check(s.t, err)
-		check(s.t, msgpack.Unmarshal(result, &status))
-		for _, keys := range status {
-			if keys["update_count"] != "0" {
-				machines = append(machines, m)
-			}
+		if s.status(m)["update_count"] != "0" {
+			machines = append(machines, m)
 		}
 	}
 	return machines

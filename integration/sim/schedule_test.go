@@ -52,6 +52,7 @@ func steps() []step {
 		{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
 		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure}, {3, (*schedule).save}, {5, (*schedule).loadSaved},
 		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
+		{4, (*schedule).removeWhileScaled},
 	}
 }
 
@@ -246,6 +247,44 @@ func (s *schedule) returnStale() {
 	s.startOn(stale)
 	time.Sleep(coordtest.FakeTimeout - time.Second)
 	s.calls.Go(func() { s.probe(stale.addr()) })
+}
+
+// removeWhileScaled makes deletions while all machines run, retires some servers, and then kills one. Single steps rarely
+// come in this order.
+func (s *schedule) removeWhileScaled() {
+	if s.engine.deletion.do == nil {
+		return
+	}
+	for range s.machines {
+		s.startServer()
+	}
+	time.Sleep(3 * time.Second)
+
+	for range 6 {
+		if d := s.oracle.beginDeletion(s.target(), s.random.Int()); d != nil {
+			s.execute("delete ", d)
+		}
+	}
+	for range 2 {
+		time.Sleep(2 * time.Second)
+		s.leave()
+	}
+	time.Sleep(3 * time.Second)
+	s.killServer()
+}
+
+// missLastMix closes the ports of one host for a moment, while another one gets an update. No update should follow.
+func (s *schedule) missLastMix() {
+	learner := s.pick(up)
+	victim := s.pick(func(m *machine) bool { return learner != nil && up(m) && m.host != learner.host })
+	if victim == nil {
+		return
+	}
+
+	rejectingPorts := degradation{"ports that reject", func(s *schedule, host, _ string) { s.closePorts(host, rejecting) }}
+	s.inflict(rejectingPorts, victim.host, learner.host)
+	s.updateAt(learner.addr())
+	time.Sleep(1500 * time.Millisecond)
 }
 
 // wipeRetired empties the disk of a server that has said that it is no longer needed.

@@ -75,6 +75,9 @@ func run(t *testing.T, seed uint64) {
 	s := &schedule{world: newWorld(t, seed, engineFor(seed))}
 	defer s.close()
 	defer s.calls.Wait()
+	if s.random.IntN(2) == 0 {
+		s.checkpointPeriod = time.Hour // so that a restart replays earlier changes of the ring
+	}
 	for range 1 + s.random.IntN(3) {
 		s.startServer()
 	}
@@ -90,6 +93,11 @@ func run(t *testing.T, seed uint64) {
 		if t.Failed() {
 			return
 		}
+	}
+
+	if s.random.IntN(3) == 0 {
+		s.missLastMix()
+		s.compare()
 	}
 }
 

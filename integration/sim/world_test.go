@@ -45,6 +45,8 @@ type world struct {
 	admin   *coordtest.FakeClient
 	client  *process
 
+	checkpointPeriod time.Duration // of the servers that start
+
 	machines []*machine
 	config   int      // the index in engine.configs
 	folders  int      // that were made
@@ -92,7 +94,7 @@ func (s *server) running() bool {
 func newWorld(t *testing.T, seed uint64, e engine) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), engine: e,
-		root: tempDir(t), began: time.Now(), service: coordtest.NewFake(),
+		root: tempDir(t), began: time.Now(), service: coordtest.NewFake(), checkpointPeriod: 4 * time.Second,
 		network: &network{
 			dial: nettest.Dialer(t), changed: sync.NewCond(new(sync.Mutex)),
 			owners: map[string]*process{}, filters: map[route]filter{},
@@ -192,7 +194,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	w.network.change(func() { w.network.owners[m.addr()] = s.process })
 	o := learner.Options{
 		Type: w.engine.typ, Program: "server", Addr: "127.0.0.1", Port: m.port, Threads: 2, Name: name, DataDir: m.folder, MaxModel: w.engine.maxModel,
-		State: filepath.Join(m.folder, "servers", fmt.Sprint("127.0.0.1_", m.port)), DefaultState: true, CheckpointPeriod: 4 * time.Second,
+		State: filepath.Join(m.folder, "servers", fmt.Sprint("127.0.0.1_", m.port)), DefaultState: true, CheckpointPeriod: w.checkpointPeriod,
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, FloorPeriod: 2 * time.Second},
 		Machine:  m.host,
