@@ -2,7 +2,6 @@ package machines
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -132,7 +131,7 @@ func (s *survivors) survive(m *harness.Machine, fault func(*harness.Machine) (re
 
 	s.note("repair", m)
 	repair()
-	s.awaitRecovery()
+	s.awaitRedundancy()
 	if s.Failed() {
 		s.FailNow()
 	}
@@ -207,30 +206,6 @@ func (s *survivors) awaitOutput(on *harness.Machine, command string, wanted func
 func (s *survivors) awaitRedundancy() {
 	s.Helper()
 	s.awaitOutput(s.machines[1], "cluster check", func(out string) bool { return out == "nothing is wrong\n" })
-}
-
-// awaitRecovery waits until a repaired machine's servers have the present models, so that the next fault is the only one.
-// A server that has missed a MIX looks healthy until the next one, after which it is inactive while it catches up.
-func (s *survivors) awaitRecovery() {
-	s.Helper()
-	s.awaitRedundancy()
-
-	var models []listed
-	list, err := s.machines[1].Command(s.Context(), "jubatus", "model", "list", "--format", "json").Output()
-	if err == nil {
-		err = json.Unmarshal(list, &models)
-	}
-	if err != nil {
-		s.Fatal(err)
-	}
-
-	for _, m := range models {
-		poll.Until(s.T, "a MIX of "+m.Name, func() bool {
-			out, _ := s.machines[1].Command(s.Context(), "jubatus", "call", "--no-name", m.Servers[0], "do_mix").Output()
-			return strings.TrimSpace(string(out)) == "true"
-		})
-	}
-	s.awaitRedundancy()
 }
 
 // awaitUpdates waits until further updates of each application are acknowledged.
