@@ -47,7 +47,7 @@ func Near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
 
 // Plan chooses the files of the latest save.
 func (l Load) Plan() Plan {
-	changed := slices.DeleteFunc(slices.Clone(l.Holders), func(h Holder) bool { return !l.Save.isOverwritten(h.File) })
+	changed := slices.DeleteFunc(slices.Clone(l.Holders), func(h Holder) bool { return !l.Save.isOverwritten(h) })
 	if len(l.Save.Parts) > 0 {
 		if plan := l.recordedPlan(); !l.prefers(changed, plan) {
 			return plan
@@ -77,12 +77,26 @@ func (l Load) prefers(changed []Holder, recorded Plan) bool {
 	return newer || called || gone
 }
 
-// isOverwritten reports whether a file has replaced one of the save. A user has then put it there, or a server has saved
-// it without the coordination service.
-func (s Save) isOverwritten(f File) bool {
-	named := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.File.Name == f.Name })
-	known := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.File.sameContent(f) })
-	return f != File{} && named && !known
+// isOverwritten reports whether a holder's file is neither a part of the save nor left over from an earlier one. A user has
+// then put it there, or a server has saved it without the coordination service.
+func (s Save) isOverwritten(h Holder) bool {
+	known := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.File.sameContent(h.File) })
+	if len(s.Parts) == 0 || !h.hasFile() || known || s.Supersedes(h.File) {
+		return false
+	}
+
+	if slices.ContainsFunc(s.Parts, func(p Part) bool { return p.File.Name == h.File.Name }) {
+		return true
+	}
+	if i := slices.IndexFunc(s.Parts, func(p Part) bool { return p.Server == h.ID }); i >= 0 {
+		return s.Parts[i].File != File{}
+	}
+
+	// A member without a part has missed the save. Its file may be from an earlier release, unless the record knows another
+	// file that it has kept.
+	_, wasMember := s.Roster[h.ID]
+	keptAnother := slices.ContainsFunc(s.Superseded, func(f File) bool { return f.Name == h.File.Name })
+	return !wasMember || keptAnother
 }
 
 // recordedPlan finds a holder for as many parts of the save as possible.

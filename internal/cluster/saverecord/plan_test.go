@@ -21,6 +21,7 @@ type cluster struct {
 	earlier  string // the servers whose release records no saves
 	files    map[string]File
 	days     map[File]string // on which they were written
+	archived File
 	save     Save
 
 	day                  string
@@ -114,6 +115,16 @@ func (c *cluster) step(verb, argument string) {
 		for _, id := range strings.Split(argument, "") {
 			c.write(id, 5)
 		}
+	case "archive": // a user keeps a copy of this server's file
+		c.archived = c.files[argument]
+	case "unarchive": // and gives it the name of this server's
+		f := c.archived
+		f.Name = argument + ".jubatus"
+		c.files[argument], c.days[f] = f, c.days[c.archived]
+	case "rename": // the file gets the name of a server in another cluster
+		f := c.files[argument]
+		f.Name = "staging.jubatus"
+		c.files[argument], c.days[f] = f, c.days[c.files[argument]]
 	case "delete":
 		for _, id := range strings.Split(argument, "") {
 			delete(c.files, id)
@@ -233,6 +244,19 @@ func TestDirectLoad(t *testing.T) {
 		"unrecorded ac, share b":                 "aMon cMon",
 		"unrecorded bc":                          "bMon cMon",
 		"all abc, day Tue, direct b, running ac": "b" + away,
+
+		"all abc, put a, rename a":         "aOld",
+		"all abc, day Tue, all bc, put a":  "aOld",
+		"leave a, all bc, join a, put a":   "aOld",
+		"unrecorded abc, day Tue, all bc":  "bTue cTue",
+		"earlier a, all abc, earlier":      "aMon bMon cMon",
+		"all abc, day Tue, all bc, late a": "bTue cTue",
+
+		"all abc, day Tue, leave a, all bc, join a":                        "bTue cTue",
+		"all abc, day Tue, leave a, all bc, day Wed, all bc, join a":       "bWed cWed",
+		"leave a, all bc, archive b, day Tue, all bc, join a, unarchive a": "aMon",
+		"all abc, archive a, day Tue, all abc, unarchive a":                "aMon",
+		"all abc, day Tue, earlier a, all abc, earlier":                    "aTue bTue cTue",
 	} {
 		c := newCluster(0, false)
 		c.run("day Mon, " + steps)
@@ -253,5 +277,18 @@ func TestFilesOfDifferentLayouts(t *testing.T) {
 	c.run("direct b")
 	if got := c.load("a", true); got != "c:1 no such file" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestSupersededFilesAreLimited(t *testing.T) {
+	var s Save
+	file := func(n int) File { return File{Name: strconv.Itoa(n), Time: 1} }
+	const last = 2 * maxSuperseded
+	for n := 1; n <= last; n++ {
+		s = s.Add(Call{Server: "a", File: file(n), Number: uint64(n)})
+	}
+
+	if len(s.Superseded) != maxSuperseded || !s.Supersedes(file(last-1)) {
+		t.Errorf("superseded are %v", s.Superseded)
 	}
 }

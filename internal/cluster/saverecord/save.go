@@ -41,6 +41,8 @@ type Save struct {
 	Number uint64 `json:"number,omitempty"` // the highest of any Call
 	Epoch  uint64 `json:"epoch,omitempty"`
 	Parts  []Part `json:"parts"`
+	// Superseded has the files of earlier saves with the id that no later one has overwritten, the oldest first.
+	Superseded []File `json:"superseded,omitempty"`
 
 	// Roster and Ring are those of the manifest when the last part was written.
 	Roster map[string]manifest.Member `json:"roster"`
@@ -66,9 +68,10 @@ func (s Save) Add(c Call) Save {
 	own := func(p Part) bool { return p.Server == c.Server || p.File.Name == c.File.Name }
 	hasPart := slices.ContainsFunc(s.Parts, own)
 	if c.Number != 0 && c.Number < s.Number && !hasPart {
-		return s // a delayed call, whose server has missed the later save
+		return s.superseding([]File{c.File}) // a delayed call, whose server has missed the later save
 	}
 
+	earlier := s.files()
 	s.Parts = slices.DeleteFunc(s.remaining(c, hasPart), own)
 	s.Parts = append(s.Parts, Part{
 		Server: c.Server, File: c.File, Mixes: c.Mixes, Layout: c.Manifest.Ring.Layout().Since, Numbered: c.Number != 0,
@@ -83,8 +86,40 @@ func (s Save) Add(c Call) Save {
 	s.Number = max(s.Number, c.Number)
 	s.Epoch = c.Epoch
 	s.Roster, s.Ring = c.Manifest.Roster, c.Manifest.Ring
+	return s.superseding(earlier)
+}
+
+// files returns those of the parts, as far as they are recorded.
+func (s Save) files() (all []File) {
+	for _, p := range s.Parts {
+		if p.File != (File{}) {
+			all = append(all, p.File)
+		}
+	}
+	return all
+}
+
+// maxSuperseded limits Save.Superseded, which would otherwise grow with each address that a server has ever had.
+const maxSuperseded = 32
+
+// superseding returns the save with further files of earlier ones. Of several files with one name, the last has overwritten
+// the others.
+func (s Save) superseding(earlier []File) Save {
+	var kept []File
+	for _, f := range slices.Concat(s.Superseded, earlier) {
+		kept = slices.DeleteFunc(kept, func(other File) bool { return other.Name == f.Name })
+		overwritten := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.File.Name == f.Name })
+		if !overwritten {
+			kept = append(kept, f)
+		}
+	}
+
+	s.Superseded = kept[max(len(kept)-maxSuperseded, 0):]
 	return s
 }
+
+// Supersedes reports whether a file is left over from an earlier save. A copy with another name is not: a user has made it.
+func (s Save) Supersedes(f File) bool { return slices.Contains(s.Superseded, f) }
 
 // remaining returns a copy of the parts that belong to the same save as a call. hasPart is set if the call's server has one.
 func (s Save) remaining(c Call, hasPart bool) []Part {

@@ -46,7 +46,8 @@ func (r record) with(latest Save) []byte {
 }
 
 func (s Save) hasAllServers() bool {
-	return len(s.Parts) >= len(s.Roster) && !slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Missed })
+	missed := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Missed })
+	return len(s.Parts) >= len(s.Roster) && !missed && len(s.Superseded) == 0
 }
 
 // Store reads and changes the record of the cluster that has a manifest.
