@@ -101,11 +101,7 @@ func (s Save) isOverwritten(h Holder) bool {
 
 // recordedPlan finds a holder for as many parts of the save as possible.
 func (l Load) recordedPlan() Plan {
-	plan := Plan{load: l, recorded: true, parts: map[string]Part{}}
-	for _, p := range l.Save.Parts {
-		plan.Time = max(plan.Time, p.File.Time)
-	}
-
+	plan := Plan{Time: l.Save.time(), load: l, recorded: true, parts: map[string]Part{}}
 	wanted := l.Save.loadable(l.Divided)
 	assign := func(has func(Holder, Part) bool) {
 		for _, h := range l.Holders {

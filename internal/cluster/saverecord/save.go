@@ -6,6 +6,7 @@
 package saverecord
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -89,6 +90,26 @@ func (s Save) Add(c Call) Save {
 	return s.superseding(earlier)
 }
 
+// merge returns the later of two saves that different clusters have made with one id. It supersedes the files of the other.
+// Direct calls have no numbers, so only the times can order them.
+func (s Save) merge(other Save) Save {
+	if cmp.Or(cmp.Compare(s.time(), other.time()), cmp.Compare(s.Number, other.Number)) < 0 {
+		s, other = other, s
+	}
+
+	earlier := slices.Concat(s.Superseded, other.Superseded, other.files())
+	slices.SortStableFunc(earlier, func(a, b File) int { return cmp.Compare(a.Time, b.Time) })
+	return s.superseding(earlier)
+}
+
+// time returns that of the save's newest file.
+func (s Save) time() (newest int64) {
+	for _, p := range s.Parts {
+		newest = max(newest, p.File.Time)
+	}
+	return newest
+}
+
 // files returns those of the parts, as far as they are recorded.
 func (s Save) files() (all []File) {
 	for _, p := range s.Parts {
@@ -123,7 +144,9 @@ func (s Save) Supersedes(f File) bool { return slices.Contains(s.Superseded, f) 
 
 // remaining returns a copy of the parts that belong to the same save as a call. hasPart is set if the call's server has one.
 func (s Save) remaining(c Call, hasPart bool) []Part {
-	if c.Number > s.Number || c.Epoch != s.Epoch {
+	// An inherited save has only servers of another cluster, whose epoch may have the same number.
+	sameCluster := slices.ContainsFunc(slices.Collect(maps.Keys(s.Roster)), c.Manifest.Has)
+	if c.Number > s.Number || c.Epoch != s.Epoch || !sameCluster {
 		return nil
 	}
 	parts := slices.Clone(s.Parts)

@@ -31,10 +31,15 @@ func (r record) find(id string) Save {
 	return Save{ID: id}
 }
 
+// without returns a copy of the saves that have other ids.
+func (r record) without(id string) []Save {
+	return slices.DeleteFunc(slices.Clone(r.Saves), func(s Save) bool { return s.ID == id })
+}
+
 // with returns the text of the record with another save, and without those that no longer fit. It first forgets the
 // saves in which all servers have taken part, because they leave no outdated files.
 func (r record) with(latest Save) []byte {
-	earlier := slices.DeleteFunc(slices.Clone(r.Saves), func(s Save) bool { return s.ID == latest.ID })
+	earlier := r.without(latest.ID)
 	for {
 		text, _ := json.Marshal(record{append(slices.Clip(earlier), latest)}) // it has only plain values
 		if len(earlier) == 0 || len(earlier) < maxSaves && len(text) <= maxBytes {
@@ -53,7 +58,10 @@ func (s Save) hasAllServers() bool {
 // Store reads and changes the record of the cluster that has a manifest.
 type Store manifest.Store
 
-func (s Store) path() string { return coord.ClusterPath(s.Type, s.Name) + "/saves" }
+// Node is the name of the record's node in the directory of its cluster.
+const Node = "saves"
+
+func (s Store) path() string { return coord.ClusterPath(s.Type, s.Name) + "/" + Node }
 
 // absent is the version of a record without a node.
 const absent = -1
@@ -81,17 +89,39 @@ func (s Store) Latest(ctx context.Context, id string) (Save, error) {
 
 // Add records a call of save.
 func (s Store) Add(ctx context.Context, id string, c Call) error {
+	return s.update(ctx, func(r record) []byte { return r.with(r.find(id).Add(c)) })
+}
+
+// Inherit adds the saves of the cluster that has answered for the same model until a promotion. The servers of both clusters
+// share a folder, in which the files of all their saves remain.
+func (s Store) Inherit(ctx context.Context, predecessor Store) error {
+	inherited, _, err := predecessor.read(ctx)
+	if err != nil || len(inherited.Saves) == 0 {
+		return err
+	}
+
+	return s.update(ctx, func(r record) []byte {
+		var latest Save
+		for _, save := range inherited.Saves {
+			latest = save.merge(r.find(save.ID))
+			r.Saves = append(r.without(save.ID), latest)
+		}
+		return r.with(latest)
+	})
+}
+
+// update writes the text that change returns for the present record.
+func (s Store) update(ctx context.Context, change func(record) []byte) error {
 	for {
 		r, version, err := s.read(ctx)
 		if err != nil {
 			return err
 		}
 
-		text := r.with(r.find(id).Add(c))
 		if version == absent {
-			_, err = s.Coordinator.Create(ctx, s.path(), text, coord.Persistent)
+			_, err = s.Coordinator.Create(ctx, s.path(), change(r), coord.Persistent)
 		} else {
-			_, err = s.Coordinator.Replace(ctx, s.path(), text, version)
+			_, err = s.Coordinator.Replace(ctx, s.path(), change(r), version)
 		}
 		if !manifest.Conflict(err) {
 			return err

@@ -2,6 +2,7 @@ package saverecord
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -107,4 +108,47 @@ func TestStoredForm(t *testing.T) {
 	if got := string(record{}.with(save)); got != text {
 		t.Errorf("got %s", got)
 	}
+}
+
+// Two clusters take turns to answer for a model, and each saves under the same id.
+func TestInherit(t *testing.T) {
+	first := newStore(t)
+	second := Store{Coordinator: first.Coordinator, Type: "stat", Name: "x@2"}
+	if err := coord.Prepare(t.Context(), second.Coordinator, second.Type, second.Name); err != nil {
+		t.Fatal(err)
+	}
+
+	save := func(s Store, time int64) File {
+		roster := map[string]manifest.Member{s.Name: {}}
+		call := Call{Server: s.Name, File: File{Name: s.Name, Time: time}, Manifest: manifest.Manifest{Roster: roster}}
+		if err := s.Add(t.Context(), "m", call); err != nil {
+			t.Fatal(err)
+		}
+		return call.File
+	}
+	promote := func(s, predecessor Store) {
+		if err := s.Inherit(t.Context(), predecessor); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(s Store, file File, superseded ...File) {
+		t.Helper()
+		latest, err := s.Latest(t.Context(), "m")
+		if err != nil || !slices.Equal(latest.files(), []File{file}) || !slices.Equal(latest.Superseded, superseded) {
+			t.Errorf("the latest save is %+v, %v", latest, err)
+		}
+	}
+
+	january := save(first, 1)
+	promote(second, first)
+	expect(second, january)
+
+	june := save(second, 6)
+	expect(second, june, january)
+	promote(first, second)
+	expect(first, june, january)
+
+	july := save(second, 7) // as the challenger
+	promote(second, first)
+	expect(second, july, january)
 }

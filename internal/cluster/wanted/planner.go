@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -318,7 +319,10 @@ func configure(ctx context.Context, s manifest.Store, m Model) error {
 	}
 
 	_, err = coord.ReadConfig(ctx, c, s.Type, s.Name)
-	if errors.Is(err, coord.ErrNoNode) || err == nil && m.Source != nil {
+	switch {
+	case m.Source != nil && m.Source.Restarted:
+		err = resetCluster(ctx, c, s.Type, s.Name)
+	case errors.Is(err, coord.ErrNoNode) || err == nil && m.Source != nil:
 		err = deleteCluster(ctx, c, s.Type, s.Name)
 	}
 	if err == nil {
@@ -337,10 +341,26 @@ func configure(ctx context.Context, s manifest.Store, m Model) error {
 // deleteCluster deletes all nodes of a cluster. Its id goes with them, so that a later cluster with the
 // name does not accept the state directories of this one.
 func deleteCluster(ctx context.Context, c coord.Coordinator, typ, name string) error {
-	if err := coord.DeleteConfig(ctx, c, typ, name); err != nil && !errors.Is(err, coord.ErrNoNode) {
+	if err := resetCluster(ctx, c, typ, name); err != nil {
 		return err
 	}
 	return deleteTree(ctx, c, coord.ClusterPath(typ, name))
+}
+
+// resetCluster is like deleteCluster for a model that begins again. It keeps the record of saves, because their files stay.
+func resetCluster(ctx context.Context, c coord.Coordinator, typ, name string) error {
+	if err := coord.DeleteConfig(ctx, c, typ, name); err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return err
+	}
+
+	dir := coord.ClusterPath(typ, name)
+	children, err := c.Children(ctx, dir)
+	for _, child := range children {
+		if child != saverecord.Node {
+			err = cmp.Or(err, deleteTree(ctx, c, dir+"/"+child))
+		}
+	}
+	return err
 }
 
 func deleteTree(ctx context.Context, c coord.Coordinator, path string) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
@@ -74,12 +75,24 @@ func (r *run) promote(o *promoteOptions) error {
 		return err
 	}
 
-	if err := r.awaitProxies(); err != nil {
+	// Until the gateways have switched, a save can still reach the earlier model.
+	err = r.awaitProxies()
+	r.passOnSaves(t)
+	if err != nil {
 		return err
 	}
 	r.printf("The challenger answers for %s now, and the earlier model continues as the challenger.\n"+
 		"To go back: jubatus model promote %[1]s\nTo end the earlier model: jubatus model try %[1]s --stop\n", name)
 	return nil
+}
+
+// passOnSaves tells the promoted model which files belong to the latest saves of its name.
+func (r *run) passOnSaves(t trial) {
+	promoted := saverecord.Store{Coordinator: r.c, Type: t.Type, Name: t.Challenger}
+	earlier := saverecord.Store{Coordinator: r.c, Type: t.Type, Name: t.Current}
+	if err := promoted.Inherit(r.ctx, earlier); err != nil {
+		r.warn(fmt.Sprintf("load may take outdated files of %s until you save it again: %v", t.Name, err))
+	}
 }
 
 // epochs returns the present epochs of both models, indexed by wanted.Side.

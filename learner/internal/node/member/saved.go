@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -167,7 +168,7 @@ func ownError(err error, load saverecord.Load, staged staging) error {
 // survey reads the record, and asks all registered servers for their files with an id.
 func (s savedFiles) survey(ctx context.Context, call Caller, id string, relayed bool) (load saverecord.Load, err error) {
 	own := saverecord.Holder{Server: s.Member.Server()}
-	own.File, own.Err = s.identify(id)
+	own.File, own.Err = s.offer(ctx, id)
 	if !relayed && s.hasBrokenFile(id, own) { // the client may have put it there, and must not get another model instead
 		return load, own.Err
 	}
@@ -207,6 +208,38 @@ func (s savedFiles) identify(id string) (saverecord.File, error) {
 	return identifyFile(path)
 }
 
+// offer is like identify. But if that file is left over from an earlier save, it prefers one of the latest save in the same
+// folder. Promotions cause that, because the ports of a model alternate.
+func (s savedFiles) offer(ctx context.Context, id string) (saverecord.File, error) {
+	path, err := s.Find(id)
+	if err != nil {
+		return saverecord.File{}, err
+	}
+	own, err := identifyFile(path)
+	if err != nil {
+		return own, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	latest, _ := s.store().Latest(ctx, id) // the master reads the record, too, and refuses a superseded file
+	if !latest.Supersedes(own) {
+		return own, nil
+	}
+
+	for _, part := range latest.Parts {
+		if f, err := identifyFile(beside(path, part.File)); err == nil && f == part.File {
+			return f, nil
+		}
+	}
+	return own, nil
+}
+
+// beside returns the path that a file has in the folder of another path.
+func beside(path string, f saverecord.File) string {
+	return filepath.Join(filepath.Dir(path), filepath.Base(f.Name))
+}
+
 func askFile(ctx context.Context, call Caller, server manifest.Server, id string) (f saverecord.File, err error) {
 	result, err := call(ctx, server.Identity.Addr(), "find_saved", []byte(id))
 	if err == nil {
@@ -223,7 +256,7 @@ func (s savedFiles) findSaved(id []byte, working func()) ([]byte, error) {
 		return nil, errStarting
 	}
 	working()
-	f, err := s.identify(string(id))
+	f, err := s.offer(s.Context, string(id))
 	return encode(f), err
 }
 
@@ -258,6 +291,10 @@ func (s savedFiles) stage(ctx context.Context, r stageRequest, whole bool) error
 	if err != nil {
 		return err
 	}
+	if r.File.Name != filepath.Base(path) { // offer has preferred it
+		path = beside(path, r.File)
+	}
+
 	s.log.Info("starting load from " + path)
 	file, err := modelfile.Read(path)
 	if err != nil {
