@@ -139,8 +139,9 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 // schedule keeps the versions that are due, and deletes those that have expired.
 func (h *history) schedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
-		if !h.keeper.Due(h.settings.Policy, *h.origin.Load(), time.Now()) {
-			wait.Within(ctx, h.renewed, time.Until(h.keeper.Next())-versions.Tick)
+		origin := *h.origin.Load()
+		if !h.keeper.Due(h.settings.Policy, origin, time.Now()) {
+			wait.Within(ctx, h.renewed, time.Until(h.keeper.Next(origin))-versions.Tick)
 			continue
 		}
 		err := h.during(ctx, versions.Scheduled, func(ctx context.Context) error {

@@ -57,7 +57,7 @@ func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
 		k.next = now.Add(pause)
 	}
 	early := now.Before(k.next)
-	if !p.Keeps() || early && origin.Model == k.origin.Model && origin.Epoch == k.origin.Epoch {
+	if !p.Keeps() || early && sameModel(origin, k.origin) {
 		return false
 	}
 	k.origin = origin
@@ -71,10 +71,13 @@ func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
 	return !early && (len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2)
 }
 
-// Next returns the time before which Due is false, unless the model is replaced.
-func (k *Keeper) Next() time.Time {
+// Next returns the time before which Due is false for the model that has begun with origin.
+func (k *Keeper) Next(origin Replacement) time.Time {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	if !sameModel(origin, k.origin) { // Due has not seen this model yet
+		return time.Time{}
+	}
 	return k.next
 }
 

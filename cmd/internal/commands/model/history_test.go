@@ -221,6 +221,24 @@ func TestCommandsKeepVersions(t *testing.T) {
 	})
 }
 
+// Without a version of its own, a model could not return to the time before wrong examples.
+func TestReplacedModelGetsAVersionAtOnce(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		s.update(l, saved)
+		s.challenge()
+		for promotion := 1; promotion <= 2; promotion++ {
+			s.update(l, 2)
+			s.says("answers for main now", "promote", "main", "--yes")
+			time.Sleep(5 * time.Second)
+
+			all := s.versions()
+			if last := all[len(all)-1]; last.After != versions.Promote {
+				s.t.Fatalf("after promotion %d, the versions are %+v", promotion, all)
+			}
+		}
+	})
+}
+
 // rewriteManifest writes the manifest of the classifier "main" without a new epoch, as a master does to raise the floor.
 func (s *schedule) rewriteManifest() {
 	path := coord.FloorPath("classifier", "main")

@@ -161,7 +161,7 @@ func (a *Agent) restUntil(w *worker, m Model) time.Time {
 	if w.untraced.Load() || !h.settled(m.Lineage.Latest()) {
 		return time.Time{}
 	}
-	return slices.MinFunc([]time.Time{w.next, h.Next()}, time.Time.Compare)
+	return slices.MinFunc([]time.Time{w.next, h.Next(m.Lineage.Latest())}, time.Time.Compare)
 }
 
 // addsVersions reports whether this machine adds the versions of a model now.
