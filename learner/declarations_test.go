@@ -213,9 +213,10 @@ func TestEditedGuess(t *testing.T) {
 		learned, edited, want string
 		zoneWarnings          int
 	}{
-		"notation":   {asDates, monthFirst, monthFirst, 0},
-		"added zone": {asDates, inZone("Asia/Tokyo"), inZone("Asia/Tokyo"), 0},
-		"other zone": {inZone("UTC"), inZone("Asia/Tokyo"), inZone("UTC"), 1},
+		"notation":      {asDates, monthFirst, monthFirst, 0},
+		"added zone":    {asDates, inZone("Asia/Tokyo"), inZone("Asia/Tokyo"), 0},
+		"other zone":    {inZone("UTC"), inZone("Asia/Tokyo"), inZone("Asia/Tokyo"), 0},
+		"inferred zone": {inZone("UTC"), inZone("+09:00"), inZone("UTC"), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nettest.Simulate(t, func(t *testing.T) {

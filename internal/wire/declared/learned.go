@@ -13,7 +13,7 @@ import (
 // run's data: in guesses, zones and dates.
 func Compatible(a, b *config.Value) bool {
 	return allPairs(a, b, func(x, y entry) bool {
-		guesses := x.isGuess() && y.isGuess()
+		guesses := x.hasInferredKind() && y.hasInferredKind()
 		times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
 		return guesses || times || differInTimes(x, y)
 	})
@@ -86,10 +86,12 @@ func WithColumnsOf(cfg, other *config.Value) *config.Value {
 
 // chooseMarked returns the declaration of a column, or nil, if all that are not marked as guesses are the user's.
 func chooseMarked(own, learned entry) *config.Value {
-	switch {
-	case !own.isGuess():
+	if !own.isGuess() {
 		return own.value
-	case own.Kind == cell.Time && learned.Kind == cell.Time:
+	}
+
+	learned.value = withChosenMarks(own, learned)
+	if own.Kind == cell.Time && learned.Kind == cell.Time {
 		return chooseGuessedTime(own, learned)
 	}
 	return learned.value
@@ -99,10 +101,16 @@ func chooseMarked(own, learned entry) *config.Value {
 // may have edited that guess, so it applies as far as it fits what the model has learned.
 //
 // The model has learned instants, and the notation only says how the server's clients write them. A zone decides their
-// hours, so it applies only to a model without one, which has learned the hours as they were written.
+// hours, so an inferred one applies only to a model without one, which has learned the hours as they were written.
 func chooseGuessedTime(own, learned entry) *config.Value {
 	if notation, stated := own.value.Member("notation"); stated && own.Dates != learned.Dates {
 		learned.value = withOption(learned.value, "notation", notation)
+	}
+
+	otherZone := own.Zone != nil && learned.Zone != nil && own.Zone.String() != learned.Zone.String()
+	if otherZone && isChosenZone(own.Zone, learned.Zone) {
+		zone, _ := own.value.Member("zone")
+		return withOption(learned.value, "zone", zone)
 	}
 	return learned.completed(own, "zone")
 }
@@ -128,6 +136,9 @@ type entry struct {
 
 // isGuess reports whether the user has not declared the column.
 func (e entry) isGuess() bool { return e.value == nil || e.Guessed }
+
+// hasInferredKind is like isGuess, but includes times with a zone. With --zone, learn does not mark those as guesses.
+func (e entry) hasInferredKind() bool { return e.isGuess() || e.Zone != nil }
 
 // completed returns the declaration with those of some options that only another one has.
 func (e entry) completed(other entry, options ...string) *config.Value {

@@ -46,6 +46,7 @@ func TestCompatible(t *testing.T) {
 		{"", guessedNumber, true, false},
 		{guessedISO, plainUTC, true, false},
 		{guessedISO, `{"kind": "time", "missing": ["-"]}`, false, false},
+		{guessedText, plainUTC, true, false},
 		{guessedText, `"text"`, false, false},
 		{`"category"`, `"text"`, false, false},
 		{"", `"weight"`, false, false},
@@ -70,7 +71,7 @@ func TestResolve(t *testing.T) {
 		{true, guessedISO, guessedDMY, guessedDMY},
 		{true, guessedUTC, guessedISO, guessedUTC},
 		{true, guessedISO, guessedUTC, guessedUTC},
-		{true, guessedTokyo, guessedUTC, guessedUTC},
+		{true, guessedTokyo, guessedUTC, guessedTokyo},
 		{true, guessedDMY, guessedISO, guessedDMY},
 		{true, guessedText, guessedNumber, guessedNumber},
 		{true, guessedDMY, "", ""},
@@ -99,6 +100,65 @@ func TestResolve(t *testing.T) {
 		// A server must open its own checkpoints, and find the same declarations in them.
 		if !Compatible(got, own) || !config.Equal(Resolve(own, got, test.guesses), got) {
 			t.Errorf("%+v: the result does not survive a restart", test)
+		}
+	}
+}
+
+// A zone that learn could have inferred is a regenerated guess, unless it is the one that learn advises.
+func TestZoneInAGuess(t *testing.T) {
+	for _, test := range []struct {
+		own, learned string
+		applies      bool
+	}{
+		{"Africa/Lagos", "Europe/Berlin", true},
+		{"Europe/Paris", "UTC", true},
+		{"+01:00", "Europe/Berlin", true},
+		{"Europe/Athens", "+03:00", true},
+
+		{"Europe/Berlin", "+01:00", false},
+		{"Europe/Berlin", "UTC", false},
+		{"Europe/Berlin", "Africa/Lagos", false},
+		{"Europe/Berlin", "Europe/Athens", false},
+		{"Europe/Berlin", "+03:00", false},
+		{"+01:00", "Europe/Paris", false},
+		{"+03:00", "Europe/Athens", false},
+		{"+09:00", "Europe/Berlin", false},
+		{"UTC", "Europe/London", false},
+	} {
+		in := func(zone string) *config.Value {
+			return declaring(t, `{"kind": "time", "zone": "`+zone+`", "guessed": true}`)
+		}
+		want := in(test.learned)
+		if test.applies {
+			want = in(test.own)
+		}
+		if !config.Equal(Resolve(in(test.own), in(test.learned), true), want) {
+			t.Errorf("%+v: the result differs", test)
+		}
+	}
+}
+
+func TestMarksInAGuess(t *testing.T) {
+	for _, test := range []struct{ own, learned, want string }{
+		{`["-999"]`, ``, `["-999"]`},
+		{`["-999", "?"]`, `["-999"]`, `["-999", "?"]`},
+		{`[]`, `["-999"]`, `[]`},
+		{``, `["-999"]`, `["-999"]`},
+
+		{`["0"]`, ``, ``},
+		{`["0"]`, `["-999"]`, `["-999"]`},
+		{`["-999", "0"]`, ``, `["-999"]`},
+		{`["-999"]`, `["0"]`, `["-999", "0"]`},
+	} {
+		marking := func(list string) *config.Value {
+			if list != "" {
+				list = `"missing": ` + list + `, `
+			}
+			return declaring(t, `{"kind": "number", `+list+`"guessed": true}`)
+		}
+		got := Resolve(marking(test.own), marking(test.learned), true)
+		if !config.Equal(got, marking(test.want)) || !config.Equal(Resolve(marking(test.own), got, true), got) {
+			t.Errorf("%+v: the result differs, or does not survive a restart", test)
 		}
 	}
 }

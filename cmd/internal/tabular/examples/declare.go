@@ -100,7 +100,7 @@ func (s *schema) listKinds() {
 		} else if ok && !c.forced {
 			d = declared.Column{Key: array, Kind: kind}
 		}
-		d.Guessed = c.guessed && !d.Target
+		d.Guessed = c.guessed && !d.Target && !c.chosenZone
 		if d.Kind == cell.Number || d.Kind == cell.Weight {
 			d.Spelling = c.spelling
 		}
@@ -112,7 +112,7 @@ func (s *schema) listKinds() {
 			d.Missing = s.missing
 		}
 		if d.Kind == cell.Number && s.stats[i].rare && rare < maxRare && !omitsZeros(d) {
-			d.Missing, rare = append(slices.Clone(s.missing), zeroMark), rare+1
+			d.Missing, rare = append(slices.Clone(s.missing), declared.ZeroMark), rare+1
 		}
 		if !listed[d.Key] && c.Use != asItComes {
 			listed[d.Key] = true

@@ -62,10 +62,6 @@ func (k *Knowledge) zeros() (keys []string) {
 	return keys
 }
 
-// zeroMark is the mark for missing values with which a rare column is declared, so that a 0 in a
-// request or in another format means the same as its absence.
-const zeroMark = "0"
-
 // maxRare is how many rare columns are declared.
 const maxRare = 5000
 
@@ -88,7 +84,7 @@ func (k *Knowledge) dropZeros(s *schema) {
 
 // omitsZeros reports whether a declaration is that of a rare column.
 func omitsZeros(d declared.Column) bool {
-	return d.Kind == cell.Number && slices.Contains(d.Missing, zeroMark)
+	return d.Kind == cell.Number && slices.Contains(d.Missing, declared.ZeroMark)
 }
 
 // hasUnlearnedZeros reports whether a column of a file has zeros, although the model may have learned

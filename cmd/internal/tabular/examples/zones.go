@@ -8,20 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
 // NoZone is the value of Choices.Zone with which no column gets a zone.
 const NoZone = "none"
-
-// seasonalZones has a zone for each common rule of daylight saving time. Text files name no zone, but their offsets can follow such a rule.
-var seasonalZones = []string{
-	"America/New_York", "America/Chicago", "America/Denver", "America/Los_Angeles", "America/Anchorage", "America/Halifax",
-	"America/St_Johns", "Europe/London", "Europe/Berlin", "Europe/Athens", "Australia/Sydney", "Australia/Adelaide",
-	"Pacific/Auckland", "America/Santiago", "Asia/Jerusalem", "Africa/Cairo",
-}
-
-// yearRoundOffsets occur in seasonalZones, but far more often in places without daylight saving time, such as Brazil and Turkey.
-var yearRoundOffsets = []string{"-03:00", "+03:00"}
 
 // zoneEvidence has the zones that agree with the offsets of all times of a column so far.
 type zoneEvidence struct {
@@ -61,7 +52,7 @@ func (e *zoneEvidence) start(first time.Time) {
 	if _, offset := first.Zone(); offset != 0 {
 		e.fixed, _ = cell.ZoneNamed(first.Format("-07:00"))
 	}
-	for _, name := range seasonalZones {
+	for _, name := range declared.SeasonalZones {
 		zone, _ := cell.ZoneNamed(name) // the program embeds them
 		e.seasonal = append(e.seasonal, zone)
 	}
@@ -75,7 +66,7 @@ func (e *zoneEvidence) zone() (zone, alternative *time.Location) {
 		return e.named, nil
 	case e.fixed == time.UTC || len(e.seasonal) == 0:
 		return e.fixed, nil
-	case e.fixed != nil && slices.Contains(yearRoundOffsets, e.fixed.String()):
+	case e.fixed != nil && slices.Contains(declared.YearRoundOffsets, e.fixed.String()):
 		return e.fixed, e.seasonal[0]
 	}
 	return e.seasonal[0], e.fixed
@@ -103,6 +94,7 @@ func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 		case c.Use != AsTime || chosen == NoZone:
 		case chosen != "":
 			c.zone, _ = cell.ZoneNamed(chosen) // the command has checked it
+			c.chosenZone = true
 		case !supervised:
 		case s.stats[i].isUnixTime():
 			c.zone = time.UTC
