@@ -29,13 +29,14 @@ import (
 // Agent is a process agent. It cannot be reused.
 type Agent struct {
 	Options
-	server   *rpc.Server
-	boot     string // see bootID
-	leave    atomic.Bool
-	crashes  atomic.Uint64 // of children
-	overview *overview.Node
-	created  time.Time
-	resumed  atomic.Bool // see resuming
+	server    *rpc.Server
+	boot      string // see bootID
+	leave     atomic.Bool
+	crashes   atomic.Uint64 // of children
+	overview  *overview.Node
+	created   time.Time
+	resumed   atomic.Bool // see resuming
+	confirmed sync.Map    // has the ports of the servers that have reported to be ready
 
 	// Only Run's goroutine uses these fields. It also calls all methods, unless
 	// their comment states otherwise.

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -80,6 +82,10 @@ func fakeServer(args []string) int {
 		}
 	}
 	go func() {
+		if name == "restoring" {
+			http.Serve(l, readyWhenTold())
+			return
+		}
 		for {
 			c, err := l.Accept()
 			if err != nil {
@@ -95,6 +101,19 @@ func fakeServer(args []string) int {
 		}
 		if name != "deaf" {
 			return 0
+		}
+	}
+}
+
+// readyWhenTold answers with 503 until it has received a POST.
+func readyWhenTold() http.HandlerFunc {
+	var ready atomic.Bool
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			ready.Store(true)
+		}
+		if !ready.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	}
 }

@@ -1,9 +1,12 @@
 package visor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"slices"
 	"time"
 
@@ -53,6 +56,55 @@ func (a *Agent) resuming() error {
 			return fmt.Errorf("the server at port %d is not active yet", s.Port)
 		}
 	}
+
+	// After a crash of the machine, an entry in the list can be that of the earlier process, until its session expires.
+	for _, s := range starting {
+		if err := a.confirm(ctx, s); err != nil {
+			return fmt.Errorf("the server at port %d is not ready yet: %w", s.Port, err)
+		}
+	}
 	a.resumed.Store(true)
+	return nil
+}
+
+// confirm returns an error until a server itself has reported once that it is ready. Any goroutine may call it.
+func (a *Agent) confirm(ctx context.Context, s server) error {
+	if _, done := a.confirmed.Load(s.Port); done { // one call may be too short to ask all servers
+		return nil
+	}
+
+	local := coord.Identity{Host: s.Host, Port: s.Port}
+	if a.Advertise && s.Options.BindInterface == "" { // the machine may not reach itself at its advertised address
+		local.Host = cmp.Or(a.DefaultBind, "127.0.0.1")
+	}
+	if err := askReady(ctx, local.Addr()); err != nil {
+		return err
+	}
+
+	a.confirmed.Store(s.Port, true)
+	return nil
+}
+
+var errUnready = errors.New("its /readyz has the reason")
+
+// askReady calls the route /readyz, which needs no TLS. A server without HTTP counts as ready once it rejects the request.
+func askReady(ctx context.Context, addr string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
+	if err != nil {
+		return err
+	}
+
+	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
+		return err
+	}
+	if err != nil {
+		return ctx.Err()
+	}
+	defer answer.Body.Close()
+
+	if answer.StatusCode == http.StatusServiceUnavailable {
+		return errUnready
+	}
 	return nil
 }

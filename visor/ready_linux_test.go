@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -84,5 +86,55 @@ func TestReadyAgentOwnsItsRegistration(t *testing.T) {
 	eventually(t, "the agent is ready", func() bool { return m.readiness() == nil })
 	if node, err := successor.Get(t.Context(), path); err != nil || node.Owner != successor.Session().ID {
 		t.Errorf("the registration belongs to the session %q, not %q: %v", node.Owner, successor.Session().ID, err)
+	}
+}
+
+// After a crash of the machine, the list of active servers still has the earlier process.
+func TestReadinessDespiteAStaleEntry(t *testing.T) {
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir(), Resume: true}
+	first := newMachine(t, s)
+	first.start("restoring", 1)
+	id := coord.Identity{Host: first.Host, Port: first.child().Port}
+	first.end()
+
+	m := newMachine(t, s)
+	active := coord.ActivePath("stat", "restoring", id)
+	if err := coord.Prepare(t.Context(), m.session, "stat", "restoring"); err != nil {
+		t.Fatal(err)
+	}
+	if err := coord.CreateDirs(t.Context(), m.session, coord.ActivesPath("stat", "restoring"), active); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the agent has asked its server", func() bool {
+		err := m.readiness()
+		if err == nil {
+			t.Fatal("the agent is ready before its server")
+		}
+		return errors.Is(err, errUnready)
+	})
+
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	answer, err := client.Post("http://"+id.Addr(), "", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer.Body.Close()
+	eventually(t, "the agent is ready", func() bool { return m.readiness() == nil })
+}
+
+func TestServerThatDoesNotAnswerIsNotReady(t *testing.T) {
+	silent, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	closed := coord.Identity{Host: "127.0.0.1", Port: porttest.Reserve(t, 1)}
+
+	for _, addr := range []string{silent.Addr().String(), closed.Addr()} {
+		ctx, cancel := context.WithTimeout(t.Context(), listLimit)
+		defer cancel()
+		if askReady(ctx, addr) == nil {
+			t.Errorf("%s counts as ready", addr)
+		}
 	}
 }

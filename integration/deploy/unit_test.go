@@ -85,6 +85,16 @@ func TestUnit(t *testing.T) {
 		all[2].shell.run(t, "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "jubatus")
 		all[2].awaitReady(t)
 	})
+	w.during(t, "kill all processes of each machine", outage, func(t *testing.T) {
+		for _, m := range all {
+			m.shell.run(t, "systemctl", "kill", "--signal=KILL", "jubatus")
+			m.awaitReady(t)
+
+			// The sessions of the killed servers have not expired yet. Their successors have the ports after the agent's.
+			m.shell.run(t, "jubatus", "health", "localhost:9199")
+			m.shell.run(t, "jubatus", "health", "localhost:9200")
+		}
+	})
 }
 
 func TestUnitUpgrade(t *testing.T) {
