@@ -65,8 +65,14 @@ func version(key int64, marks []*mvccpb.KeyValue) int64 {
 }
 
 // Set implements coord.Coordinator. If an answer is lost, the node may be set
-// twice, which increases its version by two.
+// twice, which increases its version by two. An attempt that arrives late does
+// not undo a later write.
 func (c *Client) Set(ctx context.Context, path string, data []byte) (version int64, err error) {
+	set := setUnchanged
+	if coord.IsIDGenerator(path) { // many clients set it at once, and a late attempt only skips an id
+		set = setAnyway
+	}
+
 	err = c.call(ctx, "set", path, func(ctx context.Context, etcd *clientv3.Client, _ bool) error {
 		for done := false; !done; {
 			var err error
@@ -79,9 +85,20 @@ func (c *Client) Set(ctx context.Context, path string, data []byte) (version int
 	return version, err
 }
 
-// set sets a node's data and returns its new version. It must be repeated if done
-// is false, because another client has changed the node at the same time.
-func set(ctx context.Context, etcd *clientv3.Client, path, data string) (v int64, done bool, err error) {
+// setUnchanged sets a node's data and returns its new version. It must be repeated
+// if done is false, because another client has changed the node at the same time.
+func setUnchanged(ctx context.Context, etcd *clientv3.Client, path, data string) (v int64, done bool, err error) {
+	node, kvs, marks, err := get(ctx, etcd, path)
+	if err != nil {
+		return 0, false, err
+	}
+	done, err = putUnchanged(ctx, etcd, path, data, kvs, marks)
+	return node.Version + 1, done, err
+}
+
+// setAnyway is like setUnchanged, but usually needs only one request. If that
+// arrives late, it overwrites whatever the node has then.
+func setAnyway(ctx context.Context, etcd *clientv3.Client, path, data string) (v int64, done bool, err error) {
 	mark := directoryKey(path)
 	resp, err := etcd.Txn(ctx).
 		If(present(path)).
@@ -320,18 +337,37 @@ func (s *sequential) next(ctx context.Context, etcd *clientv3.Client) error {
 
 // Delete implements coord.Coordinator. It does not delete the nodes below. If there are none, it also deletes
 // the counter of the node's sequential children, as ZooKeeper does.
+// An attempt that arrives late does not delete a node that was created or set since.
 func (c *Client) Delete(ctx context.Context, path string) error {
 	return c.call(ctx, "delete", path, func(ctx context.Context, etcd *clientv3.Client, _ bool) error {
-		key := clientv3.OpDelete(path)
-		mark := clientv3.OpDelete(directoryKey(path))
-		counter := clientv3.OpDelete(sequenceKey(below(path)))
-		_, err := etcd.Txn(ctx).
-			If(absent(below(path)).WithPrefix()).
-			Then(key, mark, counter).
-			Else(key, mark).
-			Commit()
-		return err
+		for {
+			if done, err := deleteUnchanged(ctx, etcd, path); done || err != nil {
+				return err
+			}
+		}
 	})
+}
+
+// deleteUnchanged deletes a node. It must be repeated if done is false, because
+// another client has changed the node at the same time.
+func deleteUnchanged(ctx context.Context, etcd *clientv3.Client, path string) (done bool, err error) {
+	_, kvs, marks, err := get(ctx, etcd, path)
+	if err != nil && !errors.Is(err, coord.ErrNoNode) { // a missing node can still have a counter
+		return false, err
+	}
+
+	key := clientv3.OpDelete(path)
+	mark := clientv3.OpDelete(directoryKey(path))
+	counter := clientv3.OpDelete(sequenceKey(below(path)))
+	noChildren := absent(below(path)).WithPrefix()
+	resp, err := etcd.Txn(ctx).
+		If(unchanged(path, kvs), unchanged(directoryKey(path), marks)).
+		Then(clientv3.OpTxn([]clientv3.Cmp{noChildren}, []clientv3.Op{key, mark, counter}, []clientv3.Op{key, mark})).
+		Commit()
+	if err != nil {
+		return false, err
+	}
+	return resp.Succeeded, nil
 }
 
 func present(key string) clientv3.Cmp {

@@ -41,22 +41,32 @@ func (r *replacement) try(ctx context.Context, etcd *clientv3.Client, _ bool) er
 		if err != nil {
 			return err
 		}
-		var options []clientv3.OpOption
-		if len(kvs) > 0 {
-			options = append(options, clientv3.WithIgnoreLease()) // it keeps its owner
-		}
-		resp, err := etcd.Txn(ctx).
-			If(unchanged(r.path, kvs), unchanged(directoryKey(r.path), marks)).
-			Then(clientv3.OpPut(r.path, r.data, options...)).
-			Commit()
+		done, err := putUnchanged(ctx, etcd, r.path, r.data, kvs, marks)
 		if err != nil {
 			r.unanswered = true
 			return err
 		}
-		if resp.Succeeded {
+		if done {
 			return nil
 		}
 	}
+}
+
+// putUnchanged writes a node's data if its key and its directory mark are still as
+// get has returned them, and reports whether they were.
+func putUnchanged(ctx context.Context, etcd *clientv3.Client, path, data string, kvs, marks []*mvccpb.KeyValue) (bool, error) {
+	var options []clientv3.OpOption
+	if len(kvs) > 0 {
+		options = append(options, clientv3.WithIgnoreLease()) // it keeps its owner
+	}
+	resp, err := etcd.Txn(ctx).
+		If(unchanged(path, kvs), unchanged(directoryKey(path), marks)).
+		Then(clientv3.OpPut(path, data, options...)).
+		Commit()
+	if err != nil {
+		return false, err
+	}
+	return resp.Succeeded, nil
 }
 
 // unchanged is the condition that a key is as it was read: kvs has the key, or

@@ -93,3 +93,51 @@ func TestReplaceNotSent(t *testing.T) {
 		t.Errorf("the second attempt: %v", err)
 	}
 }
+
+// TestLateWriteUndoesNothing: a member with a hung disk forwards an attempt long
+// after the client has repeated it elsewhere, and has written the node again.
+func TestLateWriteUndoesNothing(t *testing.T) {
+	m := startMember(t)
+	c := open(t, 0, m.client)
+	ctx := t.Context()
+	create := func(path, data string) error {
+		_, err := c.Create(ctx, path, []byte(data), coord.Persistent)
+		return err
+	}
+	set := func(path, data string) error { _, err := c.Set(ctx, path, []byte(data)); return err }
+
+	for path, test := range map[string]struct {
+		attempt func(etcd *clientv3.Client, path string) error
+		then    func(path string) error
+	}{
+		"/set": {
+			func(etcd *clientv3.Client, path string) error {
+				_, _, err := setUnchanged(ctx, etcd, path, "old")
+				return err
+			},
+			func(path string) error { return errors.Join(set(path, "old"), set(path, "new")) },
+		},
+		"/delete": {
+			func(etcd *clientv3.Client, path string) error { _, err := deleteUnchanged(ctx, etcd, path); return err },
+			func(path string) error { return errors.Join(c.Delete(ctx, path), create(path, "new")) },
+		},
+	} {
+		if err := create(path, "first"); err != nil {
+			t.Fatal(err)
+		}
+		kv := &unreliable{KV: m.plain().KV, late: true}
+		if err := test.attempt(&clientv3.Client{KV: kv}, path); !errors.Is(err, errLost) {
+			t.Fatalf("%s: the first attempt: %v", path, err)
+		}
+		if err := test.then(path); err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := kv.pending.Commit(); err != nil {
+			t.Fatal(err)
+		}
+		if n, err := c.Get(ctx, path); string(n.Data) != "new" || err != nil {
+			t.Errorf("%s: node %+v, %v", path, n, err)
+		}
+	}
+}
