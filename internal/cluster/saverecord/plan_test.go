@@ -255,6 +255,7 @@ func TestDirectLoad(t *testing.T) {
 		"all abc, day Tue, leave a, all bc, join a":                        "bTue cTue",
 		"all abc, day Tue, leave a, all bc, day Wed, all bc, join a":       "bWed cWed",
 		"leave a, all bc, archive b, day Tue, all bc, join a, unarchive a": "aMon",
+		"earlier a, unrecorded a, day Tue, all bc, earlier":                "bTue cTue",
 		"all abc, archive a, day Tue, all abc, unarchive a":                "aMon",
 		"all abc, day Tue, earlier a, all abc, earlier":                    "aTue bTue cTue",
 	} {

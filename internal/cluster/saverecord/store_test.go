@@ -55,13 +55,14 @@ func TestRecordIsBounded(t *testing.T) {
 		complete := newCluster(2, true)
 		complete.run("all abc")
 		r := record{Saves: []Save{{ID: "weekly", Parts: complete.save.Parts[:2], Roster: complete.save.Roster}}}
+		r.Saves = append(r.Saves, Save{ID: "moved", Superseded: []File{{Name: "a"}}})
 		for i := range maxSaves {
 			complete.save.ID = fmt.Sprint(i, strings.Repeat("x", padding*min(i/(maxSaves-20), 1)))
 			r.Saves = append(r.Saves, complete.save)
 		}
 
 		text := string(r.with(Save{ID: "new"}))
-		kept := strings.Contains(text, `"id":"weekly"`) && strings.Contains(text, `"id":"new"`)
+		kept := strings.Contains(text, `"id":"weekly"`) && strings.Contains(text, `"id":"moved"`) && strings.Contains(text, `"id":"new"`)
 		if n := strings.Count(text, `"id":`); !kept || n > maxSaves || len(text) > maxBytes {
 			t.Errorf("the record has %d saves in %d bytes; the important ones: %t", n, len(text), kept)
 		}
