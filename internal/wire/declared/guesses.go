@@ -26,8 +26,13 @@ const ZeroMark = "0"
 
 // isChosenZone reports whether a user has probably put a zone into a guess, for a model that has learned with another.
 func isChosenZone(own, learned *time.Location) bool {
-	inferable := isOffset(own) || slices.Contains(SeasonalZones, own.String())
-	return !inferable || isAlternative(own, learned)
+	if isOffset(own) || slices.Contains(SeasonalZones, own.String()) {
+		return isAlternative(own, learned)
+	}
+
+	// Offsets never suggest this name, but a Parquet file can have it. So it must look like a correction: of UTC, which
+	// says nothing about the local clock, or of a guess from one season.
+	return learned.String() == "UTC" || agreeInOneSeason(own, learned)
 }
 
 // isAlternative reports whether learn advises a zone in case its guess from the times of one season is wrong. It infers that

@@ -115,6 +115,7 @@ func TestZoneInAGuess(t *testing.T) {
 		{"+01:00", "Europe/Berlin", true},
 		{"Europe/Athens", "+03:00", true},
 
+		{"Asia/Tokyo", "America/New_York", false},
 		{"Europe/Berlin", "+01:00", false},
 		{"Europe/Berlin", "UTC", false},
 		{"Europe/Berlin", "Africa/Lagos", false},
