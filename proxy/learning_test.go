@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -205,12 +204,28 @@ func TestConsumersKeepTheirServers(t *testing.T) {
 		to := m.proxy.cluster([]byte("c"), nil)
 		actives := to.actives(t.Context(), nil)
 		for i := range 20 {
-			key := []byte(strconv.Itoa(i))
+			key := fmt.Appendf(nil, "consumer %d of a topic", i)
 			c := &call{request: request{p: m.proxy, m: &service.Method{}, class: workload.Update, cluster: to, key: key}}
 			if err := c.route(t.Context(), nil, key); err != nil || c.attempts[0].server != healthyFor(key, actives) {
 				t.Errorf("the consumer %d has got the server %v, %v", i, c.attempts[0].server.addr, err)
 			}
 		}
+	})
+}
+
+// The copies of predictions and labels have ids. If these spread them, a challenger would learn worse than its model.
+func TestAChallengerHasALearningServer(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		train := m.proxy.methods[slices.IndexFunc(m.proxy.methods, func(m served) bool { return m.Name == "train" })]
+		copies := &mirror{contest: &contest{p: m.proxy}, cluster: "c", window: make(chan struct{}, 20)}
+		for i := range cap(copies.window) {
+			id := fmt.Appendf(nil, "prediction %d of the model", i)
+			copies.window <- struct{}{}
+			copies.send(t.Context(), &duplicate{m: train, params: []byte("\x92\xa1c\x90"), id: id, to: copies, deadline: time.Now().Add(time.Second)})
+		}
+
+		time.Sleep(time.Second)
+		m.expect("train", 0)
 	})
 }
 
@@ -227,8 +242,9 @@ func TestExamplesAreSpreadOnlyDuringAnOverload(t *testing.T) {
 		}, false},
 		"a short import of several clients": {func(m *recommended) { m.repeat("train", 1500*time.Millisecond, 0, m.connections(4)...) }, false},
 		"short bursts of many calls": {func(m *recommended) {
-			clients := m.connections(100)
-			for range 5 {
+			m.setCallTime(time.Millisecond)
+			clients := m.connections(400)
+			for range 3 {
 				m.repeat("train", time.Millisecond, 0, clients...)
 				time.Sleep(2 * time.Second)
 			}
