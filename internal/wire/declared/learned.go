@@ -13,7 +13,7 @@ import (
 // run's data: in guesses, zones and dates.
 func Compatible(a, b *config.Value) bool {
 	return allPairs(a, b, func(x, y entry) bool {
-		guesses := x.hasInferredKind() && y.hasInferredKind()
+		guesses := x.isGuess() && y.isGuess()
 		times := x.Kind == cell.Time && y.Kind == cell.Time && slices.Equal(x.Missing, y.Missing) // so that users can adopt a guess
 		return guesses || times || differInTimes(x, y)
 	})
@@ -136,9 +136,6 @@ type entry struct {
 
 // isGuess reports whether the user has not declared the column.
 func (e entry) isGuess() bool { return e.value == nil || e.Guessed }
-
-// hasInferredKind is like isGuess, but includes times with a zone. With --zone, learn does not mark those as guesses.
-func (e entry) hasInferredKind() bool { return e.isGuess() || e.Zone != nil }
 
 // completed returns the declaration with those of some options that only another one has.
 func (e entry) completed(other entry, options ...string) *config.Value {

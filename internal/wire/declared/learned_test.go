@@ -46,7 +46,6 @@ func TestCompatible(t *testing.T) {
 		{"", guessedNumber, true, false},
 		{guessedISO, plainUTC, true, false},
 		{guessedISO, `{"kind": "time", "missing": ["-"]}`, false, false},
-		{guessedText, plainUTC, true, false},
 		{guessedText, `"text"`, false, false},
 		{`"category"`, `"text"`, false, false},
 		{"", `"weight"`, false, false},

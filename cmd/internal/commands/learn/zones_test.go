@@ -56,17 +56,6 @@ func TestZoneIsDeclared(t *testing.T) {
 	}
 }
 
-// A trained model would keep its own zone instead of a guessed one.
-func TestChosenZoneIsNoGuess(t *testing.T) {
-	folder(t, map[string]string{"a.csv": openingHours(30, time.RFC3339, "UTC")})
-	resultOf(t, "", strings.Fields("a.csv --label open --zone Europe/Berlin")...)
-
-	config, err := os.ReadFile("a.json")
-	if err != nil || !strings.Contains(string(config), `{"kind": "time", "zone": "Europe/Berlin"}`) {
-		t.Errorf("the configuration is %s, %v", config, err)
-	}
-}
-
 func TestSameInstantsGetSameAnswers(t *testing.T) {
 	folder(t, map[string]string{
 		"local.csv":   openingHours(200, time.RFC3339, "America/New_York"),

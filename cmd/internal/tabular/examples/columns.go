@@ -47,9 +47,8 @@ type Column struct {
 	forced   bool // whether the user or a model has chosen the use
 	guessed  bool // whether a guessing model also learns values that do not fit it
 
-	zone       *time.Location // that a new model declares; may be nil
-	otherZone  *time.Location // a zone that fits the times as well; may be nil
-	chosenZone bool           // whether the user has named zone
+	zone      *time.Location // that a new model declares; may be nil
+	otherZone *time.Location // a zone that fits the times as well; may be nil
 
 	keepsZeros bool // whether a 0 that is written in a sparse format is sent
 	rare       bool // whether the model learns it from a sparse format, without zeros, so that none is sent in any format

@@ -100,7 +100,7 @@ func (s *schema) listKinds() {
 		} else if ok && !c.forced {
 			d = declared.Column{Key: array, Kind: kind}
 		}
-		d.Guessed = c.guessed && !d.Target && !c.chosenZone
+		d.Guessed = c.guessed && !d.Target
 		if d.Kind == cell.Number || d.Kind == cell.Weight {
 			d.Spelling = c.spelling
 		}

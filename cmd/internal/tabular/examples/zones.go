@@ -94,7 +94,6 @@ func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 		case c.Use != AsTime || chosen == NoZone:
 		case chosen != "":
 			c.zone, _ = cell.ZoneNamed(chosen) // the command has checked it
-			c.chosenZone = true
 		case !supervised:
 		case s.stats[i].isUnixTime():
 			c.zone = time.UTC
