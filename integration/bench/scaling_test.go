@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -29,6 +28,9 @@ import (
 // derived from CPU time, as if each server had one core of its own and unlimited bandwidth.
 
 var mixEvery = flag.Duration("mix_every", 10*time.Second, "the CPU time between two MIXes in BenchmarkGoalScaling; its goals are for the default")
+
+// perCall is the number of rows in a call.
+const perCall = 100
 
 // source generates examples that never repeat.
 type source struct {
@@ -100,36 +102,12 @@ func (s scaled) String() string {
 // The standalone server learns in turns with the others, so that it meets the same noise. Beside eight, it
 // learns all their examples. Otherwise it learns those of one, and has the advantage of a smaller model.
 func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
-	const perCall = 100
 	config := fmt.Sprintf(`{"edition":%d,"method":"adaptive"}`, edition)
-	g := &harness.Group{Name: "test", Location: harness.StartEmbedded(b).Location}
-	for range n {
-		g.Servers = append(g.Servers, g.Server(b, porttest.Addr(b), "-f", harness.WriteFile(b, "config.json", config),
-			"--state", b.TempDir(), "-s", "0", "-i", "0", "-I", "600", "-Z", "60"))
-	}
-	all := slices.Clone(g.Servers)
+	all := startLearners(b, config, n)
 	if edition == 3 {
-		all = append(all, harness.Serve(b, "jubaclassifier", config, "--state", b.TempDir()))
+		all = append(all, startAlone(b, config))
 	}
-	for _, s := range g.Servers {
-		s.Active(b)
-	}
-	clients := make([]*rpc.Client, len(all))
-	for i, s := range all {
-		var err error
-		if clients[i], err = rpc.Dial(b.Context(), s.Addr, 10*time.Minute); err != nil {
-			b.Fatal(err)
-		}
-		defer clients[i].Close()
-	}
-	call := func(i int, method string, data ...[]byte) []byte {
-		answer, err := clients[i].Call(b.Context(), method, harness.ListOf(mpack.AppendRaw(nil, g.Name), harness.ListOf(data...)))
-		if err != nil {
-			b.Errorf("%s: %v", method, err)
-		}
-		return answer
-	}
-	used := func(i int) time.Duration { return familyTime(b, all[i].Process.Pid) }
+	used := func(i int) time.Duration { return familyTime(b, all[i].pid) }
 	times := func() (list []time.Duration) {
 		for i := range all {
 			list = append(list, used(i))
@@ -149,22 +127,20 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 				}
 				var calls sync.WaitGroup
 				if len(all) > n && (n == 8 || i == 0) {
-					calls.Go(func() { call(n, "train", examples...) })
+					calls.Go(func() { all[n].call("train", examples...) })
 					alone += perCall
 				}
-				call(i, "train", examples...)
+				all[i].call("train", examples...)
 				calls.Wait()
 			}
 		}
 		trained := times()
-		if answer, err := clients[0].CallArgs(b.Context(), "do_mix"); err != nil || string(answer) != "\xc3" {
-			b.Fatalf("do_mix returned %x, %v", answer, err)
-		}
+		all[0].mix()
 		time.Sleep(*mixEvery / 10) // for what a MIX leaves to do, such as collecting garbage
 		mixed := times()
 		total += n * result.examples
 		for i := range n {
-			if got := labelTotal(b, clients[i], g.Name); got != total {
+			if got := all[i].labelTotal(); got != total {
 				b.Fatalf("after a MIX, server %d counts %d examples, want %d", i, got, total)
 			}
 			train, mix := trained[i]-began[i], mixed[i]-trained[i]
@@ -194,7 +170,7 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 	for k := 0; n == 8 && k < tested && !b.Failed(); k++ {
 		label, datum := s.next(random)
 		for j, i := range []int{n, n - 1} {
-			if harness.BestLabel(b, call(i, "classify", datum)) == label {
+			if harness.BestLabel(b, all[i].call("classify", datum)) == label {
 				result.accuracy[j] += 1.0 / tested
 			}
 		}
@@ -202,15 +178,70 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 	return result
 }
 
-// labelTotal returns the number of examples that a classifier counts.
-func labelTotal(b *testing.B, c *rpc.Client, name string) (total int) {
-	answer, err := c.CallArgs(b.Context(), "get_labels", name)
+// learner is a classifier's server with a journal, and a connection to it.
+type learner struct {
+	b      *testing.B
+	pid    int
+	client *rpc.Client
+}
+
+// learnersName is the name of the learners' cluster.
+const learnersName = "test"
+
+// startLearners starts n servers of a cluster that mix only when they are asked to.
+func startLearners(b *testing.B, config string, n int) (all []learner) {
+	g := &harness.Group{Name: learnersName, Location: harness.StartEmbedded(b).Location}
+	for range n {
+		g.Servers = append(g.Servers, g.Server(b, porttest.Addr(b), "-f", harness.WriteFile(b, "config.json", config),
+			"--state", b.TempDir(), "-s", "0", "-i", "0", "-I", "600", "-Z", "60"))
+	}
+
+	for _, s := range g.Servers {
+		s.Active(b)
+		all = append(all, dialLearner(b, s))
+	}
+	return all
+}
+
+// startAlone starts a standalone server.
+func startAlone(b *testing.B, config string) learner {
+	return dialLearner(b, harness.Serve(b, "jubaclassifier", config, "--state", b.TempDir()))
+}
+
+func dialLearner(b *testing.B, s *harness.Server) learner {
+	c, err := rpc.Dial(b.Context(), s.Addr, 10*time.Minute)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(c.Close)
+	return learner{b, s.Process.Pid, c}
+}
+
+// call calls a method whose argument is the list of data.
+func (l learner) call(method string, data ...[]byte) []byte {
+	answer, err := l.client.Call(l.b.Context(), method, harness.ListOf(mpack.AppendRaw(nil, learnersName), harness.ListOf(data...)))
+	if err != nil {
+		l.b.Errorf("%s: %v", method, err)
+	}
+	return answer
+}
+
+// mix makes the server the master of a MIX.
+func (l learner) mix() {
+	if answer, err := l.client.CallArgs(l.b.Context(), "do_mix"); err != nil || string(answer) != "\xc3" {
+		l.b.Fatalf("do_mix returned %x, %v", answer, err)
+	}
+}
+
+// labelTotal returns the number of examples that the server counts.
+func (l learner) labelTotal() (total int) {
+	answer, err := l.client.CallArgs(l.b.Context(), "get_labels", learnersName)
 	var counts map[string]int
 	if err == nil {
 		err = msgpack.Unmarshal(answer, &counts)
 	}
 	if err != nil {
-		b.Fatal(err)
+		l.b.Fatal(err)
 	}
 	for _, n := range counts {
 		total += n
