@@ -49,10 +49,10 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 
 	for {
 		server := c.learningServer(class, nil)
-		if server == nil || class != workload.Update {
+		if server == nil || !class.Writes() {
 			return server
 		}
-		updates := &server.flight.backlogs[workload.Update]
+		updates := &server.flight.backlogs[class]
 		if updates.age(c.p.backends.clock.now()) == 0 {
 			return server
 		}
@@ -95,11 +95,11 @@ func (b *backend) suits(class workload.Class, now time.Duration) bool {
 		return false
 	}
 
-	if class == workload.Update {
-		return b.flight.backlogs[workload.Update].age(now) < updatePatience
-	}
-	if class == workload.Prediction && b.crowded.Load() {
+	if class.Waits() && b.crowded.Load() {
 		return false
+	}
+	if class.Writes() {
+		return b.flight.backlogs[class].age(now) < updatePatience
 	}
 	return b.flight.oldestBacklog(now) < queryPatience
 }

@@ -85,7 +85,9 @@ func (c *cluster) surveyServers() {
 		server.crowded.Store(report.Crowded)
 
 		backlogs := &server.flight.backlogs
-		learning.unanswered += meanCalls(backlogs[workload.Update].takeTime()+backlogs[workload.Prediction].takeTime(), elapsed)
+		for _, class := range []workload.Class{workload.Prediction, workload.Choice, workload.Update} {
+			learning.unanswered += meanCalls(backlogs[class].takeTime(), elapsed)
+		}
 		querying.unanswered += meanCalls(backlogs[workload.Query].takeTime(), elapsed)
 		if before, ok := s.reports[server]; ok {
 			learning.executing += meanCalls(report.Learning-before.Learning, elapsed)

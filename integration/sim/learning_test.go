@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 )
 
 // In these scenarios, one server learns a recommended classifier, and then fails.
@@ -274,6 +275,26 @@ func TestACrashDelaysLabels(t *testing.T) {
 		s.t.Logf("%d labels were refused", refused)
 		if most := int(labelDelay/rowPause) + 1; refused > most {
 			s.t.Errorf("%d labels were refused, want at most %d", refused, most)
+		}
+	})
+}
+
+func TestOneServerChoosesForABandit(t *testing.T) {
+	withGateways(t, 0, "bandit/starter", "abc", func(s site) {
+		issuers := map[string]bool{}
+		for range 10 {
+			for _, gateway := range s.gateways {
+				var choice []any
+				result, err := s.call(gateway, "choose", point(1))
+				check(s.t, err)
+				check(s.t, msgpack.Unmarshal(result, &choice))
+
+				from, _ := issuer.Of(choice[0].(string))
+				issuers[from.Address] = true
+			}
+		}
+		if len(issuers) != 1 {
+			s.t.Errorf("the servers %v have chosen", issuers)
 		}
 	})
 }

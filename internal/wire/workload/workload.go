@@ -22,6 +22,7 @@ const (
 	Other      Class = iota // no server is better for these calls than another
 	Query                   // they should reflect the latest updates
 	Prediction              // their server later learns their labels
+	Choice                  // they are like predictions, but change the model, so they cannot be hedged
 	Update                  // their server learns from them
 	Classes                 // the number of classes
 )
@@ -34,17 +35,28 @@ func ClassOf(s *service.Service, m *service.Method) Class {
 	}
 
 	supervised := s.Type == "classifier" || s.Type == "regression"
+	benefits := supervised || s.Type == "bandit"
 	oneServer := m.Routing == service.Random || m.Routing == service.Issuer
 	switch {
-	case !supervised || !oneServer || m.Name == "get_config":
+	case !benefits || !oneServer || m.Name == "get_config":
 		return Other
 	case m.Name == attemptid.Predict:
 		return Prediction
+	case m.Name == "choose" || m.Name == "choose_among":
+		return Choice
 	case m.Role == service.Write:
 		return Update
+	case supervised:
+		return Query
 	}
-	return Query
+	return Other
 }
+
+// Writes reports whether the calls of the class change the model.
+func (c Class) Writes() bool { return c == Choice || c == Update }
+
+// Waits reports whether the calls of the class leave a datum on their server, which waits for its label or reward.
+func (c Class) Waits() bool { return c == Prediction || c == Choice }
 
 // LearnsBestOnOneServer reports whether models learn better on one server than on several, given the member "method" of their
 // configuration. The original's methods are spread as the original spreads them.
@@ -56,7 +68,7 @@ type Report struct {
 	AlwaysSpread bool
 	// Crowded is set if the server is near its limit of predictions that wait for labels.
 	Crowded bool
-	// Learning is the total time that the server has spent on updates and predictions, and Querying that for queries.
+	// Learning is the total time that the server has spent on all classes but Query, and Querying that for queries.
 	// They include the calls in progress, and concurrent calls add up. Both start again at 0 after twelve days.
 	Learning, Querying time.Duration
 }
