@@ -161,9 +161,18 @@ func recommended(t *testing.T, typ string) string {
 	return string(text)
 }
 
-// trial returns the trial that follows the stream.
+// trial returns the trial that follows the stream. Its error is the mean over the stream's starts.
 func (s *stream) trial(way feedback) trial {
-	return func(t *testing.T, model *client.Client) float64 { return s.errorOf(s.follow(t, model, way)) }
+	return func(t *testing.T, model *client.Client) float64 {
+		sum := s.errorOf(s.follow(t, model, way))
+		later := *s
+		for range s.laterStarts {
+			must(t, model.Classifier(modelName).Clear(t.Context()))
+			later.rows = later.rows[1:]
+			sum += later.errorOf(later.follow(t, model, way))
+		}
+		return sum / float64(1+s.laterStarts)
+	}
 }
 
 // importLabels returns a trial that trains a classifier. Its error is the share of wrong answers to tested.

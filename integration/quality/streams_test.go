@@ -26,6 +26,10 @@ type stream struct {
 	series     []string // the columns that identify a series, if there are several
 	copied     string   // an input that is itself an estimate of the target, if any
 
+	// laterStarts is the number of further runs in a comparison of classifiers, each of which begins one row later. It
+	// is for a stream whose error depends on chance, because a few hundred rows can have a third of it.
+	laterStarts int
+
 	rows    []observation
 	targets []float64 // of a regression
 }
@@ -50,7 +54,7 @@ var onlineStreams = []stream{
 	{name: "rain", regression: true},
 	{name: "stocks", regression: true, series: []string{"Symbol"}, copied: "Open"},
 	{name: "covid"},
-	{name: "occupancy"},
+	{name: "occupancy", laterStarts: 9},
 	{name: "rodents"},
 	{name: "tweets"},
 }
