@@ -60,10 +60,12 @@ func (o Observation) countExcused() (n int) {
 		return 0
 	}
 
-	// A withdrawal may so far show only in a server's status, which names no machine.
+	// A withdrawal may so far show only in a server's status, which names no machine. Model.Excused counts all other
+	// servers, and those of a stalled agent in any case.
 	reported := o.reports.Withdrawn()
 	for _, addr := range o.excused() {
-		if !slices.ContainsFunc(reported, func(r health.Report) bool { return r.Server.Addr() == addr }) {
+		hasReport := slices.ContainsFunc(reported, func(r health.Report) bool { return r.Server.Addr() == addr })
+		if !hasReport && !o.hasStalledAgent(addr) {
 			n++
 		}
 	}
@@ -78,9 +80,13 @@ func (o Observation) away() []string {
 	excused := o.excused()
 	return slices.DeleteFunc(o.manifest.Away(o.registered), func(id string) bool {
 		addr := o.manifest.Roster[id].Address
-		stalled := slices.ContainsFunc(o.stalled(), func(m wanted.Machine) bool { return m.Hosts(addr) })
-		return slices.Contains(excused, addr) || stalled && len(o.actives) > 0
+		return slices.Contains(excused, addr) || o.hasStalledAgent(addr) && len(o.actives) > 0
 	})
+}
+
+// hasStalledAgent reports whether the server at addr is on a machine whose agent waits for its disk.
+func (o Observation) hasStalledAgent(addr string) bool {
+	return slices.ContainsFunc(o.stalled(), func(m wanted.Machine) bool { return m.Hosts(addr) })
 }
 
 // stalled returns the machines whose agents wait for their disks.

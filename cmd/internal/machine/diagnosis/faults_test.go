@@ -71,6 +71,20 @@ func TestFaults(t *testing.T) {
 	}
 }
 
+// A server that was stopping when its disk began to hang has withdrawn only in its status. Its agent hangs, too.
+func TestAWithdrawnServerOfAStalledAgentIsExcusedOnce(t *testing.T) {
+	o := healthy()
+	o.Model = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 1, "b": 1}}
+	o.machines = []wanted.Machine{{Name: "a"}, {Name: "b", Agent: "10.0.0.2:9198", Stalled: true}}
+	o.registered = o.registered[:1]
+	o.actives = o.actives[:1]
+	o.answers[addrB] = answer{status: map[string]string{"server_id": "b", "withdrawn": "a cause"}}
+
+	if unready := o.Unready(); unready != "" {
+		t.Errorf("a command would wait for %q", unready)
+	}
+}
+
 // disk is a server whose disk is slow until some time, and then has another condition.
 type disk struct {
 	slowUntil time.Time
