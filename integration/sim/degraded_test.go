@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wire/standing"
@@ -232,6 +234,32 @@ func TestTheLastServerReturns(t *testing.T) {
 		if failed := s.readThrough(s.gateways["b"], "u0"); failed > 0 {
 			s.t.Error("the last server answers no query")
 		}
+	})
+}
+
+func TestAServerWithAReplacedConfigurationDoesNotReturn(t *testing.T) {
+	withGateways(t, 0, "classifier", "ab", func(s site) {
+		s.hangDisks("b")
+		s.traffic(10 * time.Second)
+		s.wantWithdrawn("b")
+
+		// The agents have stored another configuration, and are slow to start their servers with it.
+		check(s.t, wanted.Update(s.t.Context(), s.admin, func(r *wanted.Record) error {
+			r.Models = map[string]wanted.Model{name: {ID: "id", Type: "classifier", Servers: 2}}
+			return nil
+		}))
+		configure := func(config string) {
+			_, err := s.admin.Set(s.t.Context(), coord.ConfigPath("classifier", name), []byte(config))
+			check(s.t, err)
+		}
+		configure(s.engine.configs[2])
+		s.killHost("a")
+		time.Sleep(coordtest.FakeTimeout + 5*time.Second)
+		s.wantWithdrawn("b")
+
+		configure(s.engine.configs[0])
+		time.Sleep(5 * time.Second)
+		s.wantWithdrawn("")
 	})
 }
 

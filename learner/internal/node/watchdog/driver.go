@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/config"
 )
 
 const (
@@ -219,7 +220,28 @@ func (d *driver) decide(ctx context.Context, own health.Report, facts health.Fac
 func (d *driver) restarting(ctx context.Context) bool {
 	store := d.Member.Store
 	record, err := wanted.Read(ctx, d.client)
-	return err == nil && record.Has(store.Type, store.Name) && record.Models[store.Name].Paused()
+	if err != nil || !record.Has(store.Type, store.Name) {
+		return false
+	}
+
+	// The pause ends as soon as the new configuration is stored, and the other servers start only then.
+	return record.Models[store.Name].Paused() || d.hasOutdatedConfig(ctx)
+}
+
+// hasOutdatedConfig reports whether the model has got another configuration than the one that this server knows.
+func (d *driver) hasOutdatedConfig(ctx context.Context) bool {
+	store := d.Member.Store
+	text, err := coord.ReadConfig(ctx, d.client, store.Type, store.Name)
+	if err != nil {
+		return false
+	}
+
+	stored, err := config.Parse(text)
+	if err != nil {
+		return false
+	}
+	own, err := config.Parse([]byte(d.Member.Cached().Epoch.Config))
+	return err == nil && !config.Equal(stored, own)
 }
 
 // claimPath returns the path of the node that a server holds while it decides to withdraw. The end of its session
