@@ -164,7 +164,7 @@ func pagesOfCluster(t *testing.T, browser context.Context) {
 	}
 	for typ, m := range models {
 		t.Run(typ, func(t *testing.T) {
-			m.awaitMix(t)
+			m.awaitMix(t, 3)
 			m.visit(t, m.open(t, browser), "All well")
 		})
 	}
@@ -182,7 +182,12 @@ func pagesOfCluster(t *testing.T, browser context.Context) {
 		t.Fatal(err)
 	}
 	machines[2].Exit(t)
+
+	// If the stopped server was the one that learned, the running ones have not evaluated any example yet.
 	m := models["classifier"]
+	m.teach(t)
+	m.awaitMix(t, 2)
+
 	p := m.open(t, browser)
 	m.visit(t, p, "The model answers, but needs attention")
 	p.Says(t, ".tbl", "127.0.0.3:")
@@ -242,10 +247,10 @@ func (m pageModel) teach(t *testing.T) {
 	}
 }
 
-// awaitMix waits until all servers have the same model.
-func (m pageModel) awaitMix(t *testing.T) {
+// awaitMix waits until the given number of servers run, and have the same model.
+func (m pageModel) awaitMix(t *testing.T, servers int) {
 	poll.Until(t, "all updates are shared", func() bool {
-		return strings.Count(m.call(t, "get_status", ""), `"linear_mixer.count":"0"`) == 3
+		return strings.Count(m.call(t, "get_status", ""), `"linear_mixer.count":"0"`) == servers
 	})
 }
 
