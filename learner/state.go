@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -38,6 +39,7 @@ func (n *Node) newStore() *durable.Store {
 		if c.member.Epochs {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 			o.Writes = c.member.Writes
+			o.Ring = func() (string, *manifest.Placement) { return c.ServerID(), c.handover.Placement() }
 		}
 	}
 	o.Arrays = n.can.PacksArrays

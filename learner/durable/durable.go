@@ -21,11 +21,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
@@ -78,6 +80,9 @@ type Options struct {
 	Foreign bool
 	// Mixing returns what repeats the work of the linear mixer on an engine.
 	Mixing func(engine.Engine) Mixing
+	// Ring returns the server's id in the manifest, and the present placement if the manifest has a ring. Ring itself
+	// is nil if the server uses no manifest.
+	Ring func() (server string, placement *manifest.Placement)
 	// Shared describes the model that the servers of the cluster have in common. Model guards it.
 	Shared *changes.Model
 	// Floor returns what all models of the cluster must contain. If it is nil, the journal only
@@ -121,6 +126,7 @@ func New(o Options) *Store {
 	s.directory = directory{Options: &s.Options}
 	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), changed: make(chan struct{}, 1)}
 	s.recorder.declarations = stored.Declarations
+	s.recorder.dependent, _ = stored.Engine.(owning.Dependent)
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.recorder, requests: make(chan chan<- error)}
 	s.restorer = restorer{Options: &s.Options, rec: &s.recorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {

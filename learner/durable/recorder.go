@@ -11,7 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -23,6 +25,8 @@ type recorder struct {
 	*Options
 	replica      *replica.Replica
 	declarations *declarations.State
+	dependent    owning.Dependent // the engine, if its changes depend on the ring
+	ring         replay.RingTracker
 	gate         gate
 	calls        atomic.Uint64 // the number of the last one; the first is random, so that each is unique
 	changed      chan struct{} // wakes a resting checkpointer
@@ -173,8 +177,19 @@ func (r *recorder) record(c engine.Change) {
 	if c.Time == 0 {
 		c.Time = r.clock.read(r.Now, r.journal.Committed())
 	}
+	r.recordRing(c.Time)
 	r.head = appendHead(r.head[:0], &c)
 	r.journal.Append(r.head, c.Args, c.Outside)
+}
+
+// recordRing appends a record of the ring if the next change depends on it, and a replay would not know it yet.
+func (r *recorder) recordRing(now int64) {
+	if r.dependent == nil || r.Ring == nil {
+		return
+	}
+	if content := r.ring.Next(r.Ring()); content != nil {
+		r.journal.Append(appendHead(nil, &engine.Change{Time: now}), content)
+	}
 }
 
 // Sent records that the server has sent its diff for a MIX. The model is locked for reading.
@@ -275,6 +290,7 @@ func (r *recorder) cut(last uint64) (x checkpointed, err error) {
 // noteCut is called where a checkpoint begins, and returns the detours that it contains. It does
 // not record what was sent for a MIX, so the result of that cannot be replayed after it.
 func (r *recorder) noteCut() uint64 {
+	r.ring.Reset()
 	if r.sent.Load() {
 		return r.detours.Add(1) - 1
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -68,8 +69,12 @@ func (r *restorer) method(name string) (*service.Method, bool) {
 func (r *restorer) repeat(ctx context.Context, number uint64, content []byte, calls *survey) error {
 	change, audited, err := readRecord(content)
 	switch {
-	case err != nil || change.Method == "" || change.Call != 0 && !calls.ended[change.Call]:
+	case err != nil:
 		return err
+	case replay.IsRing(&change):
+		return r.repeatRing(&change)
+	case change.Method == "" || change.Call != 0 && !calls.ended[change.Call]:
+		return nil
 	case IsMix(change.Method):
 		return r.repeatMix(change)
 	}
@@ -95,6 +100,51 @@ func (r *restorer) repeat(ctx context.Context, number uint64, content []byte, ca
 	}
 	return nil
 }
+
+// repeatRing makes the following changes use the ring in a record.
+func (r *restorer) repeatRing(c *engine.Change) error {
+	keys, err := replay.ReadRing(c)
+	if err == nil {
+		r.assumeKeys(keys)
+	}
+	return err
+}
+
+// assumeKeys calls the engine's AssumeKeys, if it has that method.
+func (r *restorer) assumeKeys(past owning.Keys) {
+	if r.rec.dependent == nil {
+		return
+	}
+	r.Model.Lock()
+	defer r.Model.Unlock()
+	r.rec.dependent.AssumeKeys(past)
+}
+
+// repeatRingBefore repeats the last record of the ring before the record with a number.
+func (r *restorer) repeatRingBefore(v *journal.View, number uint64) error {
+	if r.rec.dependent == nil {
+		return nil
+	}
+	err := readAll(v, v.First(), func(n uint64, content []byte, _ journal.Progress) error {
+		if n >= number {
+			return errReached
+		}
+		c, err := ReadRecord(content)
+		if err != nil || !replay.IsRing(&c) {
+			return err
+		}
+		return r.repeatRing(&c)
+	})
+
+	// Damage among these records must not keep the server from replaying the later ones.
+	if errors.Is(err, errReached) || errors.As(err, new(*journal.DamagedError)) {
+		return nil
+	}
+	return err
+}
+
+// errReached ends reading in repeatRingBefore.
+var errReached = errors.New("the record has been reached")
 
 // repeatMix repeats a change that Sent or Mixed has recorded.
 func (r *restorer) repeatMix(c engine.Change) error {
@@ -152,11 +202,20 @@ func (r *restorer) repeatMissing(ctx context.Context) (repeated int, err error) 
 	if err := readAll(v, from, calls.add); err != nil {
 		return 0, err
 	}
+
+	defer r.assumeKeys(nil)
+	if err := r.repeatRingBefore(v, from); err != nil {
+		return 0, err
+	}
+
 	err = readAll(v, from, func(number uint64, content []byte, _ journal.Progress) error {
 		for number >= runs[0].next {
 			runs = runs[1:]
 		}
 		c, err := ReadRecord(content)
+		if replay.IsRing(&c) {
+			return r.repeatRing(&c)
+		}
 		m, ok := r.method(c.Method)
 		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(runs[0].id, number-runs[0].first+1) {
 			return err

@@ -76,6 +76,8 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	if err := r.checkpoints.removeRemains(); err != nil {
 		return 0, err
 	}
+
+	defer r.assumeKeys(nil)
 	reported, read := start, int64(0)
 	end, err := journal.Read(r.Dir, next, func(number uint64, content []byte, p journal.Progress) error {
 		if r.purpose == toCheckpoint && number == calls.unmixed {

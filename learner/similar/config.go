@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/knn"
 	"github.com/jubatus/jubatus-go/learner/storage/bitindex"
@@ -58,7 +59,7 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 	if settings.ParameterOnly() && name != "nearest_neighbor_recommender" {
 		return nil, config.Invalid("unlearner_parameter is set but unlearner is not found")
 	}
-	x := &Index{originals: sparse.New(), env: env}
+	x := &Index{originals: sparse.New(), env: env, keys: owning.Present(env.Peers)}
 	if e > edition.First {
 		x.optional = points.Standardized
 	}
@@ -73,7 +74,7 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 		x.Rows.SetUnlearner(x.unlearner)
 		x.unlearner.OnEvict(func(id string) { x.drop([]byte(id)) })
 	}
-	x.Parts = unlearner.Parts(x.unlearner, originalsPart{x.originals, env, x.Rows}, x.Rows)
+	x.Parts = unlearner.Parts(x.unlearner, originalsPart{x.originals, env, x.Rows, &x.keys}, x.Rows)
 	return x, nil
 }
 

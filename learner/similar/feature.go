@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
@@ -38,7 +37,7 @@ func (p originalsPart) RemoveFeature(column points.Store, name string) (found bo
 	}
 	// Without a recorded ring, the call is not part of a MIX, and one that is under way can bring the
 	// feature back. So the nodes with the original data share these rows again.
-	shares := p.env.Peers != nil && owning.Recorded(p.env.Peers) == nil
+	shares := p.env.Peers != nil && !(*p.keys).Recorded()
 	for row := 0; row < column.Len() && err == nil; row++ {
 		if !without(&v, column, row, name) {
 			continue

@@ -39,6 +39,14 @@ func (h *Homes) AddHandlers(to map[string]engine.Handler) map[string]engine.Hand
 	return to
 }
 
+// AssumeKeys implements owning.Dependent.
+func (h *Homes) AssumeKeys(past owning.Keys) {
+	if past == nil {
+		past = owning.Present(h.index.env.Peers)
+	}
+	h.index.keys = past
+}
+
 // KeepOwn implements engine.Home. Of the peer's original features, only those of rows that this
 // node never had remain. With a recorded ring, none do: it collects them together with their times.
 func (h *Homes) KeepOwn() (restore func()) {

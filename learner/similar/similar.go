@@ -88,6 +88,7 @@ type Index struct {
 	originals    *sparse.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
+	keys         owning.Keys // that this node owns; during a replay, those that it owned when the change was made
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
@@ -109,6 +110,7 @@ type originalsPart struct {
 	*sparse.Store
 	env  engine.Env
 	rows Rows
+	keys *owning.Keys // points to Index.keys
 }
 
 // strayFinder is the engine.Peers of a combined model. Strays reports whether Owns selects the
@@ -190,7 +192,7 @@ const stoodIn = 1
 // An owner in a recorded ring gets every removal with its time, by a call or a comparison, whereas
 // MIX can bring one late.
 func (x *Index) guards(id []byte) bool {
-	return x.unlearner == nil && owning.Recorded(x.env.Peers) != nil && x.env.Owns(id, copies)
+	return x.unlearner == nil && x.keys.Recorded() && x.keys.Owns(id, copies)
 }
 
 // Update merges the features of a vector into the row with an id and adds the
@@ -240,7 +242,7 @@ func (x *Index) setMerges() bool {
 // StandsIn reports whether a recorded ring assigns a row to other nodes. What this node has of its
 // original features may then be incomplete.
 func (x *Index) StandsIn(id []byte) bool {
-	return owning.Recorded(x.env.Peers) != nil && !x.env.Owns(id, copies)
+	return x.keys.Recorded() && !x.keys.Owns(id, copies)
 }
 
 // addShared appends the features of a row in the index that a vector lacks. A stand-in has only the

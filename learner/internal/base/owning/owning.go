@@ -24,3 +24,25 @@ func Recorded(peers engine.Peers) Ring {
 	}
 	return nil
 }
+
+// Keys says which keys a server owns under one ring.
+type Keys interface {
+	// Recorded reports whether the ring is in the manifest. Otherwise, the results of Owns mean nothing.
+	Recorded() bool
+	// Owns reports whether the server is among the first owners of a key.
+	Owns(key []byte, copies int) bool
+}
+
+// Present returns the keys that a server owns now, whenever they are asked for. Peers may be nil.
+func Present(peers engine.Peers) Keys { return presentKeys{peers} }
+
+type presentKeys struct{ engine.Peers }
+
+func (k presentKeys) Recorded() bool { return Recorded(k.Peers) != nil }
+
+// Dependent is an optional interface of engines whose changes depend on the keys that their server owns.
+type Dependent interface {
+	// AssumeKeys makes the following changes use the keys of a ring in the journal, or the present ones if past is nil.
+	// The model is locked.
+	AssumeKeys(past Keys)
+}
