@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -119,6 +120,25 @@ func TestServersAgreeAfterTheirMasterEndsInARound(t *testing.T) {
 		time.Sleep(coordtest.FakeTimeout + 5*time.Second)
 		if !s.hasLearned(other, "last") {
 			s.t.Error("the server is still outdated")
+		}
+	})
+}
+
+// Two hosts that miss each other both stay registered, and a MIX succeeds with either of them.
+func TestABackupWarnsOfAServerThatIsCutOff(t *testing.T) {
+	withoutServers(t, "classifier/starter", func(s *schedule) {
+		s.addServers("ab")
+		cutOff := s.machines[1]
+		s.closePorts(cutOff.host, rejecting)
+		check(s.t, train.do(s.at(cutOff.addr()), "last"))
+
+		for _, warns := range []bool{true, false} {
+			_, report, err := s.backUpTo(s.newFolder())
+			check(s.t, err)
+			if strings.Contains(report, cutOff.addr()+" is cut off") != warns {
+				s.t.Errorf("the report is %q", report)
+			}
+			s.heal()
 		}
 	})
 }

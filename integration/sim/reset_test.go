@@ -103,7 +103,8 @@ func (s *schedule) backUp() {
 	})
 }
 
-// backUpTo makes a backup in a folder. It must have all that was acknowledged before, unless it reports that a server is away.
+// backUpTo makes a backup in a folder. It must have all that was acknowledged before, unless it reports that a server
+// is away or cut off.
 func (s *schedule) backUpTo(folder string) (made *saved, report string, err error) {
 	file := filepath.Join(folder, "backup.tar")
 	s.note("back up")
@@ -120,7 +121,8 @@ func (s *schedule) backUpTo(folder string) (made *saved, report string, err erro
 	if _, missing := os.Stat(file); (err == nil) != (missing == nil) {
 		s.t.Errorf("the backup has returned %v, and its file %v", err, missing)
 	}
-	return &saved{file, s.oracle.expected(at, !strings.Contains(report, "is away"))}, report, err
+	warns := strings.Contains(report, "is away") || strings.Contains(report, "is cut off")
+	return &saved{file, s.oracle.expected(at, !warns)}, report, err
 }
 
 // nightly is the id under which schedules save again and again.

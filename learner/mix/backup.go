@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -72,6 +73,25 @@ func (c *Client) Mix(ctx context.Context, addr string) error {
 		return errors.Join(err, errors.New("the MIX failed; see its log"))
 	}
 	return nil
+}
+
+// Missed returns the addresses of the nodes that have missed the latest MIX, if the node at addr has led it.
+// Nodes before release 1.9.0 report none.
+func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err error) {
+	result, err := c.pool.Call(ctx, addr, 0, "get_status", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
+	if err != nil {
+		return nil, err
+	}
+
+	d := mpack.Decode(new(mpack.NewReader(result)))
+	d.Map()
+	d.Raw() // the node's identity
+	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
+		if key, value := d.String(), d.String(); key == missedKey {
+			missed = strings.Split(value, ",")
+		}
+	}
+	return missed, d.Err()
 }
 
 // Model returns a packed copy of a node's model.

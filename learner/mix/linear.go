@@ -140,7 +140,7 @@ func (m *linear) Status(set func(key, value string)) {
 		missed = append(missed, id.Addr())
 	}
 	if len(missed) > 0 {
-		set("missed_last_mix", strings.Join(missed, ","))
+		set(missedKey, strings.Join(missed, ","))
 	}
 }
 

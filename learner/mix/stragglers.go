@@ -17,6 +17,9 @@ import (
 // A node that the result of a round has not reached does not know that its model is old. Only a further round shows it
 // that, and without updates there would be none. So the master pings such nodes, and leads a round when one answers.
 
+// missedKey is the key in a node's status for the addresses of its stragglers, which commas separate.
+const missedKey = "missed_last_mix"
+
 // stragglers are the registered nodes that have missed the latest round, if this node has led it.
 type stragglers struct {
 	changed chan struct{} // receives a value when there are some

@@ -162,6 +162,10 @@ func (s state) report() string {
 	for _, id := range slices.Sorted(maps.Keys(away)) {
 		text += fmt.Sprintf("%s: the server %s, last at %s, is away; %s\n", s.Cluster, id, away[id], consequence)
 	}
+	for _, addr := range s.cutOff {
+		text += fmt.Sprintf("%s: warning: the server at %s is cut off from %s; the backup may lack its latest updates\n",
+			s.Cluster, addr, s.registered[0].Identity.Addr())
+	}
 	for _, p := range s.absent {
 		text += fmt.Sprintf("%s: the backup lacks the data of %s, which are in %s\n", s.Cluster, p.Server.Addr(), p.Path)
 	}
@@ -195,6 +199,11 @@ func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, e
 		if now.absent, err = s.absentParts(ctx, now); err != nil {
 			return err
 		}
+
+		if err := s.mix(ctx, now); err != nil {
+			return err
+		}
+		now.cutOff = s.cutOff(ctx, now.registered)
 		return s.copyModels(ctx, now, from, to)
 	})
 	if err == nil && now.zooKeeper {
@@ -203,11 +212,8 @@ func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, e
 	return now, err
 }
 
-// copyModels is one attempt to add the models of some servers of a cluster.
+// copyModels is one attempt to add the models of some servers of a cluster, after a MIX.
 func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Servers, to *Writer) error {
-	if err := s.mix(ctx, before); err != nil {
-		return err
-	}
 	get := s.Copy
 	if get == nil {
 		get = s.client.Model

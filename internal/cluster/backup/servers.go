@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -42,6 +43,7 @@ type Servers struct {
 type client interface {
 	Ping(ctx context.Context, addr string) error
 	Mix(ctx context.Context, addr string) error
+	Missed(ctx context.Context, addr string) ([]string, error)
 	Model(ctx context.Context, addr string) ([]byte, error)
 	Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error)
 	Close()
@@ -165,6 +167,23 @@ func (s *Servers) mix(ctx context.Context, before state) error {
 		return err
 	}
 	return after.stillServing(before.registered)
+}
+
+// cutOff returns the addresses of the servers that had no contact with the first one in a MIX. A MIX succeeds without them.
+// Any server may have led the latest one, so it asks all.
+func (s *Servers) cutOff(ctx context.Context, servers manifest.Servers) (addrs []string) {
+	// A server that cannot send its status may still send its model, so errors are ignored.
+	first := servers[0].Identity.Addr()
+	missedByFirst, _ := s.client.Missed(ctx, first)
+
+	for _, server := range servers[1:] {
+		addr := server.Identity.Addr()
+		missed, _ := s.client.Missed(ctx, addr)
+		if slices.Contains(missedByFirst, addr) || slices.Contains(missed, first) {
+			addrs = append(addrs, addr)
+		}
+	}
+	return addrs
 }
 
 const (

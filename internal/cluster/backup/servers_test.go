@@ -91,7 +91,8 @@ type site struct {
 	file    string
 	cluster Cluster
 	calls   []string
-	during  func() // called once, in the next transfer
+	missed  map[string][]string // the servers that have missed a MIX, by the address of its master
+	during  func()              // called once, in the next transfer
 }
 
 const graphConfig = `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`
@@ -153,6 +154,8 @@ func (x *site) transfer(call string) {
 func (x *site) Ping(context.Context, string) error { return nil }
 func (x *site) Mix(context.Context, string) error  { return nil }
 func (x *site) Close()                             {}
+
+func (x *site) Missed(_ context.Context, addr string) ([]string, error) { return x.missed[addr], nil }
 
 func (x *site) Model(_ context.Context, addr string) ([]byte, error) {
 	x.transfer("get " + addr)
@@ -368,4 +371,28 @@ func TestBackupHasTheModelsDeclarations(t *testing.T) {
 			t.Errorf("the configuration is %q: %v", got, err)
 		}
 	})
+}
+
+func TestBackupNamesAServerThatIsCutOff(t *testing.T) {
+	a, b := srvA.Identity.Addr(), srvB.Identity.Addr()
+	for name, test := range map[string]struct {
+		missed map[string][]string
+		warns  bool
+	}{
+		"all have taken part":        {nil, false},
+		"the first has led the MIX":  {map[string][]string{a: {b}}, true},
+		"the second has led one":     {map[string][]string{b: {a}}, true},
+		"a former server has missed": {map[string][]string{a: {"10.9.9.9:1"}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onSite(t, func(x *site) {
+				x.missed = test.missed
+				report, err := x.backUp()
+				x.must(err)
+				if strings.Contains(report, "the server at "+b+" is cut off from "+a) != test.warns {
+					x.Errorf("the report is %q", report)
+				}
+			})
+		})
+	}
 }

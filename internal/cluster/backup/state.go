@@ -24,6 +24,8 @@ type state struct {
 	actives    []coord.Identity
 	lastID     int64 // of the id generator
 
+	cutOff []string // the addresses of registered servers that the MIX before a backup has not reached
+
 	zooKeeper bool
 	absent    []absent.Part // that a backup of ZooKeeper lacks
 }
