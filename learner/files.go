@@ -269,6 +269,9 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		if notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
+		if e := n.can.Leftovers; e != nil {
+			e.DropLeftovers()
+		}
 		n.growth.replaced()
 		n.second.missing.Store(true)
 		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})

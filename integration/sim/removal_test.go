@@ -21,6 +21,42 @@ func (s *schedule) removeAll(method string) (ids []string) {
 	return ids
 }
 
+// retire lets the last n servers leave.
+func (s *schedule) retire(n int) {
+	staying := len(s.machines) - n
+	for _, m := range s.machines[staying:] {
+		s.end(m, nil)
+	}
+	s.machines = s.machines[:staying]
+}
+
+func (s *schedule) crashAndRestart(m *machine) {
+	s.kill(m)
+	time.Sleep(coordtest.FakeTimeout)
+	s.start(m, s.service)
+	time.Sleep(20 * time.Second)
+}
+
+// wantRemoved demands that neither the proxy nor any server has one of some rows.
+func (s *schedule) wantRemoved(ids []string) {
+	addrs := []string{proxyAddr}
+	for _, m := range s.machines {
+		addrs = append(addrs, m.addr())
+	}
+
+	for _, addr := range addrs {
+		stored, err := s.engine.read(s.at(addr), ids)
+		check(s.t, err)
+		listed, err := listing("get_all_rows")(s.at(addr), ids)
+		check(s.t, err)
+		for _, id := range ids {
+			if stored[id] != 0 || listed[id] != 0 {
+				s.t.Errorf("%s has the removed row %s", addr, id)
+			}
+		}
+	}
+}
+
 // The servers that have executed the removals leave. The replay then finds a server as the owner of rows that it did not
 // own when a MIX removed them.
 func TestRemovalsSurviveScalingAndACrash(t *testing.T) {
@@ -35,27 +71,10 @@ func TestRemovalsSurviveScalingAndACrash(t *testing.T) {
 				s.addServers("abc")
 				ids := s.removeAll("clear_row")
 				time.Sleep(3 * time.Second)
-				for _, m := range s.machines[3:] {
-					s.end(m, nil)
-				}
-				s.machines = s.machines[:3]
+				s.retire(3)
 
-				s.kill(s.machines[1])
-				time.Sleep(coordtest.FakeTimeout)
-				s.start(s.machines[1], s.service)
-				time.Sleep(20 * time.Second)
-
-				for _, addr := range []string{proxyAddr, s.machines[0].addr(), s.machines[1].addr(), s.machines[2].addr()} {
-					stored, err := s.engine.read(s.at(addr), ids)
-					check(s.t, err)
-					listed, err := listing("get_all_rows")(s.at(addr), ids)
-					check(s.t, err)
-					for _, id := range ids {
-						if stored[id] != 0 || listed[id] != 0 {
-							s.t.Errorf("%s has the removed row %s", addr, id)
-						}
-					}
-				}
+				s.crashAndRestart(s.machines[1])
+				s.wantRemoved(ids)
 			})
 		})
 	}
@@ -87,4 +106,31 @@ func TestARemovedNodeHasTwoCopiesWhileAHostIsAway(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A server keeps its copies of the rows that it no longer owns. Its file has these, but not the records of their removals.
+func TestRemovalsSurviveALoad(t *testing.T) {
+	for _, typ := range need.Sample([]string{"recommender"}, []string{"recommender/starter", "recommender", "anomaly"}) {
+		for _, crash := range []bool{false, true} {
+			t.Run(fmt.Sprint(typ, "/crash=", crash), func(t *testing.T) {
+				withoutServers(t, typ, func(s *schedule) {
+					s.addServers("abc")
+					s.write(60)
+					time.Sleep(2 * time.Second)
+					s.addServers("abc")
+					ids := s.removeAll("clear_row")
+					time.Sleep(3 * time.Second)
+
+					s.must(proxyAddr, "save", nightly)
+					s.must(proxyAddr, "load", nightly)
+					if crash {
+						s.crashAndRestart(s.machines[1])
+					}
+					s.retire(3)
+					time.Sleep(20 * time.Second)
+					s.wantRemoved(ids)
+				})
+			})
+		}
+	}
 }

@@ -17,6 +17,7 @@ type Set struct {
 	Dropper   Dropper
 	Emptiness Emptiness
 	Evaluated engine.Evaluated
+	Leftovers Leftovers
 	Resumer   waiting.Resumer
 	Scorer    Scorer
 
@@ -37,6 +38,7 @@ func Of(e engine.Engine) Set {
 	s.Dropper, _ = e.(Dropper)
 	s.Emptiness, _ = e.(Emptiness)
 	s.Evaluated, _ = e.(engine.Evaluated)
+	s.Leftovers, _ = e.(Leftovers)
 	s.Resumer, _ = e.(waiting.Resumer)
 	s.Scorer, _ = e.(Scorer)
 	_, s.PacksArrays = e.(arrayPacker)
@@ -71,6 +73,12 @@ type Dropper interface {
 type Emptiness interface {
 	// Empty reports whether the engine has no data. The model is locked for reading.
 	Empty() bool
+}
+
+// Leftovers is an engine whose model files can have outdated copies of removed data.
+type Leftovers interface {
+	// DropLeftovers deletes these copies after a file was loaded. It is called with the exclusive lock.
+	DropLeftovers()
 }
 
 // Scorer is an engine that can be compared with a challenger.
