@@ -103,6 +103,7 @@ type Client struct {
 	watches    notify.Group                  // by path; all are notified after an outage
 	restart    atomic.Pointer[chan struct{}] // closed and replaced when watches must start again
 	sequencing chan struct{}                 // full while a sequential node is created
+	creator    creator
 	closeOnce  sync.Once
 	closeErr   error
 }

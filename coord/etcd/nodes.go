@@ -132,6 +132,7 @@ func setAnyway(ctx context.Context, etcd *clientv3.Client, path, data string) (v
 }
 
 // Create implements coord.Coordinator. Parents need not exist.
+// An attempt that arrives after its repetition creates nothing.
 func (c *Client) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
 	switch {
 	case path == "/":
@@ -159,7 +160,7 @@ func (c *Client) createPersistent(ctx context.Context, path string, data []byte)
 				data = first.Kvs[0].Value
 			}
 		}
-		kv, err := create(ctx, etcd, path, clientv3.OpPut(key, string(data)))
+		kv, err := c.creator.create(ctx, etcd, path, clientv3.OpPut(key, string(data)), again)
 		if err != nil || kv == nil {
 			return err
 		}
@@ -179,7 +180,7 @@ func (c *Client) createEphemeral(ctx context.Context, path string, data []byte) 
 				return err
 			}
 		}
-		kv, err := create(ctx, etcd, path, clientv3.OpPut(path, string(data), clientv3.WithLease(lease)))
+		kv, err := c.creator.create(ctx, etcd, path, clientv3.OpPut(path, string(data), clientv3.WithLease(lease)), again)
 		if err != nil || kv == nil {
 			return c.leaseError(err)
 		}
@@ -188,23 +189,6 @@ func (c *Client) createEphemeral(ctx context.Context, path string, data []byte) 
 		}
 		return coord.ErrExists
 	})
-}
-
-// create writes the key of a node if the node does not exist. Otherwise it
-// returns what the key has, which is empty if the node has another one.
-func create(ctx context.Context, etcd *clientv3.Client, path string, put clientv3.Op) (*mvccpb.KeyValue, error) {
-	resp, err := etcd.Txn(ctx).
-		If(absent(path), absent(directoryKey(path))).
-		Then(put).
-		Else(clientv3.OpGet(string(put.KeyBytes()))).
-		Commit()
-	if err != nil || resp.Succeeded {
-		return nil, err
-	}
-	if kvs := resp.Responses[0].GetResponseRange().Kvs; len(kvs) > 0 {
-		return kvs[0], nil
-	}
-	return &mvccpb.KeyValue{}, nil
 }
 
 // leaseError converts etcd's error for a lost lease to coord.ErrNoSession.

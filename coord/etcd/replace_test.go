@@ -141,3 +141,37 @@ func TestLateWriteUndoesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestLateCreateBringsNothingBack(t *testing.T) {
+	m := startMember(t)
+	c, other := open(t, 0, m.client), open(t, 0, m.client)
+	ctx := t.Context()
+
+	// The second round begins with a fence in place.
+	for _, path := range []string{"/first", "/second"} {
+		put := clientv3.OpPut(path, "token")
+		kv := &unreliable{KV: m.plain().KV, late: true}
+		if _, err := c.creator.create(ctx, &clientv3.Client{KV: kv}, path, put, false); !errors.Is(err, errLost) {
+			t.Fatalf("%s: the first attempt: %v", path, err)
+		}
+		if existing, err := c.creator.create(ctx, m.plain(), path, put, true); existing != nil || err != nil {
+			t.Fatalf("%s: the second attempt: %v, %v", path, existing, err)
+		}
+		if err := c.Delete(ctx, path); err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := kv.pending.Commit(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Get(ctx, path); !errors.Is(err, coord.ErrNoNode) {
+			t.Errorf("%s is back: %v", path, err)
+		}
+
+		for _, want := range []error{nil, coord.ErrExists} {
+			if _, err := other.Create(ctx, path, []byte("new"), coord.Persistent); !errors.Is(err, want) {
+				t.Errorf("%s: a client that does not know the fence gets %v, want %v", path, err, want)
+			}
+		}
+	}
+}
