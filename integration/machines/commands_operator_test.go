@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/vmihailenco/msgpack/v5"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
@@ -253,16 +256,29 @@ func (m *operated) compare(machine *harness.Machine) (incomplete string) {
 	return incomplete
 }
 
-// share makes a MIX. A gateway asks any server, so verify can succeed while only one has an update, and a fault would then hide it.
-func (m *operated) share() {
+// awaitSharing waits until the servers have shared their updates by themselves. A gateway asks any server, so verify can
+// succeed while only one has an update, and a fault would then hide it.
+func (m *operated) awaitSharing() {
 	m.Helper()
 	all := m.list()
 	own := all[slices.IndexFunc(all, func(l listed) bool { return l.Name == m.Type })]
 
-	server := rpc.NewClient(own.Servers[0], rpc.ClientOptions{Timeout: harness.Timeout})
-	defer server.Close()
-	if _, err := server.CallArgs(m.Context(), "do_mix"); err != nil {
-		m.Fatalf("%s: do_mix: %v", m.Type, err)
+	for _, addr := range own.Servers {
+		server := rpc.NewClient(addr, rpc.ClientOptions{Timeout: harness.Timeout})
+		defer server.Close()
+		harness.Until(m.TB, func() string {
+			result, err := server.CallArgs(m.Context(), "get_status", "")
+			var statuses map[string]map[string]string
+			if err := cmp.Or(err, msgpack.Unmarshal(result, &statuses)); err != nil {
+				return fmt.Sprintf("the status of %s; got %v", addr, err)
+			}
+			for _, status := range statuses {
+				if status["linear_mixer.count"] != "0" || status["missed_last_mix"] != "" {
+					return fmt.Sprintf("the %s at %s has shared its updates", m.Type, addr)
+				}
+			}
+			return ""
+		})
 	}
 }
 

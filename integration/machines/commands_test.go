@@ -117,7 +117,7 @@ func (o *operator) play(round commandRound, fault machineFault) {
 	o.awaitRepair()
 	o.runAll(round.before)
 	for _, m := range o.models {
-		m.share()
+		m.awaitSharing()
 	}
 
 	// The first machine by name plans changes and keeps versions. etcd's leader is spared, so that no other session ends.
