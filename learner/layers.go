@@ -42,6 +42,9 @@ func (n *Node) layers(mode startMode) []layer {
 		// Only the updates that this node executes itself matter for the second copies of rows.
 		onlyIf(n.collectsRows(), n.second.watch),
 
+		// The correction of stamps is a call of its own, so it must precede the core's use of the journal.
+		onlyIf(n.stampKeeper() != nil, n.reviewBeforeListing),
+
 		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
 		forEngine(n.service, n.route),
 		forMethod("load", markRelayed),

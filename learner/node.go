@@ -70,6 +70,7 @@ type Node struct {
 	updates   atomic.Uint64  // counts the calls that have changed the model
 	learned   atomic.Uint64  // counts the examples of such calls
 	comparing waitlock.Mutex // allows one comparison with other owners at a time
+	reviewing waitlock.Mutex // held during reviewStamps
 
 	reported atomic.Pointer[report] // the engine's last report
 

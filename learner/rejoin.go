@@ -102,6 +102,12 @@ func (n *Node) tryCompare(ctx context.Context) error {
 		return err
 	}
 	defer n.comparing.Unlock()
+	n.reviewStamps(ctx)
+	return n.callAlone(ctx, n.replica.Rejoin.Compare.Return)
+}
+
+// callAlone executes a call that no client has made, and commits its changes to the journal.
+func (n *Node) callAlone(ctx context.Context, handler engine.Handler) error {
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
 	if n.durable != nil {
@@ -112,7 +118,7 @@ func (n *Node) tryCompare(ctx context.Context) error {
 		c.Record(n.durable, "", n.durable.NextCall())
 	}
 	defer c.Recorded()
-	err := n.replica.Rejoin.Compare.Return(c)
+	err := handler(c)
 	if c.Learned > 0 {
 		n.cluster.mixer.Updated(c.Learned)
 	}

@@ -133,6 +133,9 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if r.returns() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}
+	if r.stampKeeper() != nil {
+		r.stops = append(r.stops, r.watchStamps(ctx))
+	}
 	return nil
 }
 

@@ -60,6 +60,9 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 		return nil, config.Invalid("unlearner_parameter is set but unlearner is not found")
 	}
 	x := &Index{originals: sparse.New(), env: env, keys: owning.Present(env.Peers)}
+	if env.Peers != nil {
+		x.stamps = x.newKeeper()
+	}
 	if e > edition.First {
 		x.optional = points.Standardized
 	}

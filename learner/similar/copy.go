@@ -39,6 +39,13 @@ func (x *Index) copyOf(id []byte) rowCopy {
 	if exists && len(row) == 0 {
 		c.values = []value{{noFeature, 0, times.At(0)}}
 	}
+
+	// This node's values were set after its removal of the row, even if its clock has gone back in between.
+	for _, v := range c.values {
+		if v.time > 0 {
+			c.removed = min(c.removed, v.time)
+		}
+	}
 	return c
 }
 

@@ -164,6 +164,7 @@ func (h *Homes) get(c *engine.Call) error {
 func (h *Homes) put(c *engine.Call) error {
 	d := mpack.Decode(&c.Args)
 	clears := d.Uint64()
+	h.index.stamps.Replay(c)
 	for range d.Array() {
 		row := readCopy(d)
 		if d.Err() != nil {
@@ -191,6 +192,7 @@ func (h *Homes) store(c *engine.Call, clears uint64, row rowCopy) {
 		old := h.index.copyOf(row.id)
 		row = old.merge(row)
 		h.replace(old, row)
+		h.index.stamps.Note(c, row.latest(), h.index.env.Now())
 		stored.add(row)
 		c.Learned++
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/stamps"
 	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
@@ -88,7 +89,8 @@ type Index struct {
 	originals    *sparse.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         owning.Keys // that this node owns; during a replay, those that it owned when the change was made
+	keys         owning.Keys    // that this node owns; during a replay, those that it owned when the change was made
+	stamps       *stamps.Keeper // nil unless the node is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
@@ -168,7 +170,9 @@ func (x *Index) HasOriginal(id []byte) bool {
 // Begin is called before a client's call changes rows. In a cluster, they get its time.
 func (x *Index) Begin(c *engine.Call) {
 	if x.env.Peers != nil {
-		x.now = uint64(c.Time(x.env.Now).UnixNano())
+		now := c.Time(x.env.Now)
+		x.now = uint64(now.UnixNano())
+		x.stamps.Note(c, x.now, now)
 		x.originals.SetTime(x.now)
 	}
 }

@@ -56,6 +56,30 @@ func (s *Store) SetTimes(id []byte, of func(feature string) uint64) {
 	s.set[string(id)] = list
 }
 
+// AllTimes yields the times of all values and removals, in any order.
+func (s *Store) AllTimes(yield func(uint64) bool) {
+	for _, list := range s.set {
+		for _, at := range list {
+			if !yield(at) {
+				return
+			}
+		}
+	}
+	maps.Values(s.removed)(yield)
+}
+
+// ChangeTimes replaces the time of each value and removal by the result of change.
+func (s *Store) ChangeTimes(change func(uint64) uint64) {
+	for _, list := range s.set {
+		for i, at := range list {
+			list[i] = change(at)
+		}
+	}
+	for id, at := range s.removed {
+		s.removed[id] = change(at)
+	}
+}
+
 // RemovedIDs yields the ids of rows that are marked as removed, in any order.
 func (s *Store) RemovedIDs(yield func(id string) bool) { maps.Keys(s.removed)(yield) }
 

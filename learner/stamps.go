@@ -1,0 +1,125 @@
+package learner
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/stamps"
+	"github.com/jubatus/jubatus-go/learner/internal/node/clocks"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file decides when an engine's stamps from the future are corrected; see package stamps.
+
+const (
+	// reviewPeriod is how soon a running node notices that a clock was corrected.
+	reviewPeriod = 2 * time.Second
+	// reviewLimit is how long a review waits for the clocks of other nodes. Calls may be waiting for it.
+	reviewLimit = time.Second
+)
+
+// stampKeeper returns the keeper of the engine's stamps, or nil if there are none.
+func (n *Node) stampKeeper() *stamps.Keeper {
+	if holder, ok := n.replica.Rejoin.Compare.(stamps.Holder); ok && n.cluster != nil {
+		return holder.Stamps()
+	}
+	return nil
+}
+
+// watchStamps reviews the stamps periodically, because they can no longer be recognized once their time has come.
+func (n *Node) watchStamps(ctx context.Context) (stop func()) {
+	return wait.Go(ctx, func(ctx context.Context) {
+		for ctx.Err() == nil {
+			n.reviewStamps(ctx)
+			wait.Sleep(ctx, reviewPeriod)
+		}
+	})
+}
+
+// reviewBeforeListing is the layer for the methods with which other nodes copy this node's stamps. They would take a stamp
+// from the future for that of a change which has just been made.
+func (n *Node) reviewBeforeListing(m *service.Method, next rpc.Handler) rpc.Handler {
+	copies := func(*rpc.Request) bool { return true }
+	switch m.Name {
+	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
+	case "get_records_here":
+		copies = readsWholeLog
+	default:
+		return next
+	}
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		if copies(req) {
+			n.reviewStamps(ctx)
+		}
+		return next(ctx, req, out)
+	}
+}
+
+// readsWholeLog reports whether a call of get_records_here has no cursor. Other calls are part of every read of a graph.
+func readsWholeLog(req *rpc.Request) bool {
+	args := arguments(req)
+	log, err := args.Uint64()
+	return err == nil && log == 0
+}
+
+// reviewStamps corrects stamps from the future if other nodes confirm this node's clock.
+func (n *Node) reviewStamps(ctx context.Context) {
+	keeper := n.stampKeeper()
+	if keeper == nil || !keeper.MayBeAhead() {
+		return
+	}
+	rpc.GiveWay(ctx)
+	if n.reviewing.LockContext(ctx) != nil {
+		return
+	}
+	defer n.reviewing.Unlock()
+
+	n.model.RLock()
+	ahead := keeper.Ahead()
+	n.model.RUnlock()
+	if !ahead || !n.clockIsConfirmed(ctx) {
+		return
+	}
+
+	err := n.callAlone(ctx, func(c *engine.Call) error {
+		if by := keeper.Correct(c); by > 0 {
+			n.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
+		}
+		return nil
+	})
+	if err != nil {
+		n.log.Debug("cannot record the correction of times: " + err.Error())
+	}
+}
+
+// clockIsConfirmed reports whether other nodes confirm that this node's clock is not behind.
+func (n *Node) clockIsConfirmed(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, reviewLimit)
+	defer cancel()
+	c := n.cluster
+	nodes, err := coord.FetchNodes(ctx, c.coordinator, coord.NodesPath(c.Type, c.Name))
+	if err != nil {
+		return false
+	}
+
+	var others []string
+	for _, node := range nodes {
+		if node != c.self {
+			others = append(others, node.Addr())
+		}
+	}
+	return c.clocks().Confirmed(ctx, others, c.Name)
+}
+
+// clocks returns the reader of other nodes' clocks. It avoids the connection of the engine's calls: on that, two nodes that
+// compare with each other would each wait for their own call.
+func (c *cluster) clocks() clocks.Reader {
+	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
+		return c.pool.Call(ctx, addr, probeConnection, method, params)
+	}}
+}
