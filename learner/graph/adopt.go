@@ -104,6 +104,7 @@ func (g *Graph) adoptNode(c *engine.Call, q request) {
 	g.removed.renew(&n)
 	c.Instead("put_nodes_here", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), n.append(nil)), noNumbers, noNumbers)
 	g.mergeNode(n)
+	g.noteCopies(c, n)
 	g.log.Debug("took over a node", "node", q.id, "from", from.Addr)
 }
 

@@ -85,7 +85,11 @@ func (g *Graph) changeOrAdopt(c *engine.Call, q request, do func(q request) erro
 	}
 	c.Lock()
 	q.at = g.time(c)
-	return do(q)
+	err := do(q)
+	if err == nil && q.at > 0 && !c.Repeated() {
+		g.noteRaised(c, q.id)
+	}
+	return err
 }
 
 // time returns the time of a change that c is about to make, as in removals, or 0
@@ -94,7 +98,10 @@ func (g *Graph) time(c *engine.Call) uint64 {
 	if g.peers == nil {
 		return 0
 	}
-	return uint64(c.Time(g.now).UnixNano())
+	now := c.Time(g.now)
+	at := uint64(now.UnixNano())
+	g.stamps.Note(c, at, now)
+	return at
 }
 
 // exists reports whether there is a node. The model is locked before the call

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/stamps"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -29,10 +30,13 @@ type member struct {
 	loaded uint64 // larger than the ids in loaded models, which the cluster may not have generated
 	peers  *peerClient
 	mirror mirror
+	stamps *stamps.Keeper
 }
 
 func newMember(env engine.Env) *member {
-	return &member{env: env, own: newLedger(), peers: &peerClient{Peers: env.Peers, now: env.Now}}
+	m := &member{env: env, own: newLedger(), peers: &peerClient{Peers: env.Peers, now: env.Now}}
+	m.stamps = m.newKeeper()
+	return m
 }
 
 // ReadsAllServers declares that the server decides about a removal from the whole graph.
@@ -68,6 +72,7 @@ func (m *member) putRecords(c *engine.Call) error {
 	if err := d.Err(); err != nil {
 		return err
 	}
+	m.stamps.Replay(c)
 	m.put(c, merged, released)
 	return nil
 }
@@ -98,8 +103,10 @@ func (m *member) put(c *engine.Call, merged, released []record) {
 	c.Lock()
 	defer c.Unlock()
 	c.Instead(putRecords, arguments...)
+	now := m.env.Now()
 	for i := range merged {
 		m.own.merge(&merged[i])
+		m.stamps.Note(c, max(merged[i].changed, merged[i].linked), now)
 	}
 	for _, r := range released {
 		m.own.release(r)
@@ -108,11 +115,12 @@ func (m *member) put(c *engine.Call, merged, released []record) {
 
 // stamp gives new records their times.
 func (m *member) stamp(c *engine.Call, list ...record) []record {
-	now := uint64(m.env.Now().UnixNano())
+	now := m.env.Now()
 	c.RLock()
 	defer c.Unlock()
 	for i, r := range list {
-		list[i] = r.after(m.own.stored(r.key()), now)
+		list[i] = r.after(m.own.stored(r.key()), uint64(now.UnixNano()))
+		m.stamps.Raised(max(list[i].changed, list[i].linked), now)
 	}
 	return list
 }
@@ -292,6 +300,7 @@ func (m *member) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err
 	return func() {
 		if replacement != nil {
 			m.own = replacement
+			m.stamps.Loaded()
 		}
 		for i := 0; m.env.Combine && i < len(list); i++ {
 			if m.env.Owns([]byte(list[i].name), replicas) {

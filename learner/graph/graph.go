@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/stamps"
 )
 
 // Graph is the engine of the graph service in edition 1.
@@ -38,6 +39,7 @@ type Graph struct {
 	index
 	nextID  uint64 // of nodes and edges, unless in a cluster
 	removed removals
+	stamps  *stamps.Keeper // nil if standalone
 
 	// Changes by clients before and after the last diff. These fields and the
 	// view are used only by MIX and with the model locked for writing.
@@ -84,6 +86,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	if g.log == nil {
 		g.log = slog.New(slog.DiscardHandler)
+	}
+	if g.peers != nil {
+		g.stamps = g.newKeeper()
 	}
 	g.mixables = []engine.Mixable{newShared(g)}
 	return g, nil

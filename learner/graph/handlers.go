@@ -37,7 +37,7 @@ func (g *Graph) Handlers() map[string]engine.Handler {
 		"list_nodes_here":    engine.Append1(g.listNodes),
 		"list_removed_here":  engine.Append1(g.listRemoved),
 		"get_nodes_here":     g.getNodes,
-		"put_nodes_here":     engine.Do(readParcel, g.putNodes),
+		"put_nodes_here":     g.handlePutNodes,
 		getRecords:           notComparable,
 		putRecords:           notComparable,
 	}
@@ -238,6 +238,7 @@ func (g *Graph) handleClear(c *engine.Call) error {
 		below, at := g.next, uint64(g.now().UnixNano())
 		c.Instead("put_nodes_here", noNumbers, appendNumbers(nil, below, at), noNumbers)
 		g.removeAll(below, at)
+		g.stamps.Note(c, at, g.now())
 		c.Unlock()
 	}
 	c.Lock()

@@ -48,8 +48,23 @@ func readParcel(r *mpack.Reader) (p parcel, err error) {
 	return p, d.Err()
 }
 
+// handlePutNodes handles the method put_nodes_here.
+func (g *Graph) handlePutNodes(c *engine.Call) error {
+	p, err := readParcel(&c.Args)
+	if err != nil {
+		return err
+	}
+	g.stamps.Replay(c)
+
+	c.Acquire()
+	g.putNodes(c, p)
+	c.Out = mpack.AppendBool(c.Out, true)
+	return nil
+}
+
 // putNodes merges copies of nodes and removals into the model.
-func (g *Graph) putNodes(p parcel) (bool, error) {
+func (g *Graph) putNodes(c *engine.Call, p parcel) {
+	g.noteParcel(c, p)
 	if len(p.removed) > 0 {
 		g.removeAll(p.removed[0], p.removed[1])
 		pairs := p.removed[2:]
@@ -68,7 +83,6 @@ func (g *Graph) putNodes(p parcel) (bool, error) {
 			g.dropNode(id)
 		}
 	}
-	return true, nil
 }
 
 // appendNumbers appends a list of numbers.

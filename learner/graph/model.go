@@ -160,6 +160,7 @@ func (g *Graph) hasEpochs() bool { return owning.Recorded(g.peers) != nil }
 // everything that is older.
 func (s *store) renew(g *Graph) {
 	at := uint64(g.now().UnixNano())
+	g.stamps.Loaded()
 	if !g.hasEpochs() {
 		g.removed.addAll(g.next, at)
 	}

@@ -229,8 +229,8 @@ func (x *comparison) put(nodes, removed, stored []byte) error {
 	x.call.Lock()
 	defer x.call.Unlock()
 	x.call.Instead("put_nodes_here", nodes, removed, stored)
-	_, err = x.putNodes(p)
-	return err
+	x.putNodes(x.call, p)
+	return nil
 }
 
 // list calls a method that returns some numbers, followed by pairs.
