@@ -17,6 +17,7 @@ func (n *Node) addLateLabels() {
 	if c := n.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
 			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: n.ready,
+			ClockOffset: c.clocks().Offset,
 			Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 				return c.pool.Call(ctx, addr, 0, method, params)
 			},

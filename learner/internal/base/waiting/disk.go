@@ -75,7 +75,7 @@ func (d *disk) open(dir string, log *slog.Logger) error {
 }
 
 func (d *disk) newSegment(start int64) *segment {
-	s := &segment{start: start}
+	s := &segment{start: start, earliest: never, latest: always}
 	if d.indexed {
 		s.offsets = map[uint64]uint32{}
 	}

@@ -42,6 +42,7 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 	s.moving.Lock()
 	defer s.moving.Unlock()
 	s.mu.Lock()
+	s.now() // the batch must have times by the present wall clock
 	keys, batch := c.next()
 	s.mu.Unlock()
 	if len(keys) == 0 {
@@ -82,25 +83,42 @@ func appendEntry(b []byte, key Key, e Entry) []byte {
 	return mpack.AppendRaw(mpack.AppendRaw(b, e.Data), e.Answer)
 }
 
+// readEntry reads what appendEntry wrote.
+func readEntry(r *mpack.Reader) (key Key, e Entry, err error) {
+	var secret uint64
+	d := mpack.Decode(r)
+	d.Tuple(&secret, &e.At, &e.Settled, &e.Data, &e.Answer)
+	return recordKey(0, secret), e, d.Err()
+}
+
+// ForClock returns a batch of HandOver for a store whose clock is ahead by offset, so that the entries keep their ages.
+func ForClock(batch []byte, offset time.Duration) []byte {
+	var shifted []byte
+	for r := mpack.NewReader(batch); r.Len() > 0; {
+		key, e, _ := readEntry(&r) // HandOver has just written it
+		e.At += int64(offset)
+		shifted = appendEntry(shifted, key, e)
+	}
+	return shifted
+}
+
 // Inherit adds a batch of another store's HandOver. A batch that arrives twice counts once.
 func (s *Store) Inherit(batch []byte) error {
 	defer wait.Wake(s.added)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := mpack.NewReader(batch)
-	for r.Len() > 0 {
-		var secret uint64
-		var e Entry
-		d := mpack.Decode(&r)
-		d.Tuple(&secret, &e.At, &e.Settled, &e.Data, &e.Answer)
-		if err := d.Err(); err != nil {
+	now := s.now().UnixNano()
+	for r := mpack.NewReader(batch); r.Len() > 0; {
+		key, e, err := readEntry(&r)
+		if err != nil {
 			return err
 		}
-		to := &s.inherited
+		to, latest := &s.inherited, now
 		if !s.keeps && isLabel(e) { // the choice of a bandit may lack a datum, too
-			to = &s.late.labels
+			to, latest = &s.late.labels, now+int64(discardGrace)
 		}
-		to.adopt(recordKey(0, secret), e, s.now().UnixNano(), s.timeout)
+		e.At = min(e.At, latest) // an entry from the future would hold up all later ones
+		to.adopt(key, e, now, s.timeout)
 	}
 	s.drop(s.oldest())
 	return nil
@@ -131,7 +149,7 @@ func (s *Store) Claim(abandoned []string) (err error) {
 }
 
 func (s *Store) inheritDirectory(dir string, log *slog.Logger) error {
-	other := New("", time.Now, s.timeout, true)
+	other := New("", s.clock, s.timeout, true)
 	err := other.disk.open(dir, log)
 	if err == nil {
 		err = other.HandOver(s.Inherit)

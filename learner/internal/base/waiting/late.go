@@ -69,13 +69,14 @@ func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := KeyOf(id)
-	e, found := s.find(id, s.oldest(), fresh)
+	now := s.now().UnixNano()
+	e, found := s.find(id, now-int64(s.timeout), fresh)
 	if _, marked := s.late.labels.advance(key, never, fresh); marked || !found || key.secret() == KeyOf(s.late.learning).secret() {
 		return nil, ErrUnknown
 	}
 	out, err := s.late.Judge(out, label, e.Answer)
 	if err == nil {
-		s.late.labels.adopt(key, labelEntry(key, e, label), s.now().UnixNano(), s.timeout)
+		s.late.labels.adopt(key, labelEntry(key, e, label), now, s.timeout)
 	}
 	return out, err
 }
@@ -164,8 +165,9 @@ func (s *Store) dueKey() (key Key, found bool) {
 func (s *Store) Finish(l Lesson) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	oldest := s.oldest()
 	e, found := s.finish(l.ID)
-	if overdue := e.At <= s.oldest(); found && (!l.Marked || !overdue && s.HasDefault()) {
+	if overdue := e.At <= oldest; found && (!l.Marked || !overdue && s.HasDefault()) {
 		s.lost.add(1, overdue)
 	}
 	s.late.learning = ""

@@ -71,6 +71,11 @@ type segment struct {
 	first, last int64 // the times of its oldest and its newest record
 	waiting     int   // records that are not taken
 
+	// These turn the time in a record into that of its entry; see timeOf.
+	earliest, latest int64
+	shift            int64
+	final            int64 // the time in the last record that load has read
+
 	// offsets has the records by their secrets, if the keys are from another log. Otherwise it is nil.
 	offsets map[uint64]uint32
 }
@@ -111,6 +116,7 @@ func (s *segment) load() error {
 		}
 		skip = h.size()
 		s.last = max(s.last, h.at)
+		s.final = h.at
 		s.index(h.secret)
 		if h.state != taken {
 			s.waiting++
@@ -131,7 +137,9 @@ func (s *segment) head(position int64) (h head, valid bool) {
 	if _, err := s.file.ReadAt(b[:], position-s.start); err != nil {
 		return h, false
 	}
-	return readHead(b[:], s.end-position)
+	h, valid = readHead(b[:], s.end-position)
+	h.at = s.timeOf(h.at)
+	return h, valid
 }
 
 // entry reads the record with a head.

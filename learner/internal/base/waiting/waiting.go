@@ -60,14 +60,14 @@ type Resumer interface {
 // Entry is a datum and its answer, as they are encoded.
 type Entry struct {
 	Data, Answer []byte
-	At           int64 // when the answer was given, in nanoseconds since 1970
+	At           int64 // when the answer was given, in nanoseconds since 1970 by the present wall clock
 	Settled      bool  // whether Settle was called
 	Inherited    bool  // whether another store has issued its id
 }
 
 // Store keeps entries in memory or, after Open, on disk. It may be used concurrently.
 type Store struct {
-	now     func() time.Time
+	clock   func() time.Time
 	timeout time.Duration
 	keeps   bool // whether expired entries stay until Expired returns them
 
@@ -76,6 +76,7 @@ type Store struct {
 	moving sync.RWMutex // held while entries are on their way to another store, so that none is taken twice
 
 	mu        sync.Mutex
+	aligned   time.Time // when the times of the entries last agreed with the wall clock, or zero; see now
 	server    issuer.Server
 	shelf     // of the entries whose ids the store has issued
 	inherited shelf
@@ -105,7 +106,7 @@ func (l *losses) add(n int, overdue bool) {
 // New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
 // store drops nothing by itself: the caller must call Expired after each Add.
 func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
-	s := &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
+	s := &Store{server: issuer.Server{Address: server}, clock: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
@@ -151,11 +152,17 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 	defer wait.Wake(s.added)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	now := s.now().UnixNano()
 	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log),
 		s.late.labels.disk.open(dir+labelsSuffix, log))
 	if err != nil {
 		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.close()))
 	}
+
+	s.disk.limitTimes(now)
+	s.inherited.disk.limitTimes(now)
+	s.copies.disk.limitTimes(now)
+	s.late.labels.disk.retainLabels(now-int64(s.timeout), now)
 	s.finish(s.late.replayed)
 	return nil
 }
@@ -218,6 +225,7 @@ func (s *Store) Take(id string) (Entry, error) {
 func (s *Store) Peek(id string) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.now() // for Entry.At
 	return s.find(id, never, fresh)
 }
 

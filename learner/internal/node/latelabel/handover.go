@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -93,9 +95,10 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 	rand.Shuffle(len(heirs), func(i, j int) { heirs[i], heirs[j] = heirs[j], heirs[i] })
 
 	return s.store.HandOver(func(batch []byte) error {
-		params := mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), cluster), batch)
 		refusal := errNoHeir
 		for ; len(heirs) > 0; heirs = heirs[1:] {
+			params := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), cluster)
+			params = mpack.AppendRaw(params, waiting.ForClock(batch, s.clockOffset(ctx, heirs[0].Addr(), cluster)))
 			_, err := s.server.Cluster.Call(ctx, heirs[0].Addr(), MethodInherit, params)
 			if err == nil {
 				return nil
@@ -109,4 +112,17 @@ func (s *Service) handOver(ctx context.Context, cluster string) error {
 		}
 		return refusal
 	})
+}
+
+// clockOffset returns how far the clock of the server at addr is ahead. It is 0 if that server does not say so in time.
+func (s *Service) clockOffset(ctx context.Context, addr, cluster string) time.Duration {
+	const limit = 2 * time.Second // labels wait while a batch is on its way
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	offset, err := s.server.Cluster.ClockOffset(ctx, addr, cluster)
+	if err != nil {
+		s.server.Log.Debug("cannot read the clock of " + addr + ": " + err.Error())
+	}
+	return offset
 }

@@ -156,6 +156,7 @@ func (n *node) join() *coordtest.FakeClient {
 	store := manifest.Store{Coordinator: client, Type: "classifier", Name: "m"}
 	self := member.New(member.Options{Store: store, Identity: identity("self"), Epochs: true, Log: discard})
 	n.server.Cluster = &Cluster{Member: self, Timeout: time.Second, Ready: func() error { return nil }}
+	n.server.Cluster.ClockOffset = func(context.Context, string, string) (time.Duration, error) { return 0, nil }
 	return client
 }
 

@@ -43,6 +43,8 @@ type Cluster struct {
 	Ready func() error
 	// Call calls a method of another server.
 	Call func(ctx context.Context, addr, method string, params []byte) ([]byte, error)
+	// ClockOffset returns how far the clock of the server at addr, which is in the named cluster, is ahead.
+	ClockOffset func(ctx context.Context, addr, cluster string) (time.Duration, error)
 }
 
 // Service looks after the waiting predictions of one server.
