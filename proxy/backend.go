@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -56,8 +57,8 @@ type backend struct {
 	flight  flight
 	resumed atomic.Int64 // when it last became healthy, by the proxy's clock
 
-	readOnlyUntil atomic.Int64 // see readOnly; Unix time in ns, or 0
-	vouchedUntil  atomic.Int64 // see probeInactive; Unix time in ns, or 0
+	readOnlyUntil atomic.Int64 // see readOnly; as in package monotonic, or 0
+	vouchedUntil  atomic.Int64 // see probeInactive; as in package monotonic, or 0
 
 	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them
@@ -66,7 +67,7 @@ type backend struct {
 	crowded   atomic.Bool // it has reported that it is near its limit of waiting predictions
 
 	condition atomic.Uint32
-	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
+	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; as in package monotonic
 	mu        sync.Mutex
 	probing   bool
 	quiet     bool      // it is probed because it has answered no call for a while
@@ -83,7 +84,7 @@ func (b *backend) state() condition {
 
 	c := condition(b.condition.Load())
 	if c != healthy {
-		b.wanted.Store(time.Now().UnixNano())
+		b.wanted.Store(monotonic.Now())
 	}
 	return c
 }
@@ -100,7 +101,7 @@ func (b *backend) readOnly() bool {
 	if until == 0 {
 		return false
 	}
-	if time.Now().UnixNano() < until {
+	if monotonic.Now() < until {
 		return true
 	}
 	b.readOnlyUntil.CompareAndSwap(until, 0) // so that later calls need not read the clock
@@ -203,7 +204,7 @@ func (s *backends) failed(b *backend, err error) {
 		b.timeouts++
 		b.holdUntil = time.Now().Add(timeoutPause(b.timeouts))
 	}
-	b.wanted.Store(time.Now().UnixNano())
+	b.wanted.Store(monotonic.Now())
 	s.worsen(b, now)
 	s.startProbes(b)
 }
@@ -243,7 +244,7 @@ func (s *backends) examine(b *backend, now time.Duration) {
 	if c := afterSilence(old, probe, limit); c != old {
 		s.worsen(b, c)
 	}
-	b.wanted.Store(time.Now().UnixNano())
+	b.wanted.Store(monotonic.Now())
 	b.quiet = true
 	s.startProbes(b)
 }
@@ -252,7 +253,7 @@ func (s *backends) examine(b *backend, now time.Duration) {
 func (s *backends) doubt(b *backend) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.wanted.Store(time.Now().UnixNano())
+	b.wanted.Store(monotonic.Now())
 	b.quiet = true
 	s.startProbes(b)
 }
@@ -266,7 +267,7 @@ func (s *backends) ended(c *call, a *attempt, err error) {
 		return
 	}
 	if err != nil && notLearning(err) {
-		b.readOnlyUntil.Store(time.Now().Add(readOnlyPause).UnixNano())
+		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyPause)))
 	}
 	if err == nil && condition(b.condition.Load()) != healthy {
 		s.recovered(b, true)
@@ -327,7 +328,7 @@ func (s *backends) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := condition(b.condition.Load())
-	if c != healthy && time.Since(time.Unix(0, b.wanted.Load())) > probeLimit {
+	if c != healthy && time.Duration(monotonic.Now()-b.wanted.Load()) > probeLimit {
 		b.condition.Store(uint32(healthy))
 		b.quiet, c = false, healthy
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
@@ -26,7 +27,7 @@ type mirror struct {
 	window chan struct{} // has an element for each copy in flight
 
 	pending, bytes atomic.Int64 // of the copies that are queued or in flight
-	unanswered     atomic.Int64 // since when no copy has succeeded, in nanoseconds since 1970; 0 if none has been queued since
+	unanswered     atomic.Int64 // since when no copy has succeeded, as in package monotonic; 0 if none has been queued since
 }
 
 const (
@@ -78,7 +79,7 @@ const stallLimit = time.Second
 // stalled reports whether a copy that is queued now would probably not succeed.
 func (m *mirror) stalled(now time.Time) bool {
 	since := m.unanswered.Load()
-	return m.behind() || since != 0 && m.pending.Load() > 0 && now.UnixNano()-since > int64(stallLimit)
+	return m.behind() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(stallLimit)
 }
 
 // add queues a copy.
@@ -89,7 +90,7 @@ func (m *mirror) add(c *duplicate) {
 	now := time.Now()
 	c.to = m
 	c.deadline = now.Add(m.contest.p.opt.InterconnectTimeout)
-	m.unanswered.CompareAndSwap(0, now.UnixNano())
+	m.unanswered.CompareAndSwap(0, monotonic.Nanos(now))
 	m.pending.Add(1)
 	size := c.size()
 	if before := m.bytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -211,7 +212,7 @@ func TestSecondIsBounded(t *testing.T) {
 	if err := l.Commit(); err != nil {
 		t.Fatal(err)
 	}
-	l.unsynced.Store(time.Now().Add(-2 * mostUnsynced).UnixNano())
+	l.unsynced.Store(monotonic.Nanos(time.Now().Add(-2 * mostUnsynced)))
 	l.Append([]byte("second"))
 	committed := make(chan error)
 	go func() { committed <- l.Commit() }()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -48,7 +49,7 @@ type Log struct {
 
 	appended  atomic.Uint64         // next, for reading without mu
 	committed atomic.Uint64         // records before this number are safe
-	unsynced  atomic.Int64          // when the first record that is not synced was written, or 0
+	unsynced  atomic.Int64          // when the first record that is not synced was written, as in package monotonic, or 0
 	failure   atomic.Pointer[error] // why records cannot be written
 
 	syncing sync.Mutex // held while the file is synced; taken before writing
@@ -130,7 +131,7 @@ func (l *Log) Commit() error {
 	if err := l.commit(l.appended.Load()); err != nil {
 		return err
 	}
-	if at := l.unsynced.Load(); l.sync == Second && at > 0 && time.Now().UnixNano()-at > int64(mostUnsynced) {
+	if at := l.unsynced.Load(); l.sync == Second && at > 0 && monotonic.Now()-at > int64(mostUnsynced) {
 		return l.Flush()
 	}
 	return nil
@@ -226,7 +227,7 @@ func (l *Log) tryWrite() error {
 	l.size += int64(len(l.pending))
 	l.written.Add(int64(len(l.pending)))
 	l.dirty = true
-	l.unsynced.CompareAndSwap(0, time.Now().UnixNano())
+	l.unsynced.CompareAndSwap(0, monotonic.Now())
 	if l.pending = l.pending[:0]; cap(l.pending) > keptBuffer {
 		l.pending = nil
 	}
@@ -256,7 +257,7 @@ func (l *Log) Flush() error {
 	defer l.syncing.Unlock()
 	l.writing.Lock()
 	err := l.write(l.sync == Always) // which counts records as safe only after the sync
-	f, h, dirty, began := l.file, l.header(), l.dirty, time.Now().UnixNano()
+	f, h, dirty, began := l.file, l.header(), l.dirty, monotonic.Now()
 	l.dirty = l.dirty && err != nil
 	l.writing.Unlock()
 	if err != nil || !dirty {
