@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/clocktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner"
@@ -48,11 +49,13 @@ type world struct {
 	checkpointPeriod time.Duration // of the servers that start
 
 	machines []*machine
-	config   int      // the index in engine.configs
-	folders  int      // that were made
-	issued   sync.Map // the ids that servers have given to what updates have created
+	clocks   map[string]*clocktest.Clock // by host; one that is missing has the time of the test
+	config   int                         // the index in engine.configs
+	folders  int                         // that were made
+	issued   sync.Map                    // the ids that servers have given to what updates have created
 
 	background sync.WaitGroup // everything that ends by itself
+	started    func(*machine) // is called after each start of a server; may be nil
 	killProxy  func()         // ends the proxy that was started last
 }
 
@@ -76,6 +79,7 @@ type server struct {
 	unlisten func()
 	ended    chan struct{}
 	log      history
+	ran      interval  // it ends when the server is killed or has stopped
 	cut      *interval // since it cannot reach the coordination service; nil if it can
 }
 
@@ -200,6 +204,9 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		Machine:  m.host,
 		Log:      w.logger(fmt.Sprint(m.port), &w.log, &s.log),
 	}
+	if clock := w.clocks[m.host]; clock != nil {
+		o.Now = clock.Now
+	}
 	for _, c := range change {
 		c(&o)
 	}
@@ -209,6 +216,10 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	ctx, stop := context.WithCancelCause(context.Background())
 	m.server, s.stop = s, stop
 	started := time.Now()
+	s.ran.begin = started
+	if w.started != nil {
+		w.started(m)
+	}
 	w.oracle.endWithdrawal(m.addr())
 	w.background.Go(func() {
 		defer close(s.ended)
@@ -216,6 +227,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		if err := n.Run(ctx); err != nil {
 			o.Log.Info("the process has failed: " + err.Error())
 		}
+		w.noteEnd(s)
 		if s.log.has(released) {
 			w.oracle.retire(m.addr(), started)
 		}
@@ -223,6 +235,15 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		w.expireLater(s.session)
 	})
 	return s
+}
+
+// noteEnd records the end of a server, unless that has been done.
+func (w *world) noteEnd(s *server) {
+	w.oracle.locked(func() {
+		if s.ran.end.IsZero() {
+			s.ran.end = time.Now()
+		}
+	})
 }
 
 // expireLater ends the session of a process that has ended without closing it.
@@ -242,6 +263,7 @@ func (w *world) kill(m *machine) {
 	m.folder, m.server = w.copyFolder(m.folder), nil
 	s.disconnect() // before anything wakes it up
 	s.log.mute()
+	w.noteEnd(s)
 	w.freeDisk(m)
 	w.expireLater(s.session)
 	s.unlisten()
