@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"time"
@@ -45,6 +46,7 @@ type identity struct {
 	idle      time.Duration // see Options.IdleTimeout
 	token     token.Token   // zero: none; guarded by s.mu
 	named     string        // in its certificate; guarded by s.mu
+	expires   time.Time     // of a client's certificate, or zero; guarded by s.mu
 }
 
 // Certs returns the certificates of the server, which also apply to calls of other
@@ -122,7 +124,9 @@ func (c *conn) encrypt() (more bool, err error) {
 	caller := a.Certs.Caller(t.State())
 	c.nc.SetWriteDeadline(time.Time{})
 	c.s.mu.Lock()
-	c.nc, c.named = t, caller.Name
+	c.nc = t
+	c.named = caller.Name
+	c.expires = clientExpiry(caller, t.State())
 	c.s.mu.Unlock()
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
 	c.memory.Add(-above(len(c.in.buf)))
@@ -130,6 +134,15 @@ func (c *conn) encrypt() (more bool, err error) {
 	c.encrypted = true
 	c.change(caller)
 	return c.read()
+}
+
+// clientExpiry returns when the certificate of a client expires, or zero. A machine renews its certificate, but keeps its
+// connections, and closing these would fail the calls that it is making.
+func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
+	if caller.Role == cert.Node || len(state.PeerCertificates) == 0 {
+		return time.Time{}
+	}
+	return state.PeerCertificates[0].NotAfter
 }
 
 // change changes the role of an open connection.
@@ -279,8 +292,8 @@ func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert
 	return caller, t, true
 }
 
-// closeInvalid closes the connections of callers whose certificate was revoked or whose
-// token is no longer valid, until the server stops. It rests while there are no connections.
+// closeInvalid closes the connections of callers whose certificate or token is no longer
+// valid, until the server stops. It rests while there are no connections.
 func (s *Server) closeInvalid() {
 	certs := s.opt.Access.Certs
 	for {
@@ -300,12 +313,20 @@ func (s *Server) closeInvalid() {
 			wait.Wake(s.connected) // for the next pass
 		}
 		for c := range s.conns {
-			if c.named != "" && certs.Revoked(c.named) || c.token != (token.Token{}) && !certs.Valid(c.token) {
+			if c.lostAccess(certs) {
 				c.nc.Close()
 			}
 		}
 		s.mu.Unlock()
 	}
+}
+
+// lostAccess reports whether the certificate or token of a connection is no longer valid. s.mu is locked.
+func (c *conn) lostAccess(certs *cert.Folder) bool {
+	revoked := c.named != "" && certs.Revoked(c.named)
+	expired := !c.expires.IsZero() && time.Now().After(c.expires)
+	tokenEnded := c.token != (token.Token{}) && !certs.Valid(c.token)
+	return revoked || expired || tokenEnded
 }
 
 // Caller returns who makes an HTTP request with a context and a token, which may be

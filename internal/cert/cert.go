@@ -224,8 +224,14 @@ func (f *Folder) Revoked(name string) bool { return slices.Contains(f.current().
 
 // Token returns the token that a caller has presented, if it is valid.
 func (f *Folder) Token(secret string) (token.Token, bool) {
-	return token.Find(f.current().tokens, secret, time.Now())
+	if t, ok := token.Find(f.current().tokens, secret, time.Now()); ok {
+		return t, true
+	}
+	return token.Find(f.latest().tokens, secret, time.Now()) // it may have been added within checkPeriod
 }
+
+// TokensDigest identifies the tokens that are in the folder now; see token.Digest.
+func (f *Folder) TokensDigest() string { return token.Digest(f.latest().tokens) }
 
 // Valid reports whether a token that Token has returned is still valid.
 func (f *Folder) Valid(t token.Token) bool {
@@ -239,6 +245,14 @@ func (f *Folder) current() *state {
 	if time.Since(f.checked) >= checkPeriod {
 		f.check()
 	}
+	return f.state
+}
+
+// latest is like current, but looks for changes at once.
+func (f *Folder) latest() *state {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.check()
 	return f.state
 }
 

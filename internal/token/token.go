@@ -179,3 +179,18 @@ func Find(all []Token, secret string, now time.Time) (Token, bool) {
 	}
 	return all[found], true
 }
+
+// DigestKey is the key in a proxy's status for the Digest of its tokens.
+const DigestKey = "tokens_digest"
+
+// Digest identifies a set of tokens, whatever their order is. It reveals nothing about them.
+func Digest(all []Token) string {
+	var hashes []string
+	for _, t := range all {
+		hashes = append(hashes, string(t.hash[:]))
+	}
+	slices.Sort(hashes)
+
+	sum := sha256.Sum256([]byte(strings.Join(hashes, "")))
+	return hex.EncodeToString(sum[:8])
+}

@@ -142,6 +142,10 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 	if err != nil {
 		return nil, err
 	}
+	if s.tokenEnded(r) { // an upload can take minutes
+		return nil, unauthorized(w, rpc.ErrToken)
+	}
+
 	result, err := s.execute(r, t.Name, params, b)
 	if err != nil {
 		return nil, err

@@ -46,8 +46,11 @@ func explainCluster(err error) *callError {
 }
 
 // sendEvents sends each view as an event, until the client disconnects, is too slow,
-// or the server stops.
+// or the request's lifetime ends.
 func (s *site) sendEvents(w http.ResponseWriter, r *http.Request, views <-chan []byte) {
+	lifetime, release := s.lifetime(r)
+	defer release()
+
 	h := w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
@@ -58,7 +61,7 @@ func (s *site) sendEvents(w http.ResponseWriter, r *http.Request, views <-chan [
 		select {
 		case <-r.Context().Done():
 			return
-		case <-s.closing.Done():
+		case <-lifetime.Done():
 			return
 		case view, ok := <-views:
 			if !ok {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/pprof/profile"
 
-	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // The parameters of profiles are those of net/http/pprof. This file does not use that package: importing it would
@@ -140,7 +140,8 @@ func snapshot(source *pprof.Profile) (*profile.Profile, error) {
 	return profile.Parse(&encoded)
 }
 
-// awaitSamples waits for a period. It ends early if the client disconnects or the server stops.
+// awaitSamples waits for a period. It ends early if the client disconnects or the server stops,
+// and fails if the request's token ends.
 func (s *site) awaitSamples(w http.ResponseWriter, r *http.Request, period time.Duration) error {
 	if err := endReading(w); err != nil {
 		return err
@@ -150,10 +151,16 @@ func (s *site) awaitSamples(w http.ResponseWriter, r *http.Request, period time.
 		return fmt.Errorf("keep the connection: %w", err)
 	}
 
+	lifetime, release := s.lifetime(r)
+	defer release()
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(s.closing, cancel)()
+	defer context.AfterFunc(lifetime, cancel)()
+
 	wait.Sleep(ctx, period)
+	if lostAccess(lifetime) {
+		return unauthorized(w, rpc.ErrToken)
+	}
 	return nil
 }
 

@@ -67,6 +67,9 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 		return
 	}
 	defer st.finish()
+	lifetime, release := s.lifetime(r)
+	defer release()
+
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
@@ -78,13 +81,13 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 		defer close(done)
 		defer close(st.sent)
 		defer st.lines.Close()
-		from := io.Reader(&pausing{st, ctx, s.closing})
+		from := io.Reader(&pausing{st, ctx, lifetime})
 		if compressed {
 			from = &gunzip{from: from}
 		}
 		st.send(ctx, from)
 	}()
-	defer context.AfterFunc(s.closing, st.interrupt)()
+	defer context.AfterFunc(lifetime, st.interrupt)()
 	answered := st.receive(ctx)
 	cancel()
 	if !answered {
@@ -95,7 +98,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 		l.drop(ctx)
 	}
 	if ended, failed := st.state(); !ended && !failed { // a line was refused
-		st.discard(s.closing)
+		st.discard(lifetime)
 	}
 	limitWriting(w, 0) // for the end of the response
 }
@@ -246,16 +249,22 @@ func (s *stream) readLine(ctx context.Context, in *bufio.Reader) ([]byte, error)
 	return long, err
 }
 
-// pausing reads from a client that may pause for any time, unless the server stops or
-// needs the memory. TCP's keepalives end the connection of a client that is gone.
+// pausing reads from a client that may pause for any time, unless the request's lifetime ends or
+// the server needs the memory. TCP's keepalives end the connection of a client that is gone.
 type pausing struct {
 	*stream
-	ctx     context.Context // ends when no more results can be written
-	closing context.Context
+	ctx      context.Context // ends when no more results can be written
+	lifetime context.Context // see site.lifetime
 }
 
-var errClosing = &callError{status: http.StatusServiceUnavailable, Code: "unavailable",
-	Message: "the server is stopping; this line and those after it have not been executed"}
+// ended returns the error for the first line after the end of the request's lifetime.
+func (p *pausing) ended() error {
+	const consequence = "; this line and those after it have not been executed"
+	if lostAccess(p.lifetime) {
+		return &callError{status: http.StatusUnauthorized, Code: "unauthorized", Message: rpc.ErrToken.Error() + consequence}
+	}
+	return &callError{status: http.StatusServiceUnavailable, Code: "unavailable", Message: "the server is stopping" + consequence}
+}
 
 // Read implements io.Reader.
 func (p *pausing) Read(b []byte) (int, error) {
@@ -267,8 +276,8 @@ func (p *pausing) Read(b []byte) (int, error) {
 	if err := p.ctx.Err(); err != nil {
 		return 0, err
 	}
-	if p.closing.Err() != nil {
-		return 0, copyOf(errClosing)
+	if p.lifetime.Err() != nil {
+		return 0, p.ended()
 	}
 	if p.lines.Refused() {
 		return 0, p.lines.Refusal()
@@ -277,8 +286,8 @@ func (p *pausing) Read(b []byte) (int, error) {
 	if err != nil && p.lines.Refused() {
 		return n, p.lines.Refusal()
 	}
-	if err != nil && p.closing.Err() != nil && !errors.Is(err, io.EOF) {
-		return n, copyOf(errClosing)
+	if err != nil && p.lifetime.Err() != nil && !errors.Is(err, io.EOF) {
+		return n, p.ended()
 	}
 	return n, err
 }
