@@ -58,6 +58,9 @@ func (s *Server) Certs() *cert.Folder {
 	return s.opt.Access.Certs
 }
 
+// Access returns the policy of the server, or nil.
+func (s *Server) Access() *access.Policy { return s.opt.Access }
+
 // secure reports whether the server accepts TLS.
 func (s *Server) secure() bool { return s.Certs() != nil }
 
@@ -260,7 +263,7 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	}
 	if c.role == role.None && !c.encrypted {
 		c.rejected = true
-		return nil, c.s.deny(methodAuthenticate, role.Read, req.Remote, req.Caller, false)
+		return nil, c.s.deny(methodAuthenticate, role.None, req.Remote, req.Caller, false)
 	}
 	caller, t, ok := c.s.present(secret, req.Remote, req.Caller)
 	if !ok {
@@ -352,6 +355,11 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, need role.Role) error {
 	if role.Parse(caller.Role).Includes(need) {
 		return nil
+	}
+
+	// Such a caller is refused before the method is known, which may need any role.
+	if role.Parse(caller.Role) == role.None {
+		need = role.None
 	}
 	c := ctx.Value(connKey{}).(*conn)
 	return s.deny(what, need, c.req.Remote, caller, c.encrypted)

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/cpu"
 
+	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -72,7 +73,7 @@ func (s *Server) Stats() Stats {
 	}
 }
 
-// Status reports limits and what is in use of them, as get_status shows them.
+// Status reports limits, what is in use of them, and a reverse proxy with a role, as get_status shows them.
 func (s *Server) Status(set func(key, value string)) {
 	stats := s.Stats()
 	number := func(key string, n int64) { set(key, strconv.FormatInt(n, 10)) }
@@ -83,6 +84,10 @@ func (s *Server) Status(set func(key, value string)) {
 	number("max_request_memory", stats.Memory.Limit)
 	number("refused_requests", int64(stats.Memory.Refused+stats.LargeRequests))
 	number("refused_connections", int64(stats.ExcessConnections))
+
+	if proxy := s.opt.Access.TrustedProxy(); proxy != "" {
+		set(access.TrustedProxyKey, proxy)
+	}
 }
 
 // inFlight counts the calls that have been received and not answered.

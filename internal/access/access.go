@@ -14,6 +14,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -50,6 +51,8 @@ type Policy struct {
 	Log *slog.Logger
 
 	logged, looked Recent
+	proxiesLogged  Recent
+	proxy          atomic.Pointer[sighting] // nil until NoteTrustedProxy is called
 }
 
 // Redactor returns a copy of an encoded result without the values of learned rows.
@@ -144,7 +147,7 @@ func (p *Policy) Includes(c cert.Caller, method string, params []byte) bool {
 // Denied is the error of a refused call.
 type Denied struct {
 	What       string // a method, or a page
-	Need, Have role.Role
+	Need, Have role.Role // Need is None if the caller was refused before its method was known
 	Hint       string
 	Only       token.Models // if not empty, the reason is that the token is only for these models
 	Anonymous  bool         // a token could help, and the caller has presented neither that nor a certificate
@@ -162,6 +165,9 @@ func (d *Denied) Error() string {
 		have = "no role"
 	}
 	text := fmt.Sprintf("%s%s needs the role %s; this connection has %s", Prefix, d.What, d.Need, have)
+	if d.Need == role.None {
+		text = fmt.Sprintf("%s%s: this connection has %s", Prefix, d.What, have)
+	}
 	if d.Hint != "" {
 		text += ": " + d.Hint
 	}
@@ -180,6 +186,9 @@ func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller,
 	case p.Certs == nil && need == role.Node:
 		d.Hint = fmt.Sprintf("%s is not the address of a registered process (option --plain %s=node accepts it)", addr, addr)
 	case p.Certs == nil, d.Have != role.None:
+	case !encrypted && strings.HasPrefix(what, "/"): // a role for the address of a reverse proxy would pass to all its clients
+		d.Hint = fmt.Sprintf("it is not encrypted; use TLS. A reverse proxy that ends TLS can pass on tokens "+
+			"if it sends X-Forwarded-For, and this process has --plain %s=none", addr)
 	case !encrypted:
 		d.Hint = "it is not encrypted; use TLS, or option --plain for a trusted network"
 	default:

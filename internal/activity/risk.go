@@ -29,7 +29,7 @@ const (
 	CostRows         = "rows"         // some have no copy on a second machine
 	CostKeys         = "keys"         // the engine keeps a single copy of each
 	CostCoordination = "coordination" // the voters would lose their majority
-	CostAccess       = "access"       // a client's certificate or token expires
+	CostAccess       = "access"       // a client's certificate or token expires, or strangers may have a role
 	CostFault        = "fault"        // a link, a disk or a clock is faulty now, or a process lacks files
 )
 

@@ -35,8 +35,10 @@ func (s *site) identify(next http.Handler) http.Handler {
 			}
 		}
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
+		s.noticeProxy(r)
+
 		if err == nil && needsRead(r) {
-			err = s.permit(w, r, r.URL.Path, role.Read)
+			err = s.permit(w, r, r.URL.Path, leastRole(r.URL.Path))
 		}
 		if errors.Is(err, rpc.ErrToken) {
 			err = unauthorized(w, err)
@@ -47,6 +49,14 @@ func (s *site) identify(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// leastRole returns the role that a path needs, apart from the exceptions for the role query.
+func leastRole(path string) role.Role {
+	if strings.HasPrefix(path, profilesPath) {
+		return role.Admin
+	}
+	return role.Read
 }
 
 // secret returns the token in a request. Browsers ask for it as a password.

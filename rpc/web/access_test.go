@@ -55,7 +55,7 @@ func TestAccess(t *testing.T) {
 		{true, "jbt_wrong", "GET /v1/get_labels", 401, "the token is unknown"},
 		{false, secret, "POST /v1/train", 200, "1"},
 		{false, secret, "POST /v1/clear", 403, "clear needs the role admin; this connection has write"},
-		{false, "", "POST /v1/clear", 401, "/v1/clear needs the role read; this connection has no role"},
+		{false, "", "POST /v1/clear", 401, "/v1/clear: this connection has no role"},
 		{false, "", "GET /", 401, "unauthorized"},
 		{false, "", "GET /page/main.js", 401, "unauthorized"},
 		{false, "", "GET /metrics", 401, "unauthorized"},

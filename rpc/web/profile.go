@@ -20,6 +20,9 @@ import (
 // The parameters of profiles are those of net/http/pprof. This file does not use that package: importing it would
 // publish profiles, without any access rules, on http.DefaultServeMux of every program that imports this one.
 
+// profilesPath is the prefix of the paths of profiles, which need the role admin.
+const profilesPath = "/debug/pprof/"
+
 // cpuProfile is the name under which "go tool pprof" asks for a profile of CPU time.
 const cpuProfile = "profile"
 
@@ -34,11 +37,6 @@ var profileNames = []string{cpuProfile, "heap", "allocs", "goroutine"}
 
 // profile answers with a profile of this process, for "go tool pprof".
 func (s *site) profile(w http.ResponseWriter, r *http.Request) {
-	if err := s.permit(w, r, r.URL.Path, role.Admin); err != nil {
-		fail(w, explain(err, ""))
-		return
-	}
-
 	encoded, err := s.takeProfile(w, r)
 	if err != nil {
 		fail(w, explain(err, ""))

@@ -155,7 +155,7 @@ func (s *site) routes() http.Handler {
 		mux.HandleFunc("GET /history", s.history)
 	}
 	mux.Handle("GET /metrics", s.metrics())
-	mux.HandleFunc("GET /debug/pprof/{name}", s.profile)
+	mux.HandleFunc("GET "+profilesPath+"{name}", s.profile)
 	if s.Processes != nil {
 		mux.HandleFunc("GET /targets", s.targets)
 	}

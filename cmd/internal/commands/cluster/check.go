@@ -110,10 +110,12 @@ func checkReport(problems []member.Problem, risks []activity.Risk) string {
 // servers returns the problems of the processes of all clusters, and the warnings.
 func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
-		// Both wait some seconds for a server that does not answer.
+		// All three wait some seconds for a server that does not answer.
 		var probes diagnosis.Probes
 		var probing sync.WaitGroup
 		probing.Go(func() { probes = diagnosis.Probe(r.ctx, c, r.network()) })
+		var gateways map[string]map[string]string
+		probing.Go(func() { gateways, _ = diagnosis.GatewayStatuses(r.ctx, c, r.network()) }) // Problems reports the same error
 		problems, err = diagnosis.Problems(r.ctx, c, r.network())
 		probing.Wait()
 		if err != nil {
@@ -133,6 +135,7 @@ func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []acti
 			return err
 		}
 		risks = append(risks, diagnosis.ExpiryRisks(credentials, time.Now())...)
+		risks = append(risks, diagnosis.TrustedProxyRisks(gateways)...)
 
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
