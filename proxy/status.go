@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/token"
 	"github.com/jubatus/jubatus-go/internal/wire"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -41,6 +42,7 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 	p.contests.status(set)
 	if certs := o.Access.Certs; certs != nil {
 		status["certificate_expires"] = number(certs.Certificate().NotAfter.Unix())
+		status[token.DigestKey] = certs.TokensDigest()
 	}
 	return wire.AppendStatus(out, p.id.Load().String(), status), nil
 }

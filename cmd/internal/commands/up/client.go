@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -73,13 +72,7 @@ func (t *tool) client() (err error) {
 	if s.tokenName, s.token, err = t.newToken(s.only...); err != nil {
 		return err
 	}
-	// Processes read their tokens once a second, after the agent has written them.
-	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		if _, ok := certs.Token(s.token); ok {
-			time.Sleep(time.Second)
-			break
-		}
-	}
+
 	s.authority, s.role = string(authority), t.cli.String("role")
 	_, err = fmt.Fprint(t.cli.App.Writer, s)
 	return err

@@ -16,11 +16,14 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -100,10 +103,49 @@ func (t *tool) newToken(models ...string) (name, secret string, err error) {
 		changed, secret, err = token.Add(file, add)
 		return changed, err
 	}, func(ctx context.Context, c coord.Coordinator) (err error) {
-		secret, err = enroll.AddToken(ctx, c, add)
+		if secret, err = enroll.AddToken(ctx, c, add); err == nil {
+			awaitTokens(ctx, c, fleet.Network{Certs: t.cluster.TLS})
+		}
 		return err
 	})
 	return add.Name, secret, err
+}
+
+// spreadLimit is how long a new token may take to reach all gateways. A machine whose disk hangs never gets it.
+const spreadLimit = 5 * time.Second
+
+// awaitTokens waits until all gateways that answer know the cluster's tokens. The token exists either way, so
+// errors only end the wait.
+func awaitTokens(ctx context.Context, c coord.Coordinator, network diagnosis.GatewayNetwork) {
+	ctx, cancel := context.WithTimeout(ctx, spreadLimit)
+	defer cancel()
+	for {
+		file, err := enroll.Tokens(ctx, c)
+		all, invalid := token.Parse(file)
+		statuses, unlisted := diagnosis.GatewayStatuses(ctx, c, network)
+		if cmp.Or(err, invalid, unlisted) != nil {
+			return
+		}
+
+		outdated, unknown := compareTokens(statuses, token.Digest(all))
+		if !outdated {
+			if unknown { // releases before 1.9.0 look at their tokens once a second
+				wait.Sleep(ctx, 1200*time.Millisecond)
+			}
+			return
+		}
+		wait.Sleep(ctx, 20*time.Millisecond)
+	}
+}
+
+// compareTokens reports whether any gateway has other tokens than those with a digest, and whether any does not say.
+func compareTokens(statuses map[string]map[string]string, digest string) (outdated, unknown bool) {
+	for _, status := range statuses {
+		own, reported := status[token.DigestKey]
+		outdated = outdated || reported && own != digest
+		unknown = unknown || !reported
+	}
+	return outdated, unknown
 }
 
 func (t *tool) removeToken() error {
