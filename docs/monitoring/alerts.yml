@@ -14,6 +14,16 @@ groups:
             Look at the process's log and machine. An agent restarts servers that have crashed, but not those that
             hang.
 
+      - alert: JubatusNoTargets
+        expr: absent(up{job="jubatus"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus finds no process of Jubatus, so no other alert can fire
+          action: >-
+            The log of Prometheus says why it cannot read /targets. Its token may have expired, or the agents that its
+            configuration lists may be down.
+
       # A process that has ended also disappears from /targets, so there is no "up" of it.
       - alert: JubatusGone
         expr: up{job="jubatus"} offset 10m unless up{job="jubatus"}

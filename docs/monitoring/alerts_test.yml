@@ -55,6 +55,12 @@ tests:
     promql_expr_test:
       - {expr: &fires 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDown"}', value: 1}]}
 
+  - name: discovery finds no process
+    interval: 1m
+    input_series: []
+    promql_expr_test:
+      - {expr: *fires, eval_time: 6m, exp_samples: [{labels: '{alertname="JubatusNoTargets"}', value: 1}]}
+
   - name: a server has ended
     interval: 1m
     input_series:
@@ -66,6 +72,7 @@ tests:
   - name: a server is not active
     interval: 1m
     input_series:
+      - &up {series: 'up{job="jubatus", instance="any"}', values: 1x660}
       - {series: 'jubatus_ready', values: 0x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusNotReady"}', value: 1}]}
@@ -73,6 +80,7 @@ tests:
   - name: an agent has given up a server
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_agent_children{state="failed"}', values: 0x10 1x20}
       - {series: 'jubatus_agent_children{state="running"}', values: 2x30}
     promql_expr_test:
@@ -81,6 +89,7 @@ tests:
   - name: two servers need most of a machine's memory
     interval: 1m
     input_series:
+      - *up
       - {series: 'process_resident_memory_bytes{job="jubatus", instance="10.0.0.1:9199"}', values: 450x30}
       - {series: 'process_resident_memory_bytes{job="jubatus", instance="10.0.0.1:9200"}', values: 450x30}
       - {series: 'jubatus_memory_limit_bytes{instance="10.0.0.1:9199"}', values: 1000x30}
@@ -91,6 +100,7 @@ tests:
   - name: every tenth call fails
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_rpc_calls_total{code="ok"}', values: 0+900x30}
       - {series: 'jubatus_rpc_calls_total{code="failed"}', values: 0+100x30}
     promql_expr_test:
@@ -99,6 +109,7 @@ tests:
   - name: a call has met a fault
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_rpc_panics_total', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusFault"}', value: 1}]}
@@ -106,6 +117,7 @@ tests:
   - name: a disk is full
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_journal_failing', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusNotLearning"}', value: 1}]}
@@ -113,6 +125,7 @@ tests:
   - name: some calls take seconds
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="classify", le="1"}', values: 0+95x30}
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="classify", le="4"}', values: 0+100x30}
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="classify", le="+Inf"}', values: 0+100x30}
@@ -122,6 +135,7 @@ tests:
   - name: a proxy cannot reach a server
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_proxy_backends{condition="unreachable"}', values: 1x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusUnreachable"}', value: 1}]}
@@ -129,6 +143,7 @@ tests:
   - name: a server learns and shares nothing
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_mix_unshared_examples', values: 5+9x30}
       - {series: 'jubatus_mix_rounds_total', values: 9x30}
     promql_expr_test:
@@ -137,6 +152,7 @@ tests:
   - name: a server shares late
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_mix_unshared_age_seconds', values: '0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2'}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSharingSlowly"}', value: 1}]}
@@ -144,6 +160,7 @@ tests:
   - name: a server is missing in every MIX
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_mix_left_out_total', values: 0+1x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusLeftOut"}', value: 1}]}
@@ -151,6 +168,7 @@ tests:
   - name: a session is lost
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_session_valid', values: 1x10 0x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSessionLost"}', value: 1}]}
@@ -158,6 +176,7 @@ tests:
   - name: one of three members is missing
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_ensemble_hosted{instance="a"}', values: 1x30}
       - {series: 'jubatus_ensemble_hosted{instance="b"}', values: 1x30}
       - {series: 'jubatus_ensemble_members{instance="a"}', values: 3x30}
@@ -167,6 +186,7 @@ tests:
   - name: a certificate expires
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_certificate_expiry_timestamp_seconds', values: 604860x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusCertificate"}', value: 1}]}
@@ -174,6 +194,7 @@ tests:
   - name: the accuracy falls
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_quality_accuracy', values: 0.9x600 0.6x60}
       - {series: 'jubatus_quality_evaluated_total', values: 0+100x660}
     promql_expr_test:
@@ -182,6 +203,7 @@ tests:
   - name: the accuracy falls beside idle servers, and after a pause
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_quality_accuracy{instance="learns"}', values: 0.9x600 0.75x60}
       - {series: 'jubatus_quality_evaluated_total{instance="learns"}', values: 0+100x300 30000x100 30000+100x260}
       - {series: 'jubatus_quality_accuracy{instance="idle"}', values: 0.9x660}
@@ -194,6 +216,7 @@ tests:
   - name: a server becomes idle with a bad accuracy, and the next one is good
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_quality_accuracy{instance="first"}', values: 0.9x599 0.5x60}
       - {series: 'jubatus_quality_evaluated_total{instance="first"}', values: 0+100x600 60000x60}
       - {series: 'jubatus_quality_accuracy{instance="next"}', values: _x600 0.9x60}
@@ -204,6 +227,7 @@ tests:
   - name: the data have changed
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_quality_drifts_total', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDrift"}', value: 1}]}
@@ -211,6 +235,7 @@ tests:
   - name: the shares of the labels have jumped
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_quality_label_shifts_total', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusLabelShift"}', value: 1}]}
@@ -218,6 +243,7 @@ tests:
   - name: queries differ from the examples
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_query_skew{column="price", cause="range"}', values: 1x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusQuerySkew"}', value: 1}]}
@@ -225,6 +251,7 @@ tests:
   - name: one group is far behind, and a fast one has the same lag
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_kafka_lag_records{group="slow"}', values: 5000x30}
       - {series: 'jubatus_kafka_records_total{group="slow"}', values: 0+100x30}
       - {series: 'jubatus_kafka_lag_records{group="fast"}', values: 5000x30}
@@ -235,6 +262,7 @@ tests:
   - name: a consumer waits
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_kafka_ready', values: 1x10 0x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaPaused"}', value: 1}]}
@@ -242,6 +270,7 @@ tests:
   - name: the outcomes fall silent
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_kafka_ready', values: 1x10 0x20}
       - {series: 'jubatus_kafka_outcomes_silent', values: 0x10 1x20}
     promql_expr_test:
@@ -250,6 +279,7 @@ tests:
   - name: many outcomes precede their events
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_kafka_joined_outcomes_total', values: 0+100x30}
       - {series: 'jubatus_kafka_early_outcomes_total', values: 0+10x30}
       - {series: 'jubatus_kafka_missed_outcomes_total', values: 0x30}
@@ -260,6 +290,7 @@ tests:
   - name: a consumer rejects many records
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_kafka_records_total', values: 0+100x30}
       - {series: 'jubatus_kafka_rejected_records_total', values: 0+5x30}
     promql_expr_test:
@@ -268,6 +299,7 @@ tests:
   - name: a token expires tomorrow, and a certificate is renewed
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_client_expiry_timestamp_seconds{instance="a", credential="token", name="shop"}', values: 86400x30}
       - {series: 'jubatus_client_expiry_timestamp_seconds{instance="b", credential="token", name="shop"}', values: 86400x30}
       - {series: 'jubatus_client_expiry_timestamp_seconds{instance="a", credential="certificate", name="billing"}', values: 86400x10 31536000x20}
@@ -277,6 +309,7 @@ tests:
   - name: two agents report a model with a single copy, and rows that move for a while
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_single_point_of_failure{instance="a", model="classifier/mail", cost="model"}', values: 1x30}
       - {series: 'jubatus_single_point_of_failure{instance="b", model="classifier/mail", cost="model"}', values: 1x30}
       - {series: 'jubatus_single_point_of_failure{instance="a", model="graph/roads", cost="rows"}', values: _x20 1x10}
@@ -286,6 +319,7 @@ tests:
   - name: a server has withdrawn
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_withdrawn', values: 0x10 1x20}
       - {series: 'jubatus_ready', values: 1x10 0x20}
     promql_expr_test:
@@ -294,6 +328,7 @@ tests:
   - name: one server stays cut off, and the peer of another restarts
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_unreachable_peers{instance="a"}', values: 0x10 2x20}
       - {series: 'jubatus_unreachable_peers{instance="b"}', values: 0x24 1 0x5}
     promql_expr_test:
@@ -302,6 +337,7 @@ tests:
   - name: a disk hangs
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_disk_hung', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDiskHung"}', value: 1}]}
@@ -309,6 +345,7 @@ tests:
   - name: one of two processes lacks files
     interval: 1m
     input_series:
+      - *up
       - {series: 'process_open_fds{job="jubatus", instance="a"}', values: 1000x30}
       - {series: 'process_open_fds{job="jubatus", instance="b"}', values: 800x30}
       - {series: 'process_max_fds{job="jubatus", instance="a"}', values: 1024x30}
@@ -319,6 +356,7 @@ tests:
   - name: one of two clocks is ten minutes ahead
     interval: 1m
     input_series:
+      - *up
       - {series: 'jubatus_clock_timestamp_seconds{instance="a"}', values: 1+60x30}
       - {series: 'jubatus_clock_timestamp_seconds{instance="b"}', values: 600+60x30}
     promql_expr_test:

@@ -1,4 +1,5 @@
-# Prometheus finds all servers, proxies and agents of all clusters by asking one of them.
+# Prometheus for processes without certificates. For a cluster of "jubatus up", use prometheus-up.yml.
+# It finds all servers, proxies and agents of all clusters by asking one of them.
 # Start it with: prometheus --config.file docs/monitoring/prometheus.yml
 
 global:

@@ -131,7 +131,7 @@ func TestMonitoring(t *testing.T) {
 		}
 	}
 
-	p := startPrometheus(t, m.agent.Addr, m.cluster.Servers[0].Addr)
+	p := startPrometheus(t, "prometheus.yml", map[string]string{}, "127.0.0.1:9198", m.agent.Addr, "127.0.0.1:9199", m.cluster.Servers[0].Addr)
 	poll.Until(t, "Prometheus asks all processes", func() bool { return len(queryPrometheus(t, p, "up == 1")) == len(clustered) })
 	for _, want := range []struct {
 		query string
@@ -152,18 +152,23 @@ func TestMonitoring(t *testing.T) {
 	}
 }
 
-// startPrometheus starts Prometheus with the documented configuration, except for the
-// addresses at which it looks for the others, and shorter intervals.
-func startPrometheus(t *testing.T, agent, other string) *harness.Server {
-	t.Helper()
-	dir := t.TempDir()
-	config := strings.NewReplacer("127.0.0.1:9198", agent, "127.0.0.1:9199", other, "15s", "1s").
-		Replace(harness.ReadFile(t, "docs/monitoring/prometheus.yml"))
-	for name, text := range map[string]string{"prometheus.yml": config, "alerts.yml": harness.ReadFile(t, "docs/monitoring/alerts.yml")} {
+func writeFiles(t *testing.T, dir string, files map[string]string) {
+	for name, text := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+}
+
+// startPrometheus starts Prometheus with a documented configuration, further files, and shorter intervals. The
+// addresses in the configuration alternate with their replacements.
+func startPrometheus(t *testing.T, config string, files map[string]string, addresses ...string) *harness.Server {
+	t.Helper()
+	dir := t.TempDir()
+	files["prometheus.yml"] = strings.NewReplacer(append(addresses, "15s", "1s")...).Replace(harness.ReadFile(t, "docs/monitoring/"+config))
+	files["alerts.yml"] = harness.ReadFile(t, "docs/monitoring/alerts.yml")
+	writeFiles(t, dir, files)
+
 	p := &harness.Program{Done: make(chan struct{})}
 	s := &harness.Server{Program: p, Addr: porttest.Addr(t)}
 	p.Cmd = exec.Command("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+s.Addr)
