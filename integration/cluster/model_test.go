@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -130,25 +129,14 @@ func TestGateway(t *testing.T) {
 // useBehindNginx uses the gateway through the configuration in docs/deploy.
 func useBehindNginx(t *testing.T, s *harness.LocalMachine) {
 	need.Tools(t, "nginx")
-	front, dir := &harness.LocalMachine{Gateway: porttest.Addr(t)}, t.TempDir()
+	front := &harness.LocalMachine{Gateway: porttest.Addr(t)}
 	location := strings.ReplaceAll(harness.ReadFile(t, "docs/deploy/nginx.conf"), "127.0.0.1:9197", s.Gateway)
-	temporary := ""
-	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-		temporary += kind + "_temp_path " + kind + "; "
-	}
-	config := "daemon off; master_process off; pid pid; events {} http { access_log off; " + temporary + "server { listen " + front.Gateway + ";\n" + location + "}}"
-	nginx := &harness.Program{Cmd: exec.Command("nginx", "-p", dir, "-e", "stderr", "-c", harness.WriteFile(t, "nginx.conf", config)), Done: make(chan struct{})}
-	nginx.Stderr = &nginx.Out
-	nginx.Launch(t)
-	(&harness.Server{Program: nginx, Addr: front.Gateway}).Await(t)
+	startNginx(t, front.Gateway, "server { listen "+front.Gateway+";\n"+location+"}")
 
 	front.Answers(t, "/jubatus/v1/load/clear", " ", 401, "needs a token")
 	token := strings.TrimSpace(harness.ExpectOutput(t, 0, "", "token", "add", "--role", "write"))
 	as := []string{"Authorization", "Bearer " + token, "Host", "models.example"}
-	poll.Until(t, "the token is valid", func() bool {
-		status, _ := front.Request("/jubatus/v1/load/get_config", "", as...)
-		return status == 200
-	})
+	front.Answers(t, "/jubatus/v1/load/get_config", "", 200, "", as...)
 	front.Answers(t, "/jubatus/v1/load/clear", " ", 403, "needs the role admin", as...)
 
 	const lines = 20_000
