@@ -158,7 +158,7 @@ func TestStranger(t *testing.T) {
 	if _, err := io.ReadAll(nc); err != nil {
 		t.Errorf("the connection is not closed: %v", err)
 	}
-	if status, body := get(t, "http://"+addr+"/page"); status != http.StatusForbidden || !strings.Contains(body, "/page needs the role read") {
+	if status, body := get(t, "http://"+addr+"/page"); status != http.StatusForbidden || !strings.Contains(body, "/page: this connection has no role") {
 		t.Errorf("HTTP: %d %s", status, body)
 	}
 	large := dial(t, addr)

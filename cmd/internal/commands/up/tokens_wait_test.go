@@ -33,7 +33,7 @@ func TestANewTokenIsAwaited(t *testing.T) {
 				c := coordtest.NewFake().Open()
 				defer c.Close()
 				gateways := coord.ProxiesPath(activity.Gateway)
-				if err := coord.CreateDirs(t.Context(), c, gateways, gateways+"/192.0.2.1_9197"); err != nil {
+				if err := coord.CreateDirs(t.Context(), c, coord.Root, coord.Proxies, gateways, gateways+"/192.0.2.1_9197"); err != nil {
 					t.Fatal(err)
 				}
 
