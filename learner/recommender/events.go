@@ -31,6 +31,7 @@ func (m *model) learn(c *call) error {
 		return err
 	}
 
+	event.Fresh = u.isFresh(c.Call, event)
 	event.Owned = !m.StandsIn(c.id)
 	row, err := m.updateIndex(c, u.timeline.Amends(event))
 	if err != nil {
@@ -49,6 +50,16 @@ func (m *model) learn(c *call) error {
 	}
 	u.shrink(budget)
 	return nil
+}
+
+// isFresh returns the value for Event.Fresh. A replay may run on a peer's model, in which later events are normal, so the
+// journal has the result. It is the last value from outside, and is left out if it is false.
+func (u *users) isFresh(c *engine.Call, e timeline.Event) bool {
+	if u.env.Peers == nil || !c.Repeated() && !u.timeline.ArrivedInFuture(e) {
+		return false
+	}
+	_, err := c.Bytes(func() ([]byte, error) { return nil, nil })
+	return err == nil
 }
 
 // updateIndex passes an event to the index and the original data. It returns the user's whole row, or nil if the timeline amends it.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -118,6 +119,24 @@ func TestTwoOwnersCountAnEventOnce(t *testing.T) {
 	}
 	buy(0, 1)
 	mixAndWant("[1]")
+}
+
+// The first owner's history has a time from the future, and reaches the second one by MIX.
+func TestEventsCountAfterAClockWasAhead(t *testing.T) {
+	c := goldentest.NewCluster(t, New, "recommender", repeatsConfig, 2)
+	c.Homes = func(string) []int { return []int{0, 1} }
+	c.Passed.Store(int64(24 * time.Hour))
+	shop{t, c.Caller(0)}.rate("ann", "tea 1")
+	c.Mix()
+
+	c.Passed.Store(0)
+	for range 2 {
+		shop{t, c.Caller(1)}.rate("ann", "tea 1")
+	}
+	wantCounts(t, c.Engines[1], "ann", "[3]")
+
+	c.Passed.Store(int64(48 * time.Hour))
+	wantCounts(t, c.Repeat(t, 1), "ann", "[3]")
 }
 
 // Each user buys one of 30 products, and then its accessory.

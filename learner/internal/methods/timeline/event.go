@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/jubatus/jubatus-go/learner/internal/base/stamps"
 )
 
 // Event is an update of a user. All its items have the same time.
@@ -16,6 +18,7 @@ type Event struct {
 	Offset uint64 // of its record there
 
 	Arrival int64 // in a cluster, when this server first received it, in Unix nanoseconds
+	Fresh   bool  // whether it counts, whatever the arrival of the user's last event is; see ArrivedInFuture
 
 	// These describe the user's original data on this server after the event.
 	Owned     bool // whether they are the whole row
@@ -51,10 +54,17 @@ const copyDelay = 2 * time.Second
 // other owner's history can overtake a call, or come before the replay of this server's journal.
 func (p *progress) contains(e Event) bool {
 	if e.Source == "" {
-		return p.secondhand && e.Arrival != 0 && e.Arrival <= p.arrival+int64(copyDelay)
+		return p.secondhand && !e.Fresh && e.Arrival != 0 && e.Arrival <= p.arrival+int64(copyDelay)
 	}
 	at, found := p.findSource(hashOf(e.Source))
 	return found && e.Offset <= p.deliveries[at].offset
+}
+
+// ArrivedInFuture reports whether the last event of e's user seems to have arrived well after e, which has just arrived. A clock
+// was wrong then, and e would be taken for a copy of that event, like all others until that time.
+func (t *Timeline) ArrivedInFuture(e Event) bool {
+	p := t.find(e.User).progress
+	return p.secondhand && e.Arrival != 0 && p.arrival > e.Arrival+int64(stamps.Tolerance)
 }
 
 func (p *progress) findSource(source uint64) (at int, found bool) {
