@@ -15,6 +15,7 @@ import (
 	"reflect"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -36,6 +37,7 @@ type Options struct {
 	Dir      string // the state directory; empty if there is none
 	Explicit bool   // whether the user has chosen Dir
 	Log      *slog.Logger
+	Now      func() time.Time // the wall clock, by which epochs are numbered; nil for time.Now
 
 	// BestEffort is set if the server has a directory of its agent instead of Dir. That ends with the server, so
 	// the cluster must not rely on it: the server neither obeys nor moves the floor.
@@ -65,6 +67,9 @@ type Member struct {
 
 // New returns a member with a new id, which Open replaces by that of the state directory.
 func New(o Options) *Member {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
 	m := &Member{Options: o, Writes: stall.New(), record: manifest.Manifest{Legacy: true}, changed: make(chan struct{})}
 	m.card = m.newCard("")
 	m.placement.Store(m.card.cached.Placement())
