@@ -23,11 +23,13 @@ func onThreeClocks(t *testing.T, typ string, prepare, f func(s *clockSchedule)) 
 	})
 }
 
-// withEachTable runs a scenario for the engines whose owners order changes by time.
+// tables has the engines whose owners order changes by time.
+var tables = map[string]func(*clockSchedule) table{
+	"recommender": (*clockSchedule).rowTable, "graph/nodes": (*clockSchedule).namedNodeTable, "graph": (*clockSchedule).numberedNodeTable,
+}
+
+// withEachTable runs a scenario for each of the tables.
 func withEachTable(t *testing.T, f func(s *clockSchedule, x table)) {
-	tables := map[string]func(*clockSchedule) table{
-		"recommender": (*clockSchedule).rowTable, "graph/nodes": (*clockSchedule).namedNodeTable, "graph": (*clockSchedule).numberedNodeTable,
-	}
 	t.Parallel()
 	for _, typ := range need.Sample([]string{"recommender"}, []string{"recommender", "graph/nodes", "graph"}) {
 		t.Run(typ, func(t *testing.T) {
@@ -108,6 +110,48 @@ func TestARunningServerNoticesTheCorrection(t *testing.T) {
 		})
 		s.wantValues(x, want)
 	})
+}
+
+// The removals are too little ahead to be corrected.
+func TestRowsAreSetAgainAfterAClockStepsBack(t *testing.T) {
+	onThreeClocks(t, "recommender", func(*clockSchedule) {}, func(s *clockSchedule) {
+		x, away := s.rowTable(), s.machines[1]
+		s.setClock("c", 4*time.Second)
+		for _, key := range x.keys {
+			check(s.t, x.remove(key))
+		}
+		s.correct()
+
+		s.kill(away)
+		want := s.writeAll(x, 1, false)
+		s.start(away, s.service)
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.wantValues(x, want)
+	})
+}
+
+// The only running server cannot confirm its clock, so the changes of a graph get times from the future, too.
+func TestALoneServerKeepsChangesAfterTheClockIsCorrected(t *testing.T) {
+	t.Parallel()
+	for typ, open := range tables {
+		t.Run(typ, func(t *testing.T) {
+			onThreeClocks(t, typ, func(*clockSchedule) {}, func(s *clockSchedule) {
+				s.end(s.machines[0], nil)
+				x := open(s)
+				s.setClock("c", time.Hour)
+				s.writeAll(x, 1, false)
+				s.setClock("c", day)
+				check(s.t, x.set(x.keys[0], 1))
+
+				var want map[string]int
+				s.whileAway(s.machines[1], func() {
+					s.correct()
+					want = s.writeAll(x, 2, false)
+				})
+				s.wantValues(x, want)
+			})
+		})
+	}
 }
 
 func TestChangesUnderFastClocksKeepTheirOrder(t *testing.T) {
