@@ -69,7 +69,7 @@ type Epoch struct {
 	Config string `json:"config"` // with which the model learns
 }
 
-// Began returns the time of the epoch's start.
+// Began returns the time of the epoch's start. It can be in the future if a clock was ahead when this or an earlier epoch began.
 func (e Epoch) Began() time.Time { return time.UnixMicro(int64(e.Number)) }
 
 // Causes of epochs. That of the method load is "load ID".

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 // This file decides from which versions a model descends.
@@ -65,6 +66,21 @@ func (l Lineage) Latest() Replacement {
 	return l[len(l)-1]
 }
 
+// Misdated reports whether the lineage ends with a promotion whose time is in the future. No version would belong to the promoted
+// model until then. If even the first of the ascending entries is in the future, the wrong clock is probably that of now.
+func (l Lineage) Misdated(entries []Entry, now time.Time) bool {
+	r := l.Latest()
+	clockIsBehind := len(entries) > 0 && wallclock.InFuture(entries[0].Time, now)
+	return r.Cause == Promote && wallclock.InFuture(r.Time, now) && !clockIsBehind
+}
+
+// Redated returns the lineage with t as the time of its latest replacement. It must not be empty.
+func (l Lineage) Redated(t time.Time) Lineage {
+	l = slices.Clone(l)
+	l[len(l)-1].Time = t
+	return l
+}
+
 // precedes reports whether a version has the model that a replacement has brought, or a later state of that.
 func (r Replacement) precedes(e Entry) bool {
 	if e.Imported() {
@@ -73,8 +89,8 @@ func (r Replacement) precedes(e Entry) bool {
 
 	// Nothing came before the first model. The zero Replacement stands for it if the lineage is empty.
 	firstModel := r.Cause == ""
-	// The epoch alone is not enough: a model and its challenger can have the same one.
-	keptSince := e.State.Epoch == r.Epoch && e.Time.After(r.Time)
+	// Other replacements begin a new epoch, but a model and its challenger can have the same one.
+	keptSince := e.State.Epoch == r.Epoch && (r.Cause != Promote || e.Time.After(r.Time))
 	return firstModel || keptSince
 }
 
@@ -88,16 +104,16 @@ func (r Replacement) lacksVersion(entries []Entry) bool {
 
 // At returns the latest version from which the model at a time has descended. The entries must be in ascending order.
 func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
-	// Find the replacement with which the model of that time began.
+	// Find the replacement with which the model of that time began. A version proves one whose own time is wrong.
+	until := keptUntil(entries, t)
 	var origin Replacement
 	for _, r := range l {
-		if !r.Time.After(t) {
+		if !r.Time.After(t) || r.Cause != "" && slices.ContainsFunc(until, r.precedes) {
 			origin = r
 		}
 	}
 
 	// Its latest version is the answer. Until it has one, the target of its rollback stands for it.
-	until := slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Time.After(t) })
 	for _, e := range slices.Backward(until) {
 		if origin.precedes(e) {
 			return e, nil
@@ -122,6 +138,23 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 		when, origin.Cause, origin.Time.Local().Format(time.DateTime), until[len(until)-1].Number)
 }
 
+// keptUntil returns the first of some ascending entries, up to the time t. If wrong clocks have put their times out of order,
+// it ends where the fewest times contradict that.
+func keptUntil(entries []Entry, t time.Time) []Entry {
+	var end, balance, best int
+	for i, e := range entries {
+		if e.Time.After(t) {
+			balance--
+		} else {
+			balance++
+		}
+		if balance > best {
+			end, best = i+1, balance
+		}
+	}
+	return entries[:end]
+}
+
 // ErrNone is the error for choosing among no versions.
 var ErrNone = errors.New("there is no version yet")
 
@@ -144,11 +177,12 @@ func (l Lineage) Last(entries []Entry) (Entry, error) {
 			return true
 		}
 
-		// Versions of later models count, too. The one that the rollback itself has kept has the discarded model,
-		// even if its time is after that of the rollback.
-		replacedAgain := rollback < len(l)-1
-		keptByRollback := e.Cause == Rollback
-		return replacedAgain && !keptByRollback && e.Time.After(l[rollback].Time)
+		// Versions of later models count, too. The lineage can lack an epoch that has ended at once, but epochs only grow.
+		later := l[rollback+1:]
+		inLaterEpoch := len(later) > 0 && e.State.Epoch > l[rollback].Epoch
+		ofLaterModel := slices.ContainsFunc(later, func(r Replacement) bool { return r.precedes(e) })
+		keptByRollback := e.Cause == Rollback // it has the discarded model
+		return !keptByRollback && (inLaterEpoch || ofLaterModel)
 	}
 	for _, e := range slices.Backward(entries) {
 		recordsReplacement := e.After != ""
@@ -177,21 +211,33 @@ func (l Lineage) prioritized(entries []Entry) []Entry {
 	return append(slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Number == ancestor.Number }), ancestor)
 }
 
-// ancestors returns the numbers of the versions from which the present model descends. The parent of a version is the
-// latest one from which the model just before it descended.
+// ancestors returns the numbers of the versions from which the present model descends. These are the versions since the latest
+// replacement and, if that was a rollback, its target with the ancestors of that.
 func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
 	found := map[uint64]bool{}
-	for t := maxTime; ; {
-		e, err := l.At(entries, t)
-		if err != nil || found[e.Number] { // times that are out of order must not cause an endless loop
+	for {
+		origin := l.Latest()
+		for _, e := range entries {
+			if origin.precedes(e) {
+				found[e.Number] = true
+			}
+		}
+
+		at := slices.IndexFunc(entries, func(e Entry) bool { return e.Number == origin.From })
+		if at < 0 {
+			return found
+		}
+		target := entries[at]
+		found[target.Number] = true
+		if target.Imported() {
 			return found
 		}
 
-		found[e.Number] = true
-		if e.Imported() {
-			return found
+		// Continue with the model that the target is a version of.
+		entries = entries[:at]
+		for !l.Latest().precedes(target) {
+			l = l[:len(l)-1]
 		}
-		t = e.Time.Add(-time.Nanosecond)
 	}
 }
 
@@ -231,7 +277,8 @@ func (s Store) Lineage(id string) (l Lineage) {
 
 // SetLineage stores the lineage of a history, unless it has not changed.
 func (s Store) SetLineage(id string, l Lineage) error {
-	if slices.EqualFunc(s.Lineage(id), l, sameModel) {
+	same := func(a, b Replacement) bool { return sameModel(a, b) && a.Time.Equal(b.Time) }
+	if slices.EqualFunc(s.Lineage(id), l, same) {
 		return nil
 	}
 

@@ -21,19 +21,57 @@ func (p Policy) Retain(entries []Entry, now time.Time) (kept []Entry) {
 	if !p.Keeps() {
 		return nil
 	}
+
+	ends := endsOf(entries, now)
+	ages := agesOf(ends, now)
 	later := map[bool]int{} // by whether they were scheduled
-	until := now
 	for i, e := range slices.Backward(entries) {
-		age, scheduled := now.Sub(until), e.Cause == Scheduled
-		step := p.interval(age)
-		if i == len(entries)-1 || age < p.For && (later[scheduled] < tier || until.Truncate(step).After(e.Time)) {
+		scheduled := e.Cause == Scheduled
+		wasAtMultiple := ends[i].Truncate(p.interval(ages[i])).After(e.Time)
+		if i == len(entries)-1 || ages[i] < p.For && (later[scheduled] < tier || wasAtMultiple) {
 			kept = append(kept, e)
 		}
 		later[scheduled]++
-		until = e.Time
 	}
 	slices.Reverse(kept)
 	return kept
+}
+
+// endsOf returns until when each of some ascending entries has stood for the model. That is the time of the next one, unless
+// the clock has gone back in between. The end is maxTime if neither a later entry nor now is after the entry.
+func endsOf(entries []Entry, now time.Time) []time.Time {
+	ends := make([]time.Time, len(entries))
+	for i, e := range entries {
+		later := entries[i+1:]
+		next := slices.IndexFunc(later, func(other Entry) bool { return !other.Time.Before(e.Time) })
+		switch {
+		case next >= 0:
+			ends[i] = later[next].Time
+		case now.Before(e.Time):
+			ends[i] = maxTime
+		default:
+			ends[i] = now
+		}
+	}
+	return ends
+}
+
+// agesOf returns the ages of ascending entries with the given ends. Where a clock was wrong, their order decides: one that ends
+// in the future is as old as the next one, and none is older than the one before it.
+func agesOf(ends []time.Time, now time.Time) []time.Duration {
+	ages := make([]time.Duration, len(ends))
+	var age time.Duration
+	for i, end := range slices.Backward(ends) {
+		if !end.After(now) {
+			age = now.Sub(end)
+		}
+		ages[i] = age
+	}
+
+	for i := 1; i < len(ages); i++ {
+		ages[i] = min(ages[i], ages[i-1])
+	}
+	return ages
 }
 
 // interval returns the time between the versions of an age.

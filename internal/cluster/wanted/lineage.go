@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 // Traced returns the lineage of a current model, completed with the present epoch of its manifest. A replacement that
@@ -13,7 +14,7 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage
 	}
-	r := versions.Replacement{Time: e.Began(), Model: m.ID, Epoch: e.Number}
+	r := versions.Replacement{Time: wallclock.Limit(e.Began(), now), Model: m.ID, Epoch: e.Number}
 	last := m.Lineage.Latest()
 	switch {
 	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0): // no version is from before it

@@ -127,6 +127,17 @@ func TestFamilies(t *testing.T) {
 }
 
 // A lineage records the cause of each replacement, on which the target of a later rollback depends.
+func TestEpochFromTheFutureIsTracedAtThePresent(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	m := Model{ID: "id", Versions: Versions{Last: 1}}
+	for ahead, want := range map[time.Duration]time.Duration{2 * time.Second: 2 * time.Second, 24 * time.Hour: 0} {
+		epoch := manifest.Epoch{Number: uint64(now.Add(ahead).UnixMicro()), Cause: manifest.Clear}
+		if got := m.Traced(epoch, now).Latest().Time.Sub(now); got != want {
+			t.Errorf("an epoch that begins in %v is traced in %v, want %v", ahead, got, want)
+		}
+	}
+}
+
 func TestTraced(t *testing.T) {
 	earlier := versions.Lineage{{Model: "id", Epoch: 1, Time: time.UnixMicro(1)}}
 	later := versions.Lineage{{Model: "id", Epoch: 9, Time: time.UnixMicro(9)}}

@@ -24,6 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -206,7 +207,9 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 		}
 	}
 	owns := a.addsVersions(m)
-	if owns && m.Versions.Keeps() && w.untraced.Swap(false) {
+	if owns && m.Versions.Keeps() && a.misdated(m) {
+		_ = a.turns.take(ctx, func() error { return redate(ctx, c, m) }) // the next step tries again
+	} else if owns && m.Versions.Keeps() && w.untraced.Swap(false) {
 		if failed := a.turns.take(ctx, func() error { return trace(ctx, c, m) }); failed != nil {
 			w.untraced.Store(true)
 		}
@@ -248,6 +251,26 @@ func trace(ctx context.Context, c coord.Coordinator, cached Model) error {
 	})
 }
 
+// misdated reports whether the promotion of a model has its time from a clock that was ahead.
+func (a *Agent) misdated(m Model) bool {
+	// The first test avoids reading the versions.
+	now := time.Now()
+	return m.Lineage.Misdated(nil, now) && m.Lineage.Misdated(a.Store.List(m.Versions.ID), now)
+}
+
+// redate gives the latest replacement of a model the present time.
+func redate(ctx context.Context, c coord.Coordinator, cached Model) error {
+	return wanted.Update(ctx, c, func(r *wanted.Record) error {
+		m := r.Models[cached.Cluster]
+		if m.Versions.ID != cached.Versions.ID || !m.Lineage.Misdated(nil, time.Now()) {
+			return errChanged
+		}
+		m.Lineage = m.Lineage.Redated(time.Now())
+		r.Models[cached.Cluster] = m
+		return nil
+	})
+}
+
 var errChanged = errors.New("the model has been replaced meanwhile")
 
 // undoDelay is how long the servers may take to ask for the version that undoes the method load.
@@ -255,7 +278,9 @@ const undoDelay = 2 * time.Second
 
 // settled reports whether the version of a replaced model is no longer expected. That must precede those of the new one.
 func (h *history) settled(r versions.Replacement) bool {
-	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || h.undone.Load() > r.Time.UnixNano()
+	undone := time.Unix(0, h.undone.Load())
+	isKept := undone.After(r.Time) && !wallclock.InFuture(undone, time.Now())
+	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || isKept
 }
 
 // eraseOrphans deletes the histories that no model has had for the default time of versions. The machine was absent

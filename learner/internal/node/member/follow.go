@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 )
@@ -180,7 +181,7 @@ func (f *follower) retire(ctx context.Context, next manifest.Epoch, away bool) {
 	}
 	aside, err := f.setAside(ctx, keep, away, fmt.Sprintf("the cluster has begun epoch %d (%s)", next.Number, next.Cause))
 	if err == nil && f.Retired != nil {
-		f.Retired(aside, next.Began())
+		f.Retired(aside, wallclock.Limit(next.Began(), time.Now()))
 	}
 }
 
