@@ -46,7 +46,8 @@ var doubts = []struct {
 	cause string
 }{
 	{Early, 0.02, "are from before their events. If events are sent late or in batches, name the column of their true times with --time"},
-	{Missed, 0.02, "arrived late, after their events had been learned. Their producer may lag by more than --within"},
+	{Missed, 0.02, "arrived late, after their events had been learned. Their producer may lag by more than --within, " +
+		"or this consumer's clock may be ahead"},
 	{Unusable, 0.02, "are unusable. A producer may have changed its format"},
 	{Late, 1, "are late, after the windows of their events. Check --within and the producers' clocks"},
 }

@@ -80,6 +80,13 @@ func (s *Stream) Restart(e Event, horizon int64) {
 	s.partitions = nil
 }
 
+// Invalidate makes the next decision read the outcomes again. The caller's clock has been set, so the times at which they were
+// read and fetched no longer compare with the present.
+func (s *Stream) Invalidate() {
+	s.horizon = distantFuture
+	s.resumed = distantPast
+}
+
 // SetProgress says how far a partition has been read. The topic may have gained it since Restart.
 func (s *Stream) SetProgress(number int, progress Progress) {
 	for len(s.partitions) <= number {

@@ -21,6 +21,7 @@ type source struct {
 	decision join.Decision // The decision about the latest event, or zero if there is no event.
 	idleAt   int64         // When the partitions last had no event.
 	polledAt time.Time     // When both topics were last polled.
+	clock    clockWatch
 }
 
 // newSource returns a source without partitions, which can be used until the context ends. close must follow.
@@ -43,7 +44,7 @@ func newSource(ctx context.Context, b brokers, input dataset.Options, log *slog.
 		rows := newRowParser(input)
 		r.timeOf = func(event *record) (bool, error) { return b.topic.readTime(ctx, &rows, event) }
 	}
-	return &source{reader: r, outcomes: o}, nil
+	return &source{reader: r, outcomes: o, clock: watchClock()}, nil
 }
 
 func (s *source) close() {
@@ -122,6 +123,9 @@ func (d delay) worthWaiting(items int, waited time.Duration) bool {
 
 // next returns the next item, or nil and the reason. flushed says that all earlier items are done.
 func (s *source) next(ctx context.Context, flushed bool) (*item, delay, error) {
+	if s.outcomes != nil {
+		s.followClock()
+	}
 	if s.outcomes != nil && flushed {
 		if err := s.pollBoth(ctx); err != nil {
 			return nil, delay{}, err
