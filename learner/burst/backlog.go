@@ -62,7 +62,7 @@ func (b *baseline) apply(d *deferred, i int) {
 	}
 
 	s, missing := b.series[i], d.bySeries[i]
-	batch, _ := s.change(d.index, b.options.stored)
+	batch, _ := s.change(d.index, &b.options)
 	s.add(batch, count{d.all - missing.counted, missing.relevant})
 	d.bySeries[i] = lag{counted: d.all}
 }

@@ -26,12 +26,14 @@ type baseline struct {
 	hits      []int    // the keywords in these documents
 	unsettled bool     // whether the present call has changed all series
 	mixables  []engine.Mixable
+
+	uncounted, discarded lossWarning
 }
 
 // maxIndex limits the indexes of batches to those that are exact.
 const maxIndex = 1 << 52
 
-func newBaseline(cfg *config.Value) (engine.Engine, error) {
+func newBaseline(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	top := config.Read(cfg, "")
 	top.String("method")
 	parameter := top.Any("parameter")
@@ -56,6 +58,8 @@ func newBaseline(cfg *config.Value) (engine.Engine, error) {
 	}
 	b := &baseline{options: options{batches: int(batches), interval: interval, stored: int(history)}, now: -maxIndex}
 	b.mixables = []engine.Mixable{newCountsMixable(b)}
+	b.uncounted = lossWarning{env: env, format: uncountedWarning}
+	b.discarded = lossWarning{env: env, format: discardedWarning}
 	return b, nil
 }
 
@@ -130,7 +134,8 @@ func (b *baseline) addDocuments(c *engine.Call) error {
 	}
 	// Successive documents of one batch are counted together.
 	d, counted, index, n := mpack.Decode(&c.Args), int64(0), 0.0, int32(0)
-	for range d.Array() {
+	all := d.Array()
+	for range all {
 		doc := readDocument(d)
 		next := b.index(doc.pos)
 		if !(math.Abs(next) < maxIndex) {
@@ -146,10 +151,22 @@ func (b *baseline) addDocuments(c *engine.Call) error {
 	counted += b.count(index, n)
 	if b.unsettled {
 		b.catchUp() // so that a query never computes the trends of a whole history
+		b.reportDiscarded()
 		b.unsettled = false
 	}
+	b.uncounted.add(all - int(counted))
 	c.Out = mpack.AppendInt(c.Out, counted)
 	return nil
+}
+
+// reportDiscarded warns of the batches that have been discarded as misplaced. Most keywords have the same ones.
+func (b *baseline) reportDiscarded() {
+	most := 0
+	for _, s := range b.series {
+		most = max(most, s.discarded)
+		s.discarded = 0
+	}
+	b.discarded.add(most)
 }
 
 // scan adds a text to the counts in b.relevant.
@@ -197,7 +214,7 @@ func (b *baseline) countInSeries(index float64, n int32) (inAll, opens bool) {
 	inAll = true
 	opened, highest := 0, int32(0)
 	for i, s := range b.series {
-		batch, isNew := s.change(index, b.options.stored)
+		batch, isNew := s.change(index, &b.options)
 		if batch == nil {
 			inAll = false
 			continue

@@ -51,11 +51,14 @@ func (b *baseline) put(all counts) {
 			continue
 		}
 		for _, index := range slices.Sorted(maps.Keys(all[s.name])) {
-			batch, opened := s.change(index, b.options.stored)
+			batch, opened := s.change(index, &b.options)
 			if batch != nil {
 				batch.others = larger(batch.others, all[s.name][index])
 			}
-			if opened {
+
+			// Another server may still have a misplaced batch that this one has discarded or missed.
+			suspect := b.now != -maxIndex && b.options.isFarAhead(index, b.now)
+			if opened && !suspect {
 				b.now = max(b.now, index)
 			}
 		}

@@ -39,6 +39,7 @@ type Burst struct {
 	automaton  *automaton
 	scratch    sync.Pool // of *scratch
 	mixable    mixable
+	uncounted  lossWarning
 
 	// pending is set between a diff and the put that follows it, which must not
 	// restore keywords that were removed meanwhile.
@@ -54,7 +55,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	if method, ok := cfg.Member("method"); ok && method.Str == "baseline" && e >= edition.Second {
-		return newBaseline(cfg)
+		return newBaseline(cfg, env)
 	}
 	o, err := readOptions(cfg)
 	if err != nil {
@@ -62,6 +63,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	b := &Burst{options: o, peers: env.Peers, combine: env.Combine, byName: map[string]*keyword{}, automaton: newAutomaton(&o)}
 	b.mixable = newMixable(b)
+	b.uncounted = lossWarning{env: env, format: uncountedWarning}
 	return b, nil
 }
 

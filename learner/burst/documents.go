@@ -68,7 +68,7 @@ func (b *Burst) addDocuments(c *engine.Call) error {
 	if current != scanned {
 		s.scan(current, m)
 	}
-	counted := 0
+	all, counted := n, 0
 	for m > 0 {
 		counted += b.count(current.keywords, s, m)
 		n -= m
@@ -79,6 +79,7 @@ func (b *Burst) addDocuments(c *engine.Call) error {
 	if counted > 0 {
 		b.noteCounted(current.keywords)
 	}
+	b.uncounted.add(all - counted)
 	c.Out = mpack.AppendInt(c.Out, int64(counted))
 	return nil
 }

@@ -13,6 +13,9 @@ type series struct {
 	batches []tally // those with documents, the oldest first
 	settled int     // how many of these have a valid trend
 	mixing  bool    // whether the result of a MIX may have counts for this keyword, not for a removed one
+
+	leftAt    *float64 // the latest batch before the last leap far ahead, or nil; it is not stored
+	discarded int      // how many batches have been discarded as misplaced since the last report
 }
 
 // tally has the documents of one batch. All servers receive all documents, though not at the same
@@ -42,20 +45,36 @@ func (s *series) search(index float64) (at int, found bool) {
 
 // change returns a batch whose count is about to change, or nil if it is older than the history. opened
 // reports whether it is new. The caller must call settle before it reads a trend.
-func (s *series) change(index float64, history int) (b *tally, opened bool) {
+func (s *series) change(index float64, o *options) (b *tally, opened bool) {
 	at, found := s.search(index)
 	if !found {
-		if len(s.batches) >= history {
-			if at == 0 {
-				return nil, false
-			}
-			s.origin, _ = s.judge(&s.batches[0], s.origin)
-			s.batches, s.settled, at = s.batches[1:], max(s.settled-1, 0), at-1
+		s.noteLeap(index, o)
+		if len(s.batches) >= o.stored && !s.makeRoom(index, at, o) {
+			return nil, false
 		}
+		at, _ = s.search(index)
 		s.batches, s.settled = slices.Insert(s.batches, at, tally{index: index}), min(s.settled, at)
 	}
 	s.settled = min(s.settled, at+1)
 	return &s.batches[at], !found
+}
+
+// makeRoom removes a batch for a new one, whose place is at. It reports false if the new one is older than the history.
+func (s *series) makeRoom(index float64, at int, o *options) bool {
+	if wrong, found := s.misplaced(index, at, o); found {
+		s.batches = slices.Delete(s.batches, wrong, wrong+1)
+		s.settled = min(s.settled, wrong)
+		s.discarded++
+		return true
+	}
+	if at == 0 {
+		return false
+	}
+
+	s.origin, _ = s.judge(&s.batches[0], s.origin)
+	s.batches = s.batches[1:]
+	s.settled = max(s.settled-1, 0)
+	return true
 }
 
 // add counts this server's documents in a batch that change has returned.
