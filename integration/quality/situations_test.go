@@ -66,6 +66,27 @@ func TestHourOfTime(t *testing.T) {
 	}
 }
 
+// A mistyped year does not harm the later estimates of a growing target whose noise is 5.
+func TestWildTime(t *testing.T) {
+	errorWith := func(years int) float64 {
+		rows := generate(1090, func(i int, r *rand.Rand) observation {
+			day := time.Date(2024, 1, 1+i, 0, 0, 0, 0, time.UTC)
+			sales := 200 + 0.3*float64(i) + 5*r.NormFloat64()
+			if isWeekend := day.Weekday()%6 == 0; isWeekend {
+				sales += 30
+			}
+			if i == 500 {
+				day = day.AddDate(years, 0, 0)
+			}
+			return observation{fmt.Sprint(sales), client.Datum{"day": day.Format(time.DateOnly)}}
+		})
+		return estimates(t, "adaptive", rows, 1000)
+	}
+	if right, wrong := errorWith(0), errorWith(100); wrong > 1.1*right {
+		t.Errorf("RMSE %.3f with a mistyped year, %.3f without", wrong, right)
+	}
+}
+
 // Neither an id column nor early outliers among the targets harm a regression whose noise is 1.
 func TestUntidyRegression(t *testing.T) {
 	rows := generate(2500, func(i int, r *rand.Rand) observation {

@@ -54,6 +54,13 @@ func (n *number) divide(robust bool) {
 	}
 }
 
+// neutralize makes the experts learn a time as the mean of its column, because it is probably mistyped. Otherwise its row
+// would decide their answers for the latest times.
+func (n *number) neutralize() {
+	n.input = n.shape.Raw.Mean
+	n.rank, n.bin = n.shape.Place(n.input)
+}
+
 // pairs has the factors of a row's products, and caches their features, because most rows have the same columns.
 type pairs struct {
 	n       int // the number of factors; with more than MaxFactors, the row has no products
@@ -92,6 +99,9 @@ func (f *features) placeNumbers() {
 		n.input, n.known = x.X, x.X
 		n.beyond = 0
 		outside := x.X < n.shape.Least || x.X > n.shape.Most
+		if outside && f.adds && x.Time && n.shape.Wild(x.X) {
+			n.neutralize()
+		}
 		if trended && outside && f.model.trend.Deviation(n.shape.Hash) > 0 {
 			n.divide(f.model.trend.robust)
 		}
