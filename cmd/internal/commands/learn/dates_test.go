@@ -224,3 +224,18 @@ func TestModelOfAnotherTableKeepsNoTextDates(t *testing.T) {
 		}
 	}
 }
+
+func TestDateFarFromAllOthersIsNamed(t *testing.T) {
+	for _, c := range []struct{ layout, stray string }{{time.DateTime, "2032-01-15 10:00:00"}, {germanTime, "15.01.1923 10:00"}} {
+		right := loads(120, c.layout)
+		folder(t, map[string]string{"right.csv": right, "wrong.csv": strings.Replace(right, hourIn(c.layout, 7*50), c.stray, 1)})
+
+		for file, want := range map[string]int{"right.csv": 0, "wrong.csv": 1} {
+			warnings := strings.Join(resultOf(t, "", file, "--label", "load", "--linear").Warnings, "\n")
+			named := fmt.Sprintf(`52: %q in the column "at" is far from the other times, which are from 2023-01-01 to 2023-02-04`, c.stray)
+			if strings.Count(warnings, "is far from") != want || strings.Count(warnings, named) != want {
+				t.Errorf("%s with %s has the warnings %q", file, c.stray, warnings)
+			}
+		}
+	}
+}
