@@ -8,9 +8,12 @@ package saverecord
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 // File identifies a model file. The zero value is no file.
@@ -91,15 +94,42 @@ func (s Save) Add(c Call) Save {
 }
 
 // merge returns the later of two saves that different clusters have made with one id. It supersedes the files of the other.
-// Direct calls have no numbers, so only the times can order them.
-func (s Save) merge(other Save) Save {
-	if cmp.Or(cmp.Compare(s.time(), other.time()), cmp.Compare(s.Number, other.Number)) < 0 {
+func (s Save) merge(other Save, now time.Time) Save {
+	if s.precedes(other, now) {
 		s, other = other, s
 	}
 
 	earlier := slices.Concat(s.Superseded, other.Superseded, other.files())
-	slices.SortStableFunc(earlier, func(a, b File) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(earlier, func(a, b File) int { return cmp.Compare(a.rank(now), b.rank(now)) })
 	return s.superseding(earlier)
+}
+
+// precedes reports whether s is earlier than a save of another cluster. If a cluster has inherited a save and then saved again,
+// that is recorded. Otherwise only the times can order them, because direct calls have no numbers.
+func (s Save) precedes(other Save, now time.Time) bool {
+	superseded := slices.ContainsFunc(s.files(), other.Supersedes)
+	supersedes := slices.ContainsFunc(other.files(), s.Supersedes)
+	if superseded != supersedes {
+		return superseded
+	}
+	return cmp.Or(cmp.Compare(s.rank(now), other.rank(now)), cmp.Compare(s.Number, other.Number)) < 0
+}
+
+// rank returns the highest rank of the save's files. A save without any precedes all others.
+func (s Save) rank(now time.Time) int64 {
+	highest := int64(math.MinInt64)
+	for _, f := range s.files() {
+		highest = max(highest, f.rank(now))
+	}
+	return highest
+}
+
+// rank orders files by their times. Those in the future come first, because they were saved before the clock was corrected.
+func (f File) rank(now time.Time) int64 {
+	if wallclock.InFuture(time.Unix(f.Time, 0), now) {
+		return math.MinInt64 + f.Time
+	}
+	return f.Time
 }
 
 // time returns that of the save's newest file.

@@ -103,7 +103,7 @@ func (s Store) Inherit(ctx context.Context, predecessor Store) error {
 	return s.update(ctx, func(r record) []byte {
 		var latest Save
 		for _, save := range inherited.Saves {
-			latest = save.merge(r.find(save.ID))
+			latest = save.merge(r.find(save.ID), time.Now())
 			r.Saves = append(r.without(save.ID), latest)
 		}
 		return r.with(latest)

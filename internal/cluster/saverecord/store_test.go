@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -152,4 +153,26 @@ func TestInherit(t *testing.T) {
 	july := save(second, 7) // as the challenger
 	promote(second, first)
 	expect(second, july, january)
+}
+
+func TestMergeAfterWrongClock(t *testing.T) {
+	now := time.Unix(1000, 0)
+	saved := func(name string, at int64, earlier Save) Save {
+		return Save{Parts: []Part{{File: File{Name: name, Time: at}}}, Superseded: earlier.files()}
+	}
+	passed, future := saved("a", 900, Save{}), saved("a", 5000, Save{})
+	for name, c := range map[string]struct{ earlier, later Save }{
+		"the later one has superseded it":     {passed, saved("b", 100, passed)},
+		"the earlier one is from the future":  {future, saved("b", 100, Save{})},
+		"both are from the future":            {future, saved("b", 6000, Save{})},
+		"the later one is two seconds ahead":  {passed, saved("b", 1002, Save{})},
+		"the only one is from the future":     {Save{}, future},
+		"the later one is itself from future": {passed, saved("b", 5000, passed)},
+	} {
+		for _, merged := range []Save{c.earlier.merge(c.later, now), c.later.merge(c.earlier, now)} {
+			if !slices.Equal(merged.files(), c.later.files()) || !slices.Equal(merged.Superseded, c.earlier.files()) {
+				t.Errorf("%s: the result is %+v", name, merged)
+			}
+		}
+	}
 }
