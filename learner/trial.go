@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
@@ -27,6 +28,7 @@ type contestant struct {
 	consumers  *consumers.Service
 	now        func() time.Time
 	budget     scoringBudget
+	start      epochStart
 
 	train, label, predict, query rpc.Handler // execute calls without a trial.Request
 }
@@ -167,10 +169,30 @@ func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.
 	e, found := c.waiting.Peek(id)
 	report, epoch := c.report()
 	report.Datum = e.Data
-	if found && !e.Inherited && !time.Unix(0, e.At).Before(manifest.Epoch{Number: epoch}.Began()) {
+	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.start.of(epoch, c.now())) {
 		report.Scores = []trial.Score{c.score(trial.Example{Head: head, Datum: e.Data}, e.Answer)}
 	}
 	return c.label(ctx, req, report.Begin(out))
+}
+
+// epochStart remembers when the model's epoch began. Its number says so, unless that is from a clock that was ahead.
+type epochStart struct {
+	mu    sync.Mutex
+	epoch uint64
+	began time.Time
+}
+
+// of returns when the epoch with a number began. For a number from the future, that is when this was first noticed.
+func (s *epochStart) of(epoch uint64, now time.Time) time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if epoch != s.epoch {
+		s.epoch = epoch
+		s.began = manifest.Epoch{Number: epoch}.Began()
+	}
+	s.began = wallclock.Limit(s.began, now.Round(0))
+	return s.began
 }
 
 // copyPrediction makes a prediction, and keeps it under the id of the other model's prediction.
