@@ -1,6 +1,7 @@
 package member
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -158,6 +159,23 @@ func TestSurvivor(t *testing.T) {
 				t.Errorf("%q, want %q", text, c.want)
 			}
 		})
+	}
+}
+
+func TestSnapshotsFromTheFutureAreTheOldest(t *testing.T) {
+	dir, now := t.TempDir(), time.Unix(1e9, 0)
+	write := func(name string, at time.Time) string {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chtimes(path, at, at)); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	yesterday := now.AddDate(0, 0, -1)
+	right, wrong := write("2001.db", yesterday), write("2002.db", now.AddDate(1, 0, 0))
+
+	if copies, newest := listSnapshots(dir, now); !slices.Equal(copies, []string{wrong, right}) || !newest.Equal(yesterday) {
+		t.Errorf("the copies are %q, the newest of %v", copies, newest)
 	}
 }
 

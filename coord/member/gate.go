@@ -119,9 +119,7 @@ func (g *gate) open(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if g.certs.Caller(secure.ConnectionState()).Role != cert.Node {
 		return nil, errRefused
 	}
-	n := &nodeConn{Conn: secure, certs: g.certs}
-	n.verified.Store(time.Now().UnixNano())
-	return n, nil
+	return &nodeConn{Conn: secure, certs: g.certs, opened: time.Now()}, nil
 }
 
 // configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member takes every
@@ -178,12 +176,13 @@ func (c plainConn) Write(p []byte) (int, error) {
 type nodeConn struct {
 	*tls.Conn
 	certs    *cert.Folder
-	verified atomic.Int64 // when the certificate was last checked
+	opened   time.Time
+	verified atomic.Int64 // the time.Duration from opened to the last check of the certificate
 }
 
 // verify checks the certificate again after a second.
 func (c *nodeConn) verify() error {
-	now, last := time.Now().UnixNano(), c.verified.Load()
+	now, last := int64(time.Since(c.opened)), c.verified.Load()
 	if now-last < int64(time.Second) || !c.verified.CompareAndSwap(last, now) {
 		return nil
 	}

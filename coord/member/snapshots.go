@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 const (
@@ -26,6 +27,24 @@ func snapshotDue(now, newest, started time.Time) bool {
 		return now.Sub(started) >= snapshotFirst
 	}
 	return now.Sub(newest) >= snapshotPeriod
+}
+
+// listSnapshots returns the copies in dir, the oldest first, and the time of the last one. Those from the future count as
+// the oldest, because they were made before the clock was corrected.
+func listSnapshots(dir string, now time.Time) (copies []string, newest time.Time) {
+	var future, past []string
+	for _, path := range files.Glob(dir, "*.db") {
+		info, err := os.Stat(path)
+		switch {
+		case err != nil:
+		case wallclock.InFuture(info.ModTime(), now):
+			future = append(future, path)
+		default:
+			past = append(past, path)
+			newest = info.ModTime()
+		}
+	}
+	return append(future, past...), newest
 }
 
 // surplus returns how many copies to delete, given their sizes, the oldest first. The
@@ -49,11 +68,9 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 		return nil
 	}
 	dir := h.folder.path(snapshotDir)
-	copies := files.Glob(dir, "*.db")
-	if len(copies) > 0 { // perhaps of an earlier process
-		if info, err := os.Stat(copies[len(copies)-1]); err == nil {
-			h.snapshot = info.ModTime()
-		}
+	copies, newest := listSnapshots(dir, now)
+	if !newest.IsZero() { // perhaps of an earlier process
+		h.snapshot = wallclock.Anchor(newest, now)
 		if !snapshotDue(now, h.snapshot, h.child.started) {
 			return nil
 		}
