@@ -9,10 +9,12 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 const (
@@ -20,12 +22,14 @@ const (
 	eventsPath = coord.Root + "/audit"
 	// maxEvents is how many events are kept for agents that are away.
 	maxEvents = 1000
+	// idLayout is the layout of the time with which an ID begins.
+	idLayout = "20060102T150405.000000-"
 )
 
 // Stamp returns an event with the present time and a new ID. IDs sort by time.
 func Stamp(e access.Event) access.Event {
 	e.Time = time.Now().UTC()
-	e.ID = e.Time.Format("20060102T150405.000000-") + rand.Text()[:8]
+	e.ID = e.Time.Format(idLayout) + rand.Text()[:8]
 	return e
 }
 
@@ -53,10 +57,12 @@ func Append(ctx context.Context, c coord.Coordinator, e access.Event) error {
 	if err != nil {
 		return err
 	}
-	for ; len(ids) >= maxEvents; ids = ids[1:] {
-		if err := c.Delete(ctx, eventsPath+"/"+ids[0]); err != nil {
+	for len(ids) >= maxEvents {
+		i := nextDropped(ids, time.Now())
+		if err := c.Delete(ctx, eventsPath+"/"+ids[i]); err != nil {
 			return err
 		}
+		ids = slices.Delete(ids, i, i+1)
 	}
 
 	_, err = c.Create(ctx, eventsPath+"/"+e.ID, text, coord.Persistent)
@@ -64,4 +70,14 @@ func Append(ctx context.Context, c coord.Coordinator, e access.Event) error {
 		return nil
 	}
 	return err
+}
+
+// nextDropped returns the index of the event that makes room for another, given the sorted IDs. Events from the future never
+// become the oldest, so they may keep only half of the list.
+func nextDropped(ids []string, now time.Time) int {
+	firstFuture, _ := slices.BinarySearch(ids, now.Add(wallclock.Tolerance).UTC().Format(idLayout))
+	if firstFuture < len(ids)/2 {
+		return firstFuture
+	}
+	return 0
 }

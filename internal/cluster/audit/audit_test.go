@@ -89,3 +89,24 @@ func TestOldestEventsAreDropped(t *testing.T) {
 		}
 	})
 }
+
+func TestEventsFromTheFutureMakeRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := coordtest.NewFake().Open()
+		defer c.Close()
+
+		for i := range maxEvents {
+			id := time.Now().AddDate(1, 0, i).UTC().Format(idLayout)
+			if err := Append(t.Context(), c, access.Event{ID: id}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		first := appendEvent(t, c, "first")
+		appendEvent(t, c, "second")
+
+		ids, err := c.Children(t.Context(), eventsPath)
+		if len(ids) != maxEvents || ids[0] != first.ID {
+			t.Errorf("%d events remain, from %s on, %v", len(ids), ids[0], err)
+		}
+	})
+}
