@@ -74,7 +74,7 @@ func (a *Agent) setDirectoryAside(c *child) {
 	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.label(), kept, retention.Rule))
 
 	copies := retention.Copies(filepath.Join(filepath.Dir(dir), c.id()+"_"), retention.Suffix)
-	a.deleteLater(func() error { return retention.Prune(copies, retention.DirSize) })
+	a.deleteLater(func() error { return retention.Prune(retention.EndingWith(copies, kept), retention.DirSize) })
 }
 
 // deleteLater deletes files outside the agent's loop, because that can take long.

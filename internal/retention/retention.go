@@ -64,6 +64,16 @@ func Copies(prefix, suffix string) (paths []string) {
 	return paths
 }
 
+// EndingWith returns the paths with latest, if it is among them, at the end. A wrong clock may have given it a name that sorts
+// before those of older copies.
+func EndingWith(paths []string, latest string) []string {
+	i := slices.Index(paths, latest)
+	if i < 0 {
+		return paths
+	}
+	return slices.Concat(paths[:i], paths[i+1:], []string{latest})
+}
+
 // DirSize returns the bytes of the files below a directory, as far as they can be listed.
 func DirSize(dir string) (size int64) {
 	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // the function returns no error

@@ -71,3 +71,9 @@ func TestCopiesStayBelowFourTimesTheLargest(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyFromAWrongClockIsTheLatest(t *testing.T) {
+	if got := EndingWith([]string{"1970", "2026", "2027"}, "1970"); !slices.Equal(got, []string{"2026", "2027", "1970"}) {
+		t.Errorf("the order is %q", got)
+	}
+}

@@ -59,7 +59,7 @@ func (f file) setAside() error {
 		info, err := os.Lstat(path)
 		return err != nil || !info.Mode().IsRegular() || isOfOtherUser(f.dir, info)
 	})
-	if err := retention.Prune(copies, ModelSize); err != nil {
+	if err := retention.Prune(retention.EndingWith(copies, to), ModelSize); err != nil {
 		f.log.Warn("cannot delete the older copies of these data: " + err.Error())
 	}
 	return nil
