@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
 const (
@@ -407,6 +408,8 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	if c.Started.IsZero() { // the previous agent was killed before it recorded that
 		c.Started = now
 	}
+	c.anchorTimes(now)
+
 	switch {
 	case alive && c.State == Stopping:
 		c.Deadline = now.Add(p.grace)
@@ -420,6 +423,14 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 		c.State = Running
 	}
 	return p.exited(c, exit{text: "ended while there was no agent"}, now)
+}
+
+// anchorTimes makes the times from a state file follow the monotonic clock. The clock that has written them may have been ahead.
+func (c *child) anchorTimes(now time.Time) {
+	c.Started = wallclock.Anchor(c.Started, now)
+	for i, t := range c.Crashes {
+		c.Crashes[i] = wallclock.Anchor(t, now)
+	}
 }
 
 // resume starts a child that ended with the previous agent.

@@ -388,6 +388,22 @@ func TestAdopt(t *testing.T) {
 	}
 }
 
+func TestTimesFromTheFutureAreNotAdopted(t *testing.T) {
+	p := newTestPlan()
+	tomorrow := after(24 * time.Hour)
+	c := &child{server: server{Program: "jubastat", Name: "a", Port: 9199}, State: Running, Started: tomorrow, PID: 7}
+	c.Crashes = slices.Repeat([]time.Time{tomorrow}, maxCrashes)
+	p.adopt(c, true, noon)
+	if !c.Started.Equal(noon) {
+		t.Errorf("the server has started at %v", c.Started)
+	}
+
+	p.fall(c, crash, after(time.Hour))
+	if c.State != Backoff {
+		t.Errorf("after one crash in an hour, the state is %s", c.State)
+	}
+}
+
 // TestPlanHolds checks invariants after random sequences of calls.
 func TestPlanHolds(t *testing.T) {
 	names := []string{"a", "b", "c"}

@@ -253,6 +253,7 @@ func TestNewMachineReplacesAnAbsentOne(t *testing.T) {
 	}{
 		"it is new":                 {absent: reconnect, want: "abc"},
 		"it is not new":             {age: novice, absent: reconnect, want: "ab"},
+		"its clock was far ahead":   {age: -novice - reconnect, absent: reconnect, want: "ab"},
 		"it is leaving again":       {absent: reconnect, leaves: true, want: "ab"},
 		"the other one may be back": {absent: reconnect - time.Second, want: "ab"},
 	} {

@@ -105,7 +105,7 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 	}
 	for _, m := range machines {
 		f.load[m.Name] = 0
-		if now.Sub(m.Joined) < novice {
+		if now.Sub(m.Joined).Abs() < novice { // it may have joined with a clock that was ahead
 			f.novices[m.Name] = true
 		}
 		f.maxServers[m.Name] = m.MaxServers
