@@ -46,7 +46,7 @@ var auditedCommands = []struct {
 func TestAuditCoversAllCommands(t *testing.T) {
 	known := []string{
 		"model list", "model history", "model export", "model compare", "machine list", "token list",
-		"cert show", "cert list", "cert create", "cluster members", "cluster backup", "cluster extract", "cluster check",
+		"cert show", "cert list", "cert create", "cert extend", "cluster members", "cluster backup", "cluster extract", "cluster check",
 
 		// These need other kinds of clusters. They are recorded like "cluster voters" and "cluster restore".
 		"cluster add", "cluster remove", "cluster replace", "cluster close", "cluster recover",

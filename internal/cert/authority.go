@@ -27,10 +27,15 @@ const (
 	// Lifetime is how long a node's certificate is valid.
 	Lifetime = 30 * 24 * time.Hour
 
-	authorityLifetime = 20 * 365 * 24 * time.Hour
+	// Skew is how much the clocks of machines may differ.
+	Skew = 10 * time.Minute
+)
 
-	// skew is how much the clocks of machines may differ.
-	skew = 10 * time.Minute
+// An authority is valid at all times, so that it does not depend on the clock of the machine that has created it.
+// RFC 5280 reserves this end for certificates that do not expire.
+var (
+	authorityStart = time.Unix(0, 0).UTC()
+	authorityEnd   = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 )
 
 // Authority issues the certificates of one cluster.
@@ -49,10 +54,9 @@ func NewAuthority() (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create an authority: %w", err)
 	}
-	now := time.Now()
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: cluster},
-		NotBefore: now.Add(-skew), NotAfter: now.Add(authorityLifetime),
+		NotBefore: authorityStart, NotAfter: authorityEnd,
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
 	}
@@ -136,7 +140,7 @@ func (a *Authority) Issue(request []byte, s Subject, lifetime time.Duration) ([]
 	now := time.Now()
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: s.Name, OrganizationalUnit: []string{s.Role}},
-		NotBefore: now.Add(-skew), NotAfter: now.Add(lifetime),
+		NotBefore: now.Add(-Skew), NotAfter: now.Add(lifetime),
 		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,

@@ -85,6 +85,8 @@ type state struct {
 	tokens  []token.Token
 	server  *tls.Config
 	http1   *tls.Config // the same without HTTP/2
+
+	authorities []*x509.Certificate // those in trusted
 }
 
 // Open reads the folder of a node.
@@ -292,10 +294,11 @@ func read(dir string, client bool) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &state{own: own, leaf: own.Leaf, trusted: x509.NewCertPool()}
+	s := &state{own: own, leaf: own.Leaf, trusted: x509.NewCertPool(), authorities: parseAll(authorities)}
 	if !s.trusted.AppendCertsFromPEM(authorities) {
 		return nil, fmt.Errorf("%s has no certificate", AuthorityFile)
 	}
+	presentExtended(s.own.Certificate, s.authorities[0])
 	switch {
 	case len(s.leaf.DNSNames) > 0:
 		s.cluster = s.leaf.DNSNames[0]

@@ -17,27 +17,29 @@ import (
 // This file keeps a machine's name and its entry in the list of certificates when its certificate or its address changes.
 
 // requestedName returns what a machine calls itself when it joins the cluster with an authority. That is its earlier name if
-// its folder has an expired certificate of this cluster, and otherwise the name of its host.
+// its folder has a certificate of this cluster that is not valid now, and otherwise the name of its host.
 func requestedName(dir string, authority []byte) string {
 	known, err := cert.Read(filepath.Join(dir, cert.AuthorityFile))
 	if err != nil || !bytes.Equal(known.Raw, authority) {
 		return hostName()
 	}
 	own, err := cert.Read(filepath.Join(dir, cert.CertFile))
-	if err != nil || time.Now().Before(own.NotAfter) || len(own.Subject.CommonName) > maxHost {
+	if err != nil || cert.CheckTime(own, time.Now()) == nil || len(own.Subject.CommonName) > maxHost {
 		return hostName()
 	}
 	return own.Subject.CommonName
 }
 
 // grantedName returns the name of a machine that is admitted. It keeps its earlier one, unless that was removed, or has a
-// valid certificate, as when the machine is the copy of another.
-func grantedName(requested string, all []issued.Certificate, now time.Time) string {
+// valid certificate, as when the machine is the copy of another. lifetime is that of the certificates of machines.
+func grantedName(requested string, all []issued.Certificate, now time.Time, lifetime time.Duration) string {
 	i := slices.IndexFunc(all, func(c issued.Certificate) bool { return c.Name == requested && c.Role == cert.Node })
 	if i < 0 {
 		return nodeName(requested)
 	}
-	if all[i].IsMachine() && all[i].Expired(now) {
+
+	notValidYet := all[i].Expires.Sub(now) > lifetime+cert.Skew
+	if all[i].IsMachine() && (all[i].Expired(now) || notValidYet) {
 		return requested
 	}
 

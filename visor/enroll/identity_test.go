@@ -26,7 +26,7 @@ func TestExpiredMachineKeepsItsName(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return grantedName(requested, all, time.Now())
+			return grantedName(requested, all, time.Now(), o.Lifetime)
 		}
 
 		if grant(name) == name {
@@ -45,6 +45,16 @@ func TestExpiredMachineKeepsItsName(t *testing.T) {
 			t.Errorf("the removed machine %s becomes %s", name, got)
 		}
 	})
+}
+
+func TestMachineFromTheFutureKeepsItsName(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	for ahead, keeps := range map[time.Duration]bool{2 * time.Second: false, time.Hour: true} {
+		all := []issued.Certificate{{Name: "a-1", Role: cert.Node, Address: "10.0.0.1", Expires: now.Add(ahead + cert.Lifetime)}}
+		if got := grantedName("a-1", all, now, cert.Lifetime); (got == "a-1") != keeps {
+			t.Errorf("with a certificate from a clock that was %v ahead, the machine becomes %s", ahead, got)
+		}
+	}
 }
 
 func TestReissuedCertificateIsListed(t *testing.T) {

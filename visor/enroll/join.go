@@ -50,6 +50,9 @@ func Reissue(dir, address string, lifetime time.Duration) error {
 	if err != nil {
 		return err
 	}
+	if err := a.Check(time.Now()); err != nil {
+		return err
+	}
 	old, err := cert.Read(filepath.Join(dir, cert.CertFile))
 	if err != nil {
 		return err

@@ -27,8 +27,11 @@ const (
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Minute
 
-	// maxWait is how long a timer runs at most. Timers stop while a machine sleeps.
+	// maxWait is how long a renewal may take.
 	maxWait = time.Minute
+
+	// validityPeriod is how often a machine checks its certificate. Setting the clock can make that invalid at any moment.
+	validityPeriod = 10 * time.Second
 )
 
 // Run keeps the folder current until ctx is done.
@@ -220,7 +223,7 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 			if !leaf.Equal(listed) && s.updateOwn(ctx, c, leaf) == nil { // otherwise, the next pass does it
 				listed = leaf
 			}
-			pause = min(pause, maxWait)
+			pause = min(pause, validityPeriod)
 			continue
 		}
 		if err := s.renew(ctx, c); err != nil {

@@ -30,7 +30,7 @@ import (
 //	authority_key() -> key
 //
 // Certificates, requests and keys are PEM files. An address can be a list of names and addresses. The host is
-// the name of the caller's host, or the name in its expired certificate.
+// the name of the caller's host, or the name in its certificate that is not valid.
 const (
 	MethodEnroll = "enroll"
 	MethodIssue  = "issue_certificate"
@@ -136,7 +136,7 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 	if err != nil {
 		return out, err
 	}
-	node := subject(grantedName(host, known, time.Now()), cert.Node, address)
+	node := subject(grantedName(host, known, time.Now(), s.Lifetime), cert.Node, address)
 	certificate, err := s.issueAndRecord(ctx, c, authority, request, node, s.Lifetime)
 	if err != nil {
 		return out, err

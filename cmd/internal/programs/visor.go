@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
@@ -169,6 +170,14 @@ func (r *agent) where() []string {
 // openWithRetry connects to the coordination service, which may be started
 // after the agent.
 func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
+	if r.up != nil {
+		connecting, cancel := context.WithCancel(ctx)
+		var renewing sync.WaitGroup
+		renewing.Go(func() { keepValid(connecting, r.certs, r.addr, r.up.Lifetime, r.logger) })
+		defer renewing.Wait()
+		defer cancel()
+	}
+
 	deadline := time.Now().Add(connectLimit)
 	for {
 		c, err := r.open(ctx, true)

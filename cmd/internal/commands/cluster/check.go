@@ -42,6 +42,9 @@ func (r *run) check(*location) error {
 	}
 
 	problems, risks = withLoss(loss, problems, risks)
+	if r.cluster.TLS != nil {
+		problems, risks = withAuthority(r.cluster.TLS.Issuers(), time.Now(), problems, risks)
+	}
 	if _, err := fmt.Fprint(r.out, checkReport(problems, risks)); err != nil {
 		return err
 	}

@@ -62,6 +62,12 @@ func CertificateCommand() *cli.Command {
 				Run: action((*tool).create),
 			}),
 			command.New(command.Spec{
+				Name: "extend", Usage: "make the cluster's authority valid at all times",
+				Description: "This is for an authority that \"jubatus cluster check\" names. It keeps its name and its key, so all\ncertificates and tokens stay valid. The cluster need not run.",
+				Flags:       flags(),
+				Run:         action((*tool).extend),
+			}),
+			command.New(command.Spec{
 				Name: "list", Usage: "list the machines and clients with a certificate",
 				Flags: flags(),
 				Run:   action((*tool).list),
@@ -89,6 +95,27 @@ func (t *tool) invite() error {
 		_, err = fmt.Fprintln(t.cli.App.Writer, line)
 		return err
 	})
+}
+
+func (t *tool) extend() error {
+	if err := t.locate(); err != nil {
+		return err
+	}
+	dir := t.cluster.TLS.Dir()
+	if !exists(dir, cert.AuthorityKeyFile) {
+		return fmt.Errorf("%s lacks the authority's key: run this on a machine that hosts a member", dir)
+	}
+	if err := cert.Extend(dir); err != nil {
+		return err
+	}
+
+	_, err := fmt.Fprintf(t.cli.App.Writer, `The authority in %s is valid at all times. Now:
+1. Copy that file over %s on all other machines, and give it to all clients.
+2. Restart "jubatus up" on every machine, one after the other.
+3. If a machine then says that its certificate has expired or is not valid yet, let it join again with "jubatus cert token".
+   It keeps its data.
+`, filepath.Join(dir, cert.AuthorityFile), cert.AuthorityFile)
+	return err
 }
 
 func (t *tool) issue() error {

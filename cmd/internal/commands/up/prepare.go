@@ -30,6 +30,7 @@ const (
 	join   step = "join"   // a cluster, with an invitation
 	gather step = "gather" // with the listed machines, which know the same secret
 	renew  step = "renew"  // its certificate, which has expired, with its own authority's key
+	rejoin step = "rejoin" // with an invitation if that works, because its certificate is not valid yet
 )
 
 // state is what a machine has of a cluster.
@@ -67,6 +68,8 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 		return "", errStranded
 	case now.Before(s.begins) && s.key && now.After(s.founded):
 		return renew, nil
+	case now.Before(s.begins) && !s.key && i != nil:
+		return rejoin, nil
 	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
 		return resume, nil // also with an invitation, so that the command line can be used again
 	case s.key:
@@ -151,7 +154,7 @@ func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, sl
 	if err := checkMovable(&m, r.lastFolder); err != nil {
 		return err
 	}
-	if next == resume || next == renew {
+	if next == resume || next == renew || next == rejoin {
 		return checkFounding(&m)
 	}
 	return nil
@@ -215,6 +218,12 @@ func (r *run) prepare(ctx context.Context) (err error) {
 			err = errors.Join(err, errRemoved)
 		}
 		return err
+	case rejoin:
+		if err = r.joinCluster(ctx, *invitation); err == nil {
+			return nil
+		}
+		// The wrong clock may be this machine's, and the invitation the one with which it has first joined.
+		fmt.Fprintln(r.stderr, "warning: this machine keeps its certificate, which is not valid yet: "+err.Error())
 	case gather:
 		return r.gather(ctx, s.authority == nil && !s.joined && !s.uncertified)
 	}

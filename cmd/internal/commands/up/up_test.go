@@ -23,6 +23,7 @@ func TestNext(t *testing.T) {
 	theirs := enroll.NewInvitation("10.0.0.1:9198", []byte("theirs"))
 	valid := state{authority: []byte("ours"), expires: now.Add(time.Hour)}
 	expired := state{authority: []byte("ours"), expires: now}
+	early := state{authority: []byte("ours"), begins: now.Add(time.Hour), expires: now.Add(2 * time.Hour)}
 	holder := state{authority: []byte("ours"), expires: now, key: true}
 	for _, test := range []struct {
 		name       string
@@ -38,6 +39,8 @@ func TestNext(t *testing.T) {
 		{"invited to another cluster", valid, &theirs, "", "in another cluster"},
 		{"removed", state{authority: []byte("ours"), expires: now, key: true, removed: true}, nil, "", "was removed"},
 		{"removed, invited", state{authority: []byte("ours"), expires: now.Add(time.Hour), removed: true}, &ours, join, ""},
+		{"certified by a clock that was ahead", early, nil, resume, ""},
+		{"certified by a clock that was ahead, invited", early, &ours, rejoin, ""},
 		{"off for too long", expired, nil, "", "jubatus cert token"},
 		{"off for too long, invited", expired, &ours, join, ""},
 		{"off for too long, with the key", holder, nil, renew, ""},

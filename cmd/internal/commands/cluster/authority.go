@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"crypto/x509"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cert"
+)
+
+// withAuthority adds what is wrong with the authority, given the certificates that have issued this machine's. An invalid one is
+// the first problem, and replaces advice that cannot help. It is only a warning if the cluster works, so it never changes the exit code.
+func withAuthority(issuers []*x509.Certificate, now time.Time, problems []member.Problem, risks []activity.Risk) ([]member.Problem, []activity.Risk) {
+	const ownAdvice = ". If the authority is your own, replace the files that --tls names"
+	lasts := func(c *x509.Certificate) bool { return cert.CheckTime(c, now) == nil && !endsSoon(c, now) }
+	if len(issuers) == 0 || slices.ContainsFunc(issuers, lasts) {
+		return problems, risks
+	}
+
+	latest := slices.MaxFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	invalid := cert.CheckTime(latest, now)
+	if invalid == nil {
+		what := "the cluster's authority expires on " + latest.NotAfter.Local().Format("2006-01-02 15:04") + ", and then all calls fail"
+		return problems, append(risks, activity.Risk{Cost: activity.CostAccess, What: what, Remedy: cert.ExtendAdvice + ownAdvice})
+	}
+
+	what := "the cluster's authority " + invalid.Error()
+	remedy := "correct the clocks. If they are right, " + cert.ExtendAdvice + ownAdvice
+	if len(problems) == 0 {
+		return nil, append(risks, activity.Risk{Cost: activity.CostAccess, What: what, Remedy: remedy})
+	}
+	for i := range problems {
+		problems[i].Do = "repair what is named above"
+	}
+	return slices.Insert(problems, 0, member.Problem{What: what, Do: remedy}), risks
+}
+
+// endsSoon reports whether an authority is in the last twentieth of its time, which counts as a month to a year. Replacing it
+// concerns every machine and client.
+func endsSoon(c *x509.Certificate, now time.Time) bool {
+	const (
+		month = 30 * 24 * time.Hour
+		year  = 365 * 24 * time.Hour
+	)
+	notice := min(max(c.NotAfter.Sub(c.NotBefore)/20, month), year)
+	return c.NotAfter.Sub(now) < notice
+}
