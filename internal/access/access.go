@@ -146,7 +146,7 @@ func (p *Policy) Includes(c cert.Caller, method string, params []byte) bool {
 
 // Denied is the error of a refused call.
 type Denied struct {
-	What       string // a method, or a page
+	What       string    // a method, or a page
 	Need, Have role.Role // Need is None if the caller was refused before its method was known
 	Hint       string
 	Only       token.Models // if not empty, the reason is that the token is only for these models

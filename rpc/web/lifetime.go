@@ -36,7 +36,9 @@ func (s *site) lifetime(r *http.Request) (_ context.Context, release func()) {
 }
 
 // lostAccess reports whether a lifetime has ended because of its token.
-func lostAccess(lifetime context.Context) bool { return errors.Is(context.Cause(lifetime), rpc.ErrToken) }
+func lostAccess(lifetime context.Context) bool {
+	return errors.Is(context.Cause(lifetime), rpc.ErrToken)
+}
 
 // hasToken reports whether a request has a token that matters. An open process ignores tokens.
 func (s *site) hasToken(r *http.Request) bool { return s.server.Certs() != nil && secret(r) != "" }
