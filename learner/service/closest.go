@@ -1,17 +1,25 @@
 package service
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/suggest"
+)
 
 // Closest returns the name of the method, including common ones, that is most
 // similar to an unknown name.
-func (s *Service) Closest(name string) string {
-	var names []string
+func (s *Service) Closest(name string) string { return Nearest(name, s.publicNames()) }
+
+// Suggest is like Closest, but returns "" unless the name is a near miss of a method that deletes no data.
+func (s *Service) Suggest(name string) string { return suggest.Action(name, s.publicNames()) }
+
+func (s *Service) publicNames() (names []string) {
 	for _, m := range slices.Concat(s.Methods, common) {
 		if m.Role != Node {
 			names = append(names, m.Name)
 		}
 	}
-	return Nearest(name, names)
+	return names
 }
 
 // Nearest returns the first of the names that are most similar to an unknown one.

@@ -96,8 +96,11 @@ func (s *site) target(r *http.Request) (target, error) {
 	m, ok := table.Method(name)
 	switch {
 	case !ok || m.Role == service.Node:
-		return target{}, &callError{status: http.StatusNotFound, Code: "unknown_method",
-			Message: fmt.Sprintf("there is no method %q; did you mean %q?", name, table.Closest(name))}
+		hint := "the methods are in docs/methods.md"
+		if meant := table.Suggest(name); meant != "" {
+			hint = fmt.Sprintf("did you mean %q?", meant)
+		}
+		return target{}, &callError{status: http.StatusNotFound, Code: "unknown_method", Message: fmt.Sprintf("there is no method %q; %s", name, hint)}
 	case s.Proxy && cluster == "":
 		return target{}, &callError{status: http.StatusNotFound, Code: "no_cluster",
 			Message: "a proxy needs the name of a cluster: " + s.path(name)}

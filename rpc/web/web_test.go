@@ -158,7 +158,10 @@ func TestRequests(t *testing.T) {
 		{proxy, `POST /v1/x/clear`, 503, `no server found: x`},
 		{proxy, `POST /v1/x/create_node`, 503, `unavailable`},
 		{proxy, `POST /v1/x/update_index`, 409, `why`},
-		{proxy, `POST /v1/x/create_node_here "5"`, 404, `did you mean`},
+		{proxy, `POST /v1/x/create_node_here "5"`, 404, `there is no method`},
+		{server, `POST /v1/predict [{"a": 1}]`, 400, `got a list of objects instead of one datum`},
+		{server, `POST /v1/learn {}`, 404, `there is no method \"learn\"; the methods are`},
+		{server, `POST /v1/claer {}`, 404, `there is no method \"claer\"; the methods are`},
 		{proxy, `GET /readyz`, 200, `ready`},
 	}
 	for _, test := range tests {

@@ -121,6 +121,9 @@ func (c *cursor) pairLists(t *service.Type) error {
 			c.skip() // as on the wire
 			continue
 		}
+		if c.next() == '{' && n == 0 {
+			return c.fail("got a list of objects instead of one datum")
+		}
 		if c.next() != '[' {
 			return c.mismatch(t)
 		}

@@ -24,8 +24,10 @@ func (b *bench) prepare(ctx context.Context, client *rpc.Client, server *target)
 	if b.Method != "" {
 		m, ok := s.Method(b.Method)
 		switch {
+		case !ok && s.Suggest(b.Method) == "":
+			return nil, fmt.Errorf("%s servers have no method %s", s.Type, b.Method)
 		case !ok:
-			return nil, fmt.Errorf("%s servers have no method %s; did you mean %s?", s.Type, b.Method, s.Closest(b.Method))
+			return nil, fmt.Errorf("%s servers have no method %s; did you mean %s?", s.Type, b.Method, s.Suggest(b.Method))
 		case m.Role != service.Read && !b.Write:
 			return nil, fmt.Errorf("%s would change the model, which may be in use; add --write if that is all right", b.Method)
 		case b.Data != "":

@@ -120,7 +120,7 @@ func TestChoiceErrors(t *testing.T) {
 	}{
 		{names, Choices{}, "--label COLUMN is needed: which column is to be predicted? The columns are color, size, kind"},
 		{names, Choices{Label: "colour"}, `there is no column "colour"; did you mean "color"? The columns are color, size, kind`},
-		{names, Choices{Label: "4"}, `there is no column "4"; did you mean "size"? The columns are color, size, kind`},
+		{names, Choices{Label: "4"}, `there is no column "4". The columns are color, size, kind`},
 		{none, Choices{Label: "kind"}, `there is no column "kind": the file has no names for its columns. Use a number, or --header yes if the first line has names. The columns are 1 (red), 2 (1), 3 (a)`},
 		{names, Choices{Label: "kind", Ignore: []string{"kind"}}, `the column "kind" cannot be used in two ways`},
 		{names, Choices{Label: "size", Text: []string{"size"}, Type: "regression"}, `the column "size" cannot be text, because a regression needs numbers`},

@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/suggest"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // ErrOneLabel is the error for a new classifier whose rows all have the same label.
@@ -242,10 +242,10 @@ func (s *schema) find(t *table.Table, name string) (int, error) {
 	if !t.Named() {
 		return 0, fmt.Errorf("%s: the file has no names for its columns. Use a number, or --header yes if the first line has names. %s", text, list(t))
 	}
-	if near := service.Nearest(name, t.Names()); near != "" {
-		text += fmt.Sprintf("; did you mean %q?", near)
+	if near := suggest.Name(name, t.Names()); near != "" {
+		return 0, fmt.Errorf("%s; did you mean %q? %s", text, near, list(t))
 	}
-	return 0, fmt.Errorf("%s %s", text, list(t))
+	return 0, fmt.Errorf("%s. %s", text, list(t))
 }
 
 // similar returns the index of the only name that differs from one at most in case and Unicode form.
