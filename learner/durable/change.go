@@ -3,10 +3,12 @@ package durable
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/internal/wire/difference"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
@@ -22,24 +24,50 @@ var adjustable = map[string][]string{
 	"regression":       {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 
+// adjustableKeys lists, by type of server, the keys outside "parameter" that can change, for messages.
+var adjustableKeys = map[string][]string{
+	"classifier": {"evaluate", "label_timeout", "default_label"},
+	"regression": {"evaluate", "label_timeout", "default_label"},
+	"stat":       {"max_keys"},
+}
+
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
 // the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
 // declarations that "jubatus learn" infers from each run's data, and the options of the recommender "items".
 func keeps(typ string, before, after *config.Value) bool {
-	fixed := func(c *config.Value) (parameter, rest *config.Value) {
-		parameter, _ = c.Member("parameter")
-		for _, name := range adjustable[typ] {
-			parameter = parameter.Without(name)
-		}
-		if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
-			parameter = nil // so that a configuration without parameters can get some
-		}
-		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
-	}
-
-	p, a := fixed(itemsconfig.Without(before).Without("columns"))
-	q, b := fixed(itemsconfig.Without(after).Without("columns"))
+	p, a := fixedParts(typ, before)
+	q, b := fixedParts(typ, after)
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
+}
+
+// fixedParts returns the parameters and the other keys of a configuration that must not change, apart from its columns.
+func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
+	c = itemsconfig.Without(c).Without("columns")
+	parameter, _ = c.Member("parameter")
+	for _, name := range adjustable[typ] {
+		parameter = parameter.Without(name)
+	}
+	if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
+		parameter = nil // so that a configuration without parameters can get some
+	}
+	return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
+}
+
+// Conflicts returns the keys whose change keeps a model from staying valid, such as "method" or "parameter.hash_num".
+func Conflicts(typ string, before, after *config.Value) []string {
+	p, a := fixedParts(typ, before)
+	q, b := fixedParts(typ, after)
+
+	keys := difference.Keys(a, b)
+	for _, key := range difference.Keys(p, q) {
+		keys = append(keys, "parameter."+key)
+	}
+	if !declared.Compatible(before, after) {
+		for _, key := range declared.Differences(before, after) {
+			keys = append(keys, "columns."+key)
+		}
+	}
+	return keys
 }
 
 // Keeps reports whether the model of a type of server stays valid when its configuration
@@ -62,7 +90,7 @@ func (e *configError) Error() string {
 
 // adjustable returns a sentence about what can change, or nothing.
 func (e *configError) adjustable() string {
-	list := adjustable[e.typ]
+	list := slices.Concat(adjustable[e.typ], adjustableKeys[e.typ])
 	if len(list) == 0 {
 		return ""
 	}

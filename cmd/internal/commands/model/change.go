@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord"
@@ -227,7 +228,8 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 	if err != nil {
 		return err
 	}
-	kept := keepsModel(m.Type, r.learnedWith(m, string(before)), next, machines)
+	learned := r.learnedWith(m, string(before))
+	kept := keepsModel(m.Type, learned, next, machines)
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
 		if present, _ := config.Parse(before); !declared.Same(present, next) {
@@ -236,6 +238,7 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 		}
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
+		r.printf("%s", describeConflicts(m.Type, learned, next))
 		if !m.Versions.Keeps() {
 			r.printf("%s", advice(name))
 		}
@@ -270,6 +273,22 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 		return err
 	}
 	return r.awaitConfig(m, string(text))
+}
+
+// describeConflicts returns a line that names what keeps a model from fitting the next configuration, or nothing.
+func describeConflicts(typ, learned string, next *config.Value) string {
+	before, err := config.Parse([]byte(learned))
+	if err != nil {
+		return ""
+	}
+
+	keys := durable.Conflicts(typ, before, next)
+	if len(keys) == 0 { // so they only conflict for the servers of an earlier release
+		for _, key := range declared.Differences(before, next) {
+			keys = append(keys, "columns."+key)
+		}
+	}
+	return fmt.Sprintf("It differs in %s. To keep the model, edit the configuration that its method get_config returns.\n", display.Some(keys))
 }
 
 // keepsModel reports whether the servers on any of some machines keep a model if its configuration changes.

@@ -199,6 +199,7 @@ type rollbackOptions struct {
 	commonOptions
 	skipRecords command.Option[bool]
 	to          string
+	keepConfig  bool
 }
 
 func (o *rollbackOptions) flags() []cli.Flag {
@@ -207,6 +208,10 @@ func (o *rollbackOptions) flags() []cli.Flag {
 		&cli.BoolFlag{
 			Name: "skip_records", Action: o.skipRecords.Set,
 			Usage: "discard the records that the model has learned from topics since then, instead of learning them again",
+		},
+		&cli.BoolFlag{
+			Name: "keep_config", Destination: &o.keepConfig,
+			Usage: "keep the present configuration instead of returning to the earlier one, or fail if the earlier model does not fit it",
 		},
 		&cli.StringFlag{
 			Name: "to", Destination: &o.to,

@@ -4,13 +4,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/cmd/internal/parts"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wire/difference"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/config"
 )
 
 // current is the current model of a name. It implements versioned.
@@ -77,7 +80,7 @@ func (c current) stage(client replace.Client, to target) (*wanted.Source, error)
 
 func (c current) rollBack(to target, o *rollbackOptions) (report string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
-	present, err := client.Prepare(c.ctx, c.args[0], to.config, true)
+	present, err := client.Prepare(c.ctx, c.args[0], to.config, !o.keepConfig)
 	if err == nil && present.Model.ID != c.model.ID {
 		err = replace.ErrOvertaken
 	}
@@ -87,8 +90,11 @@ func (c current) rollBack(to target, o *rollbackOptions) (report string, err err
 
 	consequence := ""
 	switch {
+	case present.Reconfigures() && o.keepConfig:
+		return "", fmt.Errorf("nothing was changed, because %s does not fit the present configuration, which differs in %s. "+
+			"Without --keep-config, %s also returns to the earlier configuration", to.what, changedKeys(present), c.args[0])
 	case present.Reconfigures():
-		consequence = "It gets the configuration of that, and does not answer while its servers restart.\n"
+		c.warn(reconfiguration(present))
 	case present.Broken:
 		consequence = "Its servers cannot use the present model, so they start again.\n"
 	}
@@ -109,6 +115,23 @@ func (c current) rollBack(to target, o *rollbackOptions) (report string, err err
 	defer cancel()
 	result, err := client.Await(ctx, targets[0])
 	return client.ChallengerNote(c.ctx, targets[0]) + replace.Advice(c.args[0], result.Undo), err
+}
+
+// changedKeys names what a target's configuration changes.
+func changedKeys(t replace.Target) string {
+	present, _ := config.Parse([]byte(t.Config)) // a damaged one differs in all keys
+	earlier, _ := config.Parse([]byte(t.Restart))
+	return display.Some(difference.Paths(present, earlier))
+}
+
+// reconfiguration returns the warning for a rollback that changes the configuration.
+func reconfiguration(t replace.Target) string {
+	text := fmt.Sprintf("%s also returns to the earlier configuration, which differs in %s, and does not answer while its servers restart",
+		t.Name, changedKeys(t))
+	if !t.Needed {
+		text += ". To avoid that, add --keep-config"
+	}
+	return text
 }
 
 // readModel returns the whole model in some model files, or that for the first argument in a backup. typ may be empty.

@@ -34,6 +34,7 @@ type Target struct {
 	// Restart is the configuration with which its servers must start again, or "" if they can continue.
 	Restart string
 	Broken  bool // that is because none of them can use the present model
+	Needed  bool // the data do not fit the stored configuration
 
 	Source *wanted.Source // set by Record
 }
@@ -96,9 +97,9 @@ func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (
 		return t, err
 	}
 	t.Config = string(stored)
-	needed := !fits(t.Model.Type, t.Config, learned) || !sameColumns(t.Config, learned)
+	t.Needed = !fits(t.Model.Type, t.Config, learned) || !sameColumns(t.Config, learned)
 	switch {
-	case !Same(t.Config, learned) && (exact || needed):
+	case !Same(t.Config, learned) && (exact || t.Needed):
 		t.Restart = learned
 		err = c.Network.CheckConfig(ctx, c.Coordinator, t.Model, learned)
 	case t.Broken:

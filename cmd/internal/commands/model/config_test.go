@@ -1,0 +1,47 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+)
+
+func TestCommandsNameTheConfigurationsDifference(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		s.update(l, 2)
+		first := s.desired().config
+		week := strings.Replace(first, "{", `{"label_timeout": 604800, `, 1)
+		s.says("keeps what it has learned", "update", "main", "--config", s.file(week), "--yes")
+		before := fmt.Sprint(s.lastVersion().Number)
+
+		s.says("is back", "rollback", "main", "--to", before, "--yes", "--keep-config")
+		s.warns(false, "earlier configuration")
+		s.hasConfig(week)
+		s.has(l, 2)
+
+		s.says("is back", "rollback", "main", "--to", before, "--yes")
+		s.warns(true, `earlier configuration, which differs in "label_timeout"`)
+		s.warns(true, "add --keep-config")
+		s.hasConfig(first)
+
+		other := `{"method": "perceptron", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`
+		s.says(`"method"`, "update", "main", "--config", s.file(other), "--yes")
+		s.refuses("nothing was changed", "rollback", "main", "--to", before, "--yes", "--keep-config")
+		s.hasConfig(other)
+	})
+}
+
+// warns demands that some command has printed a warning with a text, or that none has.
+func (s *schedule) warns(want bool, part string) {
+	s.t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	isWarning := func(line string) bool { return strings.Contains(line, "warning: ") && strings.Contains(line, part) }
+	if slices.ContainsFunc(s.history, isWarning) != want {
+		s.t.Errorf("a warning has %q: %t", part, !want)
+	}
+}
