@@ -17,6 +17,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -40,11 +41,13 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		all = register(called, stdout, stderr).commands
 		argv = append([]string{"jubatus", self}, argv[1:]...)
 	}
+	argv = append(argv[:1:1], command.Normalize(argv[1:], all)...)
+
 	app := &cli.App{
 		Name:            "jubatus",
 		Usage:           "distributed online machine learning",
 		UsageText:       "jubatus COMMAND [ARGUMENT...]",
-		Description:     "For details of a command, run COMMAND --help. \"jubatus link\" creates links with which\ncommands can be called directly, for example as jubactl.",
+		Description:     "For details of a command, run \"jubatus help COMMAND\". \"jubatus link\" creates links with which\ncommands can be called directly, for example as jubactl.",
 		Commands:        all,
 		Writer:          stdout,
 		ErrWriter:       stderr,
@@ -54,7 +57,7 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		ExitErrHandler:  func(*cli.Context, error) {}, // run does it
 		Action:          unknown,
 
-		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus --version\n\nCOMMANDS:" + overview(all) + "\n{{.Description}}\n",
+		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus help [COMMAND]\n   jubatus version\n\nCOMMANDS:" + overview(all) + "\n{{.Description}}\n",
 	}
 	err := app.Run(argv)
 	var exit cli.ExitCoder
@@ -103,7 +106,7 @@ func unknown(c *cli.Context) error {
 		_, err := io.WriteString(c.App.Writer, guide)
 		return err
 	}
-	return cli.Exit(fmt.Sprintf("jubatus: unknown command %q; jubatus --help lists them", c.Args().First()), 1)
+	return command.Unknown(c, "jubatus", c.App.VisibleCommands())
 }
 
 func find(all []*cli.Command, name string) *cli.Command {

@@ -22,6 +22,11 @@ func TestCompletion(t *testing.T) {
 		{"/usr/bin/jubactl --server", "--server --server-id"},
 		{"jubatus cluster re", "remove replace restore recover"},
 		{"jubatus cluster add --w", "--wait"},
+		{"jubatus model rollback mail --k", "--keep-config"},
+		{"jubatus token add --r", "--role"},
+		{"jubatus machine rem", "remove"},
+		{"jubatus learn --keep", "--keep-order"},
+		{"jubatus help lea", "learn"},
 		{"jubatus completion ", "bash zsh fish --help"},
 	} {
 		typed := strings.Split(test.typed, " ")

@@ -34,6 +34,9 @@ type Spec struct {
 	// Flags are the options. The Action of a flag can validate its value.
 	Flags []cli.Flag
 
+	// Sections are further options, which the help text lists under titles of their own.
+	Sections []Section
+
 	// DashedArgs allows arguments after the first to begin with one dash, as negative numbers do.
 	DashedArgs bool
 
@@ -47,7 +50,7 @@ type Spec struct {
 
 // New returns the command that a Spec declares.
 func New(s Spec) *cli.Command {
-	return &cli.Command{
+	command := &cli.Command{
 		Name:            s.Name,
 		Usage:           s.Usage,
 		UsageText:       s.UsageText,
@@ -59,10 +62,18 @@ func New(s Spec) *cli.Command {
 		SkipFlagParsing: true, // the cli package would stop at the first argument
 		Action:          func(c *cli.Context) error { return report(c, s.execute(c)) },
 	}
+	setHelp(command, cli.CommandHelpTemplate, s.Sections)
+
+	for _, section := range s.Sections {
+		s.Flags = slices.Concat(s.Flags, section.Flags)
+	}
+	command.Flags = s.Flags
+	return command
 }
 
 // Group completes a command that only has subcommands. Its own options may precede or follow theirs.
 func Group(group *cli.Command) *cli.Command {
+	setHelp(group, cli.SubcommandHelpTemplate, nil)
 	group.OnUsageError = func(c *cli.Context, err error, _ bool) error {
 		return report(c, fmt.Errorf("%w; see %s --help", err, called(c)))
 	}
@@ -70,7 +81,7 @@ func Group(group *cli.Command) *cli.Command {
 		if c.NArg() == 0 {
 			return cli.ShowSubcommandHelp(c)
 		}
-		return report(c, fmt.Errorf("unknown command %q; %s --help lists them", c.Args().First(), called(c)))
+		return report(c, Unknown(c, called(c), group.VisibleCommands()))
 	}
 	return group
 }
@@ -80,7 +91,7 @@ func (s Spec) execute(c *cli.Context) error {
 	group := groupOf(c)
 	line := split(words, slices.Concat(s.Flags, group.Command.Flags), s.DashedArgs)
 	if line.help || slices.Equal(words, []string{"help"}) && !strings.HasPrefix(s.Args, "NAME") {
-		cli.HelpPrinter(c.App.Writer, cli.CommandHelpTemplate, c.Command)
+		cli.HelpPrinter(c.App.Writer, c.Command.CustomHelpTemplate, c.Command)
 		return nil
 	}
 	if line.err != nil {

@@ -77,7 +77,8 @@ func split(words []string, flags []cli.Flag, dashedArgs bool) line {
 		case isCombined(word, flags):
 			words = slices.Concat([]string{word[:2], "-" + word[2:]}, words)
 		default:
-			l.fail(fmt.Errorf("there is no option %s", strings.TrimSuffix(word, "="+value))) // the value may be a secret
+			unknown := strings.TrimSuffix(word, "="+value) // the value may be a secret
+			l.fail(fmt.Errorf("there is no option %s%s", unknown, suggestOption(name, flags)))
 		}
 	}
 	return l
@@ -104,7 +105,7 @@ func isCombined(word string, flags []cli.Flag) bool {
 // lookUp returns the flag with a name or an alias, or nil.
 func lookUp(flags []cli.Flag, name string) cli.Flag {
 	for _, f := range flags {
-		if slices.Contains(f.Names(), name) {
+		if slices.ContainsFunc(f.Names(), func(own string) bool { return Hyphenated(own) == Hyphenated(name) }) {
 			return f
 		}
 	}

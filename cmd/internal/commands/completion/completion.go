@@ -75,7 +75,12 @@ func collect(commands []*cli.Command, usage func(name string) string) []entry {
 		}
 		all = append(all, top)
 	}
-	return all
+
+	help := entry{name: "help", about: "show the help text of a command"}
+	for _, c := range commands {
+		help.commands = append(help.commands, c.Name)
+	}
+	return append(all, help, entry{name: "version", about: "print the version"})
 }
 
 func flags(all []cli.Flag) []option {
@@ -84,7 +89,7 @@ func flags(all []cli.Flag) []option {
 		if v, ok := f.(cli.VisibleFlag); ok && !v.IsVisible() {
 			continue
 		}
-		o := option{long: f.Names()[0]}
+		o := option{long: command.Hyphenated(f.Names()[0])}
 		if d, ok := f.(cli.DocGenerationFlag); ok {
 			o.about, o.value = strings.ReplaceAll(d.GetUsage(), "`", ""), d.TakesValue()
 		}
@@ -127,4 +132,15 @@ func names(all []entry) (commands, programs string) {
 		}
 	}
 	return strings.Join(first, " "), strings.Join(own, " ")
+}
+
+// groups returns the commands that have subcommands, separated by bars.
+func groups(all []entry) string {
+	var parents []string
+	for _, c := range all {
+		if parent, _, nested := strings.Cut(c.name, " "); nested {
+			parents = append(parents, parent)
+		}
+	}
+	return strings.Join(slices.Compact(parents), "|")
 }

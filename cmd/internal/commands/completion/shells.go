@@ -30,7 +30,7 @@ func bash(all []entry) string {
   if [[ $command == jubatus ]]; then
     command=
     if (( COMP_CWORD > 1 )); then command=${COMP_WORDS[1]}; fi
-    if [[ $command == cluster && COMP_CWORD -gt 2 && ${COMP_WORDS[2]} != -* ]]; then command+=" ${COMP_WORDS[2]}"; fi
+    if [[ $command =~ ^(` + groups(all) + `)$ && COMP_CWORD -gt 2 && ${COMP_WORDS[2]} != -* ]]; then command+=" ${COMP_WORDS[2]}"; fi
   fi
 ` + cases(all) + `  COMPREPLY=($(compgen -W "$choices" -- "$current"))
 }
@@ -44,7 +44,7 @@ func zsh(all []entry) string {
   if [[ $command == jubatus ]]; then
     command=
     if (( CURRENT > 2 )); then command=$line[2]; fi
-    if [[ $command == cluster && $CURRENT -gt 3 && $line[3] != -* ]]; then command+=" $line[3]"; fi
+    if [[ $command == (` + groups(all) + `) && $CURRENT -gt 3 && $line[3] != -* ]]; then command+=" $line[3]"; fi
   fi
 ` + cases(all) + `  compadd -- ${=choices}
   if [[ $line[CURRENT] != -* ]]; then _files; fi
