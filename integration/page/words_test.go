@@ -30,7 +30,7 @@ func TestPageSentences(t *testing.T) {
 		};
 		return `
 	tests := []struct{ module, names, expression, want string }{
-		{"health", "health", cluster + `say(three())`, "All well | Three servers share one model, 9 seconds old. | 3 servers, all well"},
+		{"health", "health", cluster + `say(three())`, "All well | Three servers share one model, last mixed 9 seconds ago. | 3 servers, all well"},
 		{"health", "health", cluster + `say(three({state: 'away', since: 957, unshared: 213}))`,
 			"The model answers, but needs attention | 10.0.0.13 does not answer. Since HH:MM:SS. The other two answer in its place. " +
 				"What it had learned since the last MIX, from 213 examples, is missing meanwhile. Start it again, or check the network. | 1 of 3 servers away"},

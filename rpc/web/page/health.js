@@ -88,7 +88,7 @@ function missing(away, left, type) {
 function sharing(servers, now) {
   const last = Math.max(...servers.map(p => p.mixed)), many = upper(inWords(servers.length));
   if (servers.length === 1) return 'One server. Start more with the same name, and they share what they learn.';
-  return last ? `${many} servers share one model, ${spanInWords(now - last)} old.` : `${many} servers. They have not shared anything yet.`;
+  return last ? `${many} servers share one model, last mixed ${spanInWords(now - last)} ago.` : `${many} servers. They have not shared anything yet.`;
 }
 
 // notes name what has been odd lately.

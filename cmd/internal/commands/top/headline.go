@@ -118,7 +118,7 @@ func sharing(now float64, servers []overview.Process) string {
 	if mixed == 0 {
 		return fmt.Sprintf("%d servers. They have not shared anything yet.", len(servers))
 	}
-	return fmt.Sprintf("%d servers share one model, %s old.", len(servers), span(now-mixed))
+	return fmt.Sprintf("%d servers share one model, last mixed %s ago.", len(servers), span(now-mixed))
 }
 
 func host(addr string) string { return addr[:max(0, strings.LastIndexByte(addr, ':'))] }
