@@ -18,7 +18,9 @@ func TestReferenceIsCurrent(t *testing.T) {
 	page.WriteString("# Options\n\nThese are the help texts of all commands. The servers of all engines have the options of `jubaclassifier`, and " +
 		"their proxies\nthose of `jubaclassifier_proxy`. `jubatus serve` also has those of its server.\n\n" +
 		"Options may precede or follow arguments, and `--` ends them. The address of a server is `HOST:PORT`, its URL, `HOST` for port\n" +
-		"9199, or `PORT` on this machine. Where a file or a model's name could stand instead, it needs a host and a port.\n")
+		"9199, or `PORT` on this machine. Where a file or a model's name could stand instead, it needs a host and a port.\n\n" +
+		"In the options of `jubatus`, hyphens and underscores are interchangeable: `--keep-order` is `--keep_order`. The original's programs,\n" +
+		"such as `jubaclassifier`, take only the spelling that they list.\n")
 	var describe func(path []string, commands []*cli.Command)
 	describe = func(parent []string, commands []*cli.Command) {
 		for _, c := range commands {

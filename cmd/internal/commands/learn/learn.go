@@ -67,32 +67,45 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
    jubatus learn kafka://broker:9092/clicks --label clicked --server localhost:9197 --name ads
 If the labels come later or never, --outcomes joins them from another topic or file:
    jubatus learn views.csv --label clicked --outcomes clicks.csv --on id --within 10m --otherwise no`,
-		Flags: slices.Concat([]cli.Flag{
+		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
 			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering, recommender or nearest_neighbor"},
-			&cli.StringFlag{Name: "id", Usage: "the `COLUMN` with the ids of the rows, for nearest_neighbor (default: id)"},
-			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users"},
-			&cli.StringFlag{Name: "item", Usage: "the `COLUMN` with their items"},
-			&cli.StringFlag{Name: "rating", Usage: "the `COLUMN` with their ratings of these (default: all are 1)"},
-			&cli.IntFlag{Name: "clusters", Value: 3, Usage: "how many clusters to find"},
-			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
-			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
-			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
-			&cli.BoolFlag{Name: "ngrams", Usage: "also learn pairs of words and sequences of characters: slower, but more accurate on most short texts"},
-			&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
-			&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
-			&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
 			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
-			&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
-			&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
-			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
-			&cli.StringFlag{Name: "from", Usage: "continue the model in this `FILE` instead of training a new one"},
-			&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead; separate several gateways by commas"},
-			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
-		}, outcomeFlags(), inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
+		},
+		Sections: []command.Section{
+			{Title: "COLUMNS", Flags: []cli.Flag{
+				&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
+				&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
+				&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
+				&cli.BoolFlag{Name: "ngrams", Usage: "also learn pairs of words and sequences of characters: slower, but more accurate on most short texts"},
+				&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
+				&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
+			}},
+			{Title: "RECOMMENDERS, NEIGHBORS AND CLUSTERS", Flags: []cli.Flag{
+				&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users"},
+				&cli.StringFlag{Name: "item", Usage: "the `COLUMN` with their items"},
+				&cli.StringFlag{Name: "rating", Usage: "the `COLUMN` with their ratings of these (default: all are 1)"},
+				&cli.StringFlag{Name: "id", Usage: "the `COLUMN` with the ids of the rows, for nearest_neighbor (default: id)"},
+				&cli.IntFlag{Name: "clusters", Value: 3, Usage: "how many clusters to find"},
+			}},
+			{Title: "TRAINING", Flags: []cli.Flag{
+				&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
+				&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
+				&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
+				&cli.StringFlag{Name: "from", Usage: "continue the model in this `FILE` instead of training a new one"},
+			}},
+			{Title: "READING FILES", Flags: inputs.FileFlags()},
+			{Title: "LABELS THAT COME LATER", Flags: outcomeFlags()},
+			{Title: "TRAINING A SERVER", Flags: append([]cli.Flag{
+				&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead; separate several gateways by commas"},
+				&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
+			}, connect.ServerFlags()...)},
+			{Title: "KAFKA", Flags: inputs.TopicFlags()},
+		},
 		Args: "[FILE...]",
 		Run:  func(c *cli.Context, args []string) error { return action(c, args, called) },
 	})
@@ -195,6 +208,9 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	r.files, r.file = names, table.NameOf(names)
 	if r.topic != nil {
 		r.prefix = cmp.Or(r.prefix, r.topic.Name)
+	}
+	if strings.HasSuffix(r.prefix, modelFile) {
+		command.Warn(c, fmt.Sprintf("the model is written to %s, because --out takes a path without extension", r.prefix+modelFile))
 	}
 	r.prefix = cmp.Or(r.prefix, prefix(names[0]))
 	if format == "text" {
@@ -482,8 +498,11 @@ func (r *run) openTests() error {
 		input.Complete = r.outcomes.Completer(true)
 	}
 	tests, err := r.openTestFile(input)
-	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
-		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
+	if share, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
+		if share < 1 { // as in scikit-learn
+			share *= 100
+		}
+		return fmt.Errorf("--test: there is no file %s; for a share, write %.6g%%", r.test, share)
 	} else if err == nil {
 		r.Tests, err = t.ForTest(tests, r.Choices)
 	}

@@ -3,6 +3,7 @@ package status
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -28,17 +29,54 @@ const nothing = `no "jubatus serve" or "jubatus up" of this user is running`
 // Command returns the command "jubatus status".
 func Command() *cli.Command {
 	return command.New(command.Spec{
-		Name: "status", Usage: `list this user's running "jubatus serve" and "jubatus up"`, UsageText: "jubatus status",
+		Name: "status", Usage: `list this user's running "jubatus serve" and "jubatus up"`, UsageText: "jubatus status [--json]",
+		Flags: []cli.Flag{command.FormatFlag(""), &cli.BoolFlag{Name: "json", Usage: "the same as --format json"}},
 		Run: func(c *cli.Context, _ []string) error {
 			all, err := running.List()
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(c.App.Writer, table(all))
+
+			if command.WantsJSON(c) || c.Bool("json") {
+				err = writeJSON(c.App.Writer, all)
+			} else {
+				_, err = fmt.Fprintln(c.App.Writer, table(all))
+			}
 			warnOfLostAddresses(c.App.ErrWriter, all)
 			return err
 		},
 	})
+}
+
+// listed is a process in the output of --json.
+type listed struct {
+	Kind      string `json:"kind"` // serve, up, or server for one that a killed "jubatus up" has left
+	Port      int    `json:"port"`
+	AgentPort int    `json:"agent_port,omitempty"`
+	Address   string `json:"address"`
+	PID       int    `json:"pid"`
+	Command   string `json:"command"`
+	Directory string `json:"directory"`
+}
+
+func writeJSON(w io.Writer, all []running.Process) error {
+	list := []listed{}
+	for _, p := range all {
+		kind := "serve"
+		switch {
+		case p.Server:
+			kind = "server"
+		case p.Agent != 0:
+			kind = "up"
+		}
+		list = append(list, listed{Kind: kind, Port: p.Port, AgentPort: p.Agent, Address: p.Address, PID: p.PID, Command: p.Command, Directory: p.Dir})
+	}
+
+	text, err := json.MarshalIndent(list, "", "  ")
+	if err == nil {
+		_, err = fmt.Fprintln(w, activity.VisibleJSON(string(text)))
+	}
+	return err
 }
 
 // warnOfLostAddresses prints a warning for each node or server whose address this machine no longer has.

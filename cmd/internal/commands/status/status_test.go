@@ -1,6 +1,8 @@
 package status
 
 import (
+	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -29,5 +31,27 @@ func TestServersOfKilledAgents(t *testing.T) {
 		if !slices.Equal(ports, want) || (err != nil) != (want == nil) {
 			t.Errorf("stop %s: %v, %v; want %v", arg, ports, err, want)
 		}
+	}
+}
+
+func TestJSON(t *testing.T) {
+	var out strings.Builder
+	err := writeJSON(&out, []running.Process{
+		{Port: 9199, PID: 1, Address: "127.0.0.1", Command: "serve classifier", Dir: "/a"},
+		{Port: 9197, Agent: 9198, PID: 2},
+		{Port: 9299, Agent: 9298, PID: 3, Server: true},
+	})
+
+	var got []listed
+	if err := errors.Join(err, json.Unmarshal([]byte(out.String()), &got)); err != nil {
+		t.Fatal(err)
+	}
+	want := []listed{
+		{Kind: "serve", Port: 9199, PID: 1, Address: "127.0.0.1", Command: "serve classifier", Directory: "/a"},
+		{Kind: "up", Port: 9197, AgentPort: 9198, PID: 2},
+		{Kind: "server", Port: 9299, AgentPort: 9298, PID: 3},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("it prints %s", &out)
 	}
 }
