@@ -57,6 +57,7 @@ func (d *Reader) openWorkbook(in *textinput.Input, o Options) (err error) {
 		return err
 	}
 	d.useTable(t)
+	d.AddNotes(s.Warnings(max(t.HeaderEnd(), o.Skip)))
 	return nil
 }
 

@@ -52,6 +52,8 @@ type Table struct {
 
 	takesWhole func(line string) bool // may be nil
 
+	headerEnd int // the last line before the rows, or 0
+
 	below    [][]string // the rows of the header below the names
 	expected [][]string // the rows of below that may come next, because the header has just been repeated
 
@@ -109,6 +111,9 @@ func (t *Table) Named() bool { return t.named }
 // Separator returns the byte between the fields.
 func (t *Table) Separator() byte { return t.separator }
 
+// HeaderEnd returns the last line of the titles and the header, or 0 if there are none.
+func (t *Table) HeaderEnd() int { return t.headerEnd }
+
 // Buffered reports whether Read has a row without reading.
 func (t *Table) Buffered() bool { return t.held != nil }
 
@@ -121,6 +126,7 @@ func (t *Table) begin(l layout.Layout) error {
 	t.width = l.Width
 	for i := range l.Skipped + l.Header + l.Units + l.Further {
 		x, err := t.source.Filled()
+		t.headerEnd = x.Line
 		switch {
 		case err != nil:
 			return err

@@ -16,6 +16,8 @@ type Sheet struct {
 	width int          // the number of cells in the longest row
 	omit  map[int]bool // the numbers of the rows with totals
 
+	merges []area
+
 	cells, bytes int // the number of cells in rows, and the length of their texts
 
 	later []string // the names of the sheets after this one
@@ -40,8 +42,9 @@ var errSheet = fmt.Errorf("the sheet has more than %d cells, including empty one
 	maxCells, maxSheetText>>20)
 
 type sheetCell struct {
-	text string
-	kind rowdata.Kind // Number only if the text alone would be ambiguous
+	text  string
+	kind  rowdata.Kind // Number only if the text alone would be ambiguous
+	scale scale
 }
 
 // sheet reads the sheet with an index.
@@ -85,7 +88,8 @@ func (s *Sheet) load(b book, part string, n *rowdata.Notes) error {
 	// XlsxWriter stores 0 for every formula, and asks for a calculation when the workbook is opened.
 	placeholders := calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
 	var zeros rowdata.Notes
-	err := scanCells(b.decoder(part), func(tag cellTag) error {
+	d := b.decoder(part)
+	err := scanCells(d, func(tag cellTag) error {
 		if tag.typ == "s" && tag.text != "" {
 			i, err := strconv.Atoi(strings.TrimSpace(tag.text))
 			if err != nil || i < 0 || i >= len(b.strings) {
@@ -117,6 +121,7 @@ func (s *Sheet) load(b book, part string, n *rowdata.Notes) error {
 			if 0 <= tag.style && tag.style < len(formats) {
 				format = formats[tag.style]
 			}
+			c.scale = format.scale(strings.TrimSpace(c.text))
 			var ambiguous bool
 			if c.text, ambiguous = format.text(strings.TrimSpace(c.text), from1904); ambiguous {
 				c.kind = rowdata.Number
@@ -129,6 +134,7 @@ func (s *Sheet) load(b book, part string, n *rowdata.Notes) error {
 	if placeholders {
 		*n = append(*n, zeros...)
 	}
+	s.merges = scanMerges(d)
 	return err
 }
 
