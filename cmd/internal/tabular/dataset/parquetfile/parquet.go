@@ -149,6 +149,10 @@ func (r *Reader) addLeaves(file *parquet.File, o Options) (err error) {
 				r.warnings = append(r.warnings, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", rowdata.Short(t.zone)))
 			}
 		}
+		if hasWideDeltas(file, column) {
+			r.warnings = append(r.warnings, fmt.Sprintf("the values of %q are probably misread, because DuckDB stores their differences in 33 bits; "+
+				"write the file without PARQUET_VERSION V2, or cast the column to BIGINT", rowdata.Short(n.parts[0])))
+		}
 		l := &r.leaves[column.Index()]
 		l.nesting, l.convert = n, converterOf(column.Type(), t.perSecond, zones[t.zone])
 		l.vector = n.vector && !learnedAsStruct(n, o)

@@ -215,3 +215,33 @@ func TestSparkVectors(t *testing.T) {
 		}
 	}
 }
+
+func TestWideDeltasOfDuckDB(t *testing.T) {
+	deltas := parquet.Encoded(parquet.Int(32), &parquet.DeltaBinaryPacked)
+	for _, test := range []struct {
+		name, writer string
+		node         parquet.Node
+		most         int32
+		warns        bool
+	}{
+		{"wide", "DuckDB", deltas, 1.8e9, true},
+		{"narrow", "DuckDB", deltas, 1e9, false},
+		{"plain", "DuckDB", parquet.Encoded(parquet.Int(32), &parquet.Plain), 1.8e9, false},
+		{"other writer", "parquet-mr", deltas, 1.8e9, false},
+	} {
+		var b bytes.Buffer
+		w := parquet.NewWriter(&b, parquet.NewSchema("t", parquet.Group{"v": test.node}), parquet.CreatedBy(test.writer, "1", "0"))
+		rows := []parquet.Row{{parquet.ValueOf(-test.most).Level(0, 0, 0)}, {parquet.ValueOf(test.most).Level(0, 0, 0)}}
+		if _, err := w.WriteRows(rows); err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		got, err := datasettest.Render(bytes.NewReader(b.Bytes()), dataset.Options{})
+		if err != nil || strings.Contains(got, `"v" are probably misread`) != test.warns {
+			t.Errorf("%s: got %q, %v", test.name, got, err)
+		}
+	}
+}
