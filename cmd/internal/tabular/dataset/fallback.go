@@ -60,7 +60,7 @@ func (f *Fallback) Accept(d *Reader) {
 	case f.format == FastText || f.format == Folders && !d.named:
 		d.general = append(d.general, "the input is read as a table. "+f.advice())
 	case f.format == Lines && !d.named && d.separatedBy != 0 && d.names.Len() > 1:
-		mark := map[byte]string{',': "commas", ';': "semicolons", '|': "bars", '\t': "tabs", ' ': "spaces"}[d.separatedBy]
+		mark := separatorNames[d.separatedBy]
 		d.general = append(d.general, fmt.Sprintf("the lines are cut at their %s, so the model gets only a part of each. %s", mark, f.advice()))
 	}
 }

@@ -16,7 +16,8 @@ import (
 
 // openDelimited reads CSV or TSV up to the first row. start is the sample of the lines.
 func (d *Reader) openDelimited(start []byte, o Options) error {
-	if o.Separator == 0 && d.format == TSV {
+	assumesTabs := o.Separator == 0 && d.format == TSV
+	if assumesTabs {
 		o.Separator = '\t'
 	}
 
@@ -25,8 +26,18 @@ func (d *Reader) openDelimited(start []byte, o Options) error {
 		return err
 	}
 	d.useTable(t)
+
+	if !assumesTabs {
+		return nil
+	}
+	if other := t.OtherSeparator(start); other != 0 {
+		d.general = append(d.general, fmt.Sprintf("the file is read as TSV, and so has one column, but %s seem to separate its fields. If so, add --separator '%c'",
+			separatorNames[other], other))
+	}
 	return nil
 }
+
+var separatorNames = map[byte]string{',': "commas", ';': "semicolons", '|': "bars", '\t': "tabs", ' ': "spaces"}
 
 // openWorkbook reads a sheet like any table, up to the first row.
 func (d *Reader) openWorkbook(in *textinput.Input, o Options) (err error) {

@@ -134,7 +134,7 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		r.Tests.Follow(r.Rows, c.Labels, known)
 		test := pass{model: m, rows: r.Tests, score: c.Tested, step: step, limit: limit}
 		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
-			err = errors.New("no row of the test has a label")
+			err = r.Tests.Explain(errors.New("no row of the test has a label"))
 		}
 		c.TestWarnings = r.Tests.Warnings()
 		if r.Tests.Stopped != nil { // an interrupted test does not affect the model

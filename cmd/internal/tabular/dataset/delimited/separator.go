@@ -1,8 +1,11 @@
 package delimited
 
 import (
+	"slices"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/layout"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // guessSeparator returns the separator that divides the first lines into the same number of fields. With decimal commas,
@@ -29,4 +32,39 @@ func guessSeparator(r records, start []byte) byte {
 		}
 	}
 	return best
+}
+
+// OtherSeparator returns the separator that would divide a table of one column into several, or 0. start is as for Open.
+func (t *Table) OtherSeparator(start []byte) byte {
+	if t.width != 1 {
+		return 0
+	}
+	r := t.records
+	r.width = 0
+	r.separator = guessSeparator(r, start)
+
+	// A column of texts or of numbers with decimal commas has separators, too, but not in its header, or not equally many.
+	all := r.sample(start)
+	if len(all) < 2 {
+		return 0
+	}
+	width, same := len(all[0].Fields), 0
+	for _, x := range all {
+		if len(x.Fields) == width {
+			same++
+		}
+	}
+	if width < 2 || 10*same < 9*len(all) {
+		return 0
+	}
+
+	isNumber := func(field string) bool {
+		_, ok := cell.Point.Parse(field)
+		return ok
+	}
+	areWords := r.separator == ' ' && !slices.ContainsFunc(all[len(all)-1].Fields, isNumber)
+	if areWords {
+		return 0
+	}
+	return r.separator
 }

@@ -61,3 +61,21 @@ func TestEmptyRows(t *testing.T) {
 		datasettest.Expect(t, strings.NewReader(text), dataset.Options{NoFields: true}, strings.Join(strings.FieldsFunc(want, func(r rune) bool { return r == '\n' }), "\n")+"\n")
 	}
 }
+
+func TestTSVWithOtherSeparator(t *testing.T) {
+	for text, want := range map[string]string{
+		"a,b\n1,x\n2,y\n":                   "commas seem to separate its fields. If so, add --separator ','",
+		"a;b\n1,5;x\n2,5;y\n":               "--separator ';'",
+		"a|b\n1|x\n2|y\n":                   "--separator '|'",
+		"a   b\n1   x\n2   y\n":             "--separator ' '",
+		"a,b\tc\n1,2\tx\n3,4\ty\n":          "",
+		"price\n1,5\n2,5\n3,5\n":            "",
+		"full name\nAda King\nAlan Kay\n":   "",
+		"text\nyes, it is\nno, it is not\n": "",
+	} {
+		got, err := datasettest.Render(strings.NewReader(text), dataset.Options{Name: "rows.tsv"})
+		if err != nil || !strings.Contains(got, want) || want == "" && strings.Contains(got, "--separator") {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+}
