@@ -19,9 +19,10 @@ const (
 	MonthFirst              // 12/31/2024
 	YearFirst               // 2024/12/31, and the number 20241231
 	Excel                   // 45657.5, in days since the end of 1899
+	Period                  // 2024-12, 2024Q4 and 2024, each as its first day
 )
 
-var dateNotationNames = [...]string{"", "dmy", "mdy", "ymd", "excel"}
+var dateNotationNames = [...]string{"", "dmy", "mdy", "ymd", "excel", "period"}
 
 // String returns the name of a notation in configurations and options.
 func (n DateNotation) String() string { return dateNotationNames[n] }
@@ -39,6 +40,9 @@ func (n DateNotation) ToISO(text string) (string, bool) {
 	}
 	if date, ok := ScanDate(text); ok {
 		return date.ISO(n)
+	}
+	if n == Period {
+		return periodToISO(text)
 	}
 
 	// A serial number has no thousands separators, so a comma is its decimal mark.
@@ -66,6 +70,8 @@ func (n DateNotation) NumberToISO(x float64) (string, bool) {
 		return time.Unix(int64(seconds), 0).UTC().Format(isoLayout), true
 	case n == YearFirst:
 		return compactToISO(strconv.FormatFloat(x, 'f', -1, 64))
+	case n == Period && x == math.Trunc(x):
+		return periodToISO(strconv.FormatFloat(x, 'f', 0, 64))
 	}
 	return "", false
 }

@@ -36,7 +36,7 @@ func FileFlags() []cli.Flag {
 		&cli.StringFlag{Name: "header", Usage: "yes or no: whether the first line names the columns, if that is not recognized"},
 		&cli.StringFlag{Name: "separator", Usage: "the `CHARACTER` between fields, tab or space, if it is not recognized"},
 		&cli.StringFlag{Name: "decimal", Usage: "point or comma: the decimal mark, if numbers such as 1.500 are ambiguous"},
-		&cli.StringSliceFlag{Name: "dates", Usage: "the `NOTATION` of dates, if the file does not prove it: dmy, mdy, ymd or excel, also as COLUMN=dmy; none infers no notation"},
+		&cli.StringSliceFlag{Name: "dates", Usage: "the `NOTATION` of dates, if the file does not prove it: dmy, mdy, ymd, excel, or period for months and quarters, also as COLUMN=dmy; none infers no notation"},
 		&cli.StringFlag{Name: "quotes", Usage: "no: quotation marks are ordinary characters; double or backslash: how they are escaped, if that is not recognized"},
 		&cli.IntFlag{Name: "skip", Usage: "leave out the first `N` lines"},
 		&cli.StringFlag{Name: "bad-lines", Usage: "skip: leave out malformed lines instead of failing"},

@@ -15,6 +15,7 @@ import (
 type Option struct {
 	All      cell.DateNotation // of the columns with dates
 	None     bool              // whether no notation is inferred
+	Periods  bool              // whether the columns with months or quarters are times
 	byColumn map[string]cell.DateNotation
 }
 
@@ -31,7 +32,9 @@ func ParseOption(values []string) (Option, error) {
 		case value == "none":
 			o.None = true
 		case !known:
-			return o, fmt.Errorf("--dates is dmy, mdy, ymd, excel or none, or is for one column, as in shipped=dmy; not %q", value)
+			return o, fmt.Errorf("--dates is dmy, mdy, ymd, excel, period or none, or is for one column, as in shipped=dmy; not %q", value)
+		case equals < 0 && notation == cell.Period:
+			o.Periods = true
 		case equals < 0:
 			o.All = notation
 		default:
@@ -56,6 +59,9 @@ func (o Option) Named(name string, index int) cell.DateNotation {
 func (o Option) For(name string, index int) cell.DateNotation {
 	if notation := o.Named(name, index); notation != cell.ISOOnly {
 		return notation
+	}
+	if o.Periods && o.All == cell.ISOOnly {
+		return cell.Period
 	}
 	return o.All
 }

@@ -31,6 +31,15 @@ type dateStats struct {
 // hasDates reports whether a column has times, of which some need a notation.
 func (s *stats) hasDates() bool { return s.otherDates > 0 && s.mostly(s.times+s.otherDates) }
 
+// hasPeriods reports whether a column has months or quarters.
+func (s *stats) hasPeriods() bool { return s.periods > 0 && s.mostly(s.times+s.periods) }
+
+// likeYears reports whether a column's numbers are several years from 1900 to 2099.
+func (s *stats) likeYears() bool {
+	n := s.numbers
+	return s.isNumber() && !n.fraction && 1900 <= n.low && n.low < n.high && n.high < 2100
+}
+
 // likeSerials reports whether a column's numbers are the days from 1950 to 2079 as Excel counts them.
 func (s *stats) likeSerials() bool {
 	return s.mostly(s.numbers.n+s.times) && s.numbers.low >= 18264 && s.numbers.high < 65746
@@ -76,14 +85,17 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 
 		s.dates.compact = s.hasCompactDates(t, i)
 
-		covered := s.hasDates() || s.dates.compact && want.Dates.All == cell.YearFirst
+		covered := s.hasDates() && want.Dates.All != cell.ISOOnly || s.dates.compact && want.Dates.All == cell.YearFirst
 		if want.Dates.All == cell.Excel {
 			covered = s.likeSerials() && cell.NamesTime(name)
 		}
 		if covered || s.dates.chosen {
 			s.dates.notation = want.Dates.For(name, i)
-			s.dates.stated = s.dates.notation != cell.ISOOnly
 		}
+		if want.Dates.Periods && s.hasPeriods() && want.Dates.Named(name, i) == cell.ISOOnly {
+			s.dates.notation = cell.Period
+		}
+		s.dates.stated = s.dates.notation != cell.ISOOnly
 
 		s.dates.inherited = s.hasDates() && !s.dates.chosen && earlierTexts[name]
 
@@ -206,6 +218,8 @@ func (k *Knowledge) adoptDates(s *schema, separator byte) {
 
 var errNoSerials = errors.New("--dates excel has found no column with serial numbers and a name like date or time. Name it, as in --dates shipped=excel")
 
+var errNoPeriods = errors.New("--dates period has found no column with months or quarters. Name one with years or numbers, as in --dates year=period")
+
 // checkDates returns an error if what the user has stated does not fit most values of a column, or fits no column.
 func (s *schema) checkDates(t *table.Table, want Choices) error {
 	if t.Endless {
@@ -216,6 +230,9 @@ func (s *schema) checkDates(t *table.Table, want Choices) error {
 	}
 	if want.Dates.All == cell.Excel && !slices.ContainsFunc(s.stats, func(own stats) bool { return own.dates.notation == cell.Excel }) {
 		return errNoSerials
+	}
+	if want.Dates.Periods && !slices.ContainsFunc(s.stats, func(own stats) bool { return own.dates.notation == cell.Period }) {
+		return errNoPeriods
 	}
 
 	for i := range s.Columns {
@@ -230,6 +247,8 @@ func (s *schema) checkDates(t *table.Table, want Choices) error {
 			return fmt.Errorf("--dates: %.40q in the column %.40q is no time in the notation %s", misfit, c.Name, own.notation)
 		case frequent && dates.Is(misfit):
 			return fmt.Errorf("--time: the column %.40q does not show what %.40q means. %s", c.Name, misfit, dates.Advice)
+		case frequent && cell.IsPeriod(misfit):
+			return fmt.Errorf("--time: %.40q in the column %.40q is no time. For months and quarters, add --dates period", misfit, c.Name)
 		case frequent && own.compact:
 			return fmt.Errorf("--time: %.40q in the column %.40q is no time. For dates without separators, add --dates ymd", misfit, c.Name)
 		case frequent:

@@ -71,6 +71,12 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 	case s.dates.compact && !want.Undeclared && !want.Dates.None:
 		return fmt.Sprintf("values such as %.40q in the column %.40q are not read as times. If they are dates, add --dates %s",
 			s.example, c.Name, shell.Quote(c.Name+"=ymd"))
+	case s.hasPeriods() && !want.Undeclared:
+		return fmt.Sprintf("months or quarters such as %.40q in the column %.40q are not read as times, so the model learns no trend from them. "+
+			"Add --dates period, or confirm it with --text", s.example, c.Name)
+	case s.likeYears() && c.Use != AsNumber && s.isStrings() && !want.Undeclared:
+		return fmt.Sprintf("years such as %.40q in the column %.40q are stored as texts, so the model learns no trend from them. "+
+			"Add --dates %s, or confirm it with --text", s.example, c.Name, shell.Quote(c.Name+"=period"))
 	case s.dates.inherited:
 		return taken("The model that this run replaces has them as texts, and so may its servers. To learn their times, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && want.Dates.None:
@@ -82,7 +88,7 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 	case s.hasDates() && want.kinds:
 		notation := cmp.Or(s.dates.notation, s.dates.Notation(), cell.DayFirst)
 		return taken(fmt.Sprintf(`Declare their order in the configuration, as in {"kind": "time", "notation": %q}`, notation))
-	case s.hasDates() || likeDate.MatchString(s.example):
+	case s.hasDates() || s.hasPeriods() || likeDate.MatchString(s.example):
 		return taken("Write them as 2024-05-31 for the model to learn from their times")
 	}
 	return ""

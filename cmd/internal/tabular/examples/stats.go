@@ -22,6 +22,7 @@ type stats struct {
 	marks         int // values such as "unknown" among many different numbers
 	times         int // in ISO 8601
 	otherDates    int
+	periods       int // months and quarters
 	dates         dateStats
 	words         bool // whether texts can have several words
 	seen          map[string]*tally
@@ -51,8 +52,8 @@ type stats struct {
 
 // tally is what is known about one of the different values of a column.
 type tally struct {
-	n                            int // how often it occurs
-	time, otherDate, placeholder bool
+	n                                    int // how often it occurs
+	time, otherDate, period, placeholder bool
 }
 
 // Tables with more than sampleFrom rows are judged by sampleSize of them, if the model can correct a guess.
@@ -219,6 +220,8 @@ func (s *stats) add(v *dataset.Value) {
 		s.times++
 	case t.otherDate:
 		s.otherDates++
+	case t.period:
+		s.periods++
 	case t.placeholder:
 		s.placeholders++
 	}
@@ -230,15 +233,16 @@ func (s *stats) examine(key, text string) tally {
 	s.wide = s.wide || cell.Narrow(text) != text
 	_, time := cell.ParseTime([]byte(text))
 	otherDate := !time && dates.Is(text)
+	period := cell.IsPeriod(text)
 	placeholder := cell.Placeholder(text)
 	if s.seen == nil {
 		s.seen = make(map[string]*tally)
 	}
 	if len(s.seen) < maxSeen {
 		// Copies are close together in memory, which makes lookups much faster.
-		s.seen[strings.Clone(key)] = &tally{1, time, otherDate, placeholder}
+		s.seen[strings.Clone(key)] = &tally{1, time, otherDate, period, placeholder}
 	}
-	return tally{0, time, otherDate, placeholder}
+	return tally{0, time, otherDate, period, placeholder}
 }
 
 // mayHaveNumbers reports whether a value may be a number.
