@@ -59,7 +59,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if err := cmp.Or(c.checkWeights(), c.checkLists()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
-	c.doubts = slices.Concat(c.doubts, s.doubtfulZones(), c.strayTimes(), c.sentinelWarnings(), c.leaks(), c.missedCounters())
+	c.doubts = slices.Concat(c.doubts, s.doubtfulZones(), c.strayTimes(), c.idWarnings(), c.sentinelWarnings(), c.leaks(), c.missedCounters())
 	c.FirstRequest, c.learns = c.request(t.First.At(0)), true
 	c.Reset()
 	return c, nil
