@@ -13,11 +13,14 @@ import (
 
 // chooseTop applies --top to a model that is no recommender.
 func chooseTop(c *cli.Context, m *estimator.Model) (err error) {
-	if c.IsSet("user") || c.IsSet("top") && m.Type != examples.NearestNeighbor {
-		return errors.New("--user and --top are for a recommender; --top is also for nearest_neighbor")
+	ranks := m.Type == examples.NearestNeighbor || m.Type == "classifier"
+	if c.IsSet("user") || c.IsSet("top") && !ranks {
+		return errors.New("--user and --top are for a recommender; --top is also for nearest_neighbor and a classifier")
 	}
 
-	m.Top, err = parseTop(c)
+	if c.IsSet("top") || m.Type == examples.NearestNeighbor {
+		m.Top, err = parseTop(c)
+	}
 	return err
 }
 

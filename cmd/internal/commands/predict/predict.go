@@ -56,7 +56,7 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text: the label, or any for a model of edition 1; can be repeated"},
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for nearest_neighbor or a model of edition 1; can be repeated"},
 			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users, if it is not the learned or the only one"},
-			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend, or neighbors to list"},
+			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend, or neighbors to list; for a classifier, add as many of its best labels"},
 			&cli.BoolFlag{Name: "explain", Usage: "add a column with the reason for each alarm of an anomaly detector"},
 			thresholdFlag(),
 			&cli.BoolFlag{Name: "learn", Usage: "let an anomaly detector learn each row after scoring it; this changes a server, but no file"},
@@ -316,13 +316,13 @@ func (p *prediction) answerNames() []string {
 	if p.model.Type == examples.NearestNeighbor {
 		return neighborNames(p.model.Top)
 	}
-	if p.model.Type == "classifier" && (p.known.Probabilities || p.known.LogOdds) {
-		return []string{"prediction", "probability"}
+	if p.model.Type == "classifier" {
+		return p.labelNames()
 	}
 	if p.model.Scoring.Explain {
 		return []string{"score", "reason"}
 	}
-	return strings.Fields(map[string]string{"classifier": "prediction score", "regression": "prediction", "anomaly": "score", "clustering": "cluster"}[p.model.Type])
+	return []string{map[string]string{"regression": "prediction", "anomaly": "score", "clustering": "cluster"}[p.model.Type]}
 }
 
 // answerValues returns the values of these columns.
@@ -338,8 +338,6 @@ func (p *prediction) answerValues(a estimator.Answer) []any {
 		return []any{""}
 	case typ != "classifier":
 		return []any{a.Value}
-	case p.known.LogOdds:
-		return []any{a.Label, display.Round(a.Share)}
 	}
-	return []any{a.Label, display.Round(a.Value)}
+	return p.labelValues(a)
 }

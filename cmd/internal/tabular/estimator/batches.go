@@ -1,6 +1,7 @@
 package estimator
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -89,6 +90,7 @@ type Answer struct {
 	Value float64 // of a classifier: the label's score
 	Share float64 // the softmax of that score, with the model's factor
 
+	Ranking   []Answer          // of a classifier: its Model.Top best labels, the best first
 	Neighbors []client.RowScore // with their distances, the nearest first
 }
 
@@ -124,7 +126,7 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 	if d.Array() != len(batch) {
 		return nil, errWrongNumber
 	}
-	all, best := make([]Answer, len(batch)), bestLabel{factor: m.factor.get()}
+	all, best := make([]Answer, len(batch)), bestLabel{factor: m.factor.get(), top: m.Top}
 	for i := range all {
 		if m.Type == "regression" {
 			all[i].Value = d.Float64()
@@ -138,6 +140,7 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 // bestLabel finds the answers in the result of classify.
 type bestLabel struct {
 	factor         float64
+	top            int // the length of a ranking
 	labels         [][]byte
 	scores, scaled []float64
 }
@@ -160,5 +163,27 @@ func (b *bestLabel) read(d *mpack.Decoder) Answer {
 		return Answer{}
 	}
 	loss := evaluation.Loss(b.scaled, b.scaled[best], b.scaled[best], true)
-	return Answer{Label: string(b.labels[best]), Value: b.scores[best], Share: math.Exp(-loss)}
+	answer := Answer{Label: string(b.labels[best]), Value: b.scores[best], Share: math.Exp(-loss)}
+	if b.top > 0 {
+		answer.Ranking = b.rank(best, answer.Share)
+	}
+	return answer
+}
+
+// rank returns the best of the labels that read has just read. best is the index of the answer, which has a share.
+func (b *bestLabel) rank(best int, share float64) []Answer {
+	order := []int{best} // first, in case of a tie
+	for i := range b.labels {
+		if i != best {
+			order = append(order, i)
+		}
+	}
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(b.scores[j], b.scores[i]) })
+
+	ranking := make([]Answer, min(b.top, len(order)))
+	for place := range ranking {
+		i := order[place]
+		ranking[place] = Answer{Label: string(b.labels[i]), Value: b.scores[i], Share: share * math.Exp(b.scaled[i]-b.scaled[best])}
+	}
+	return ranking
 }
