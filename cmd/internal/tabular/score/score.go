@@ -33,9 +33,14 @@ type Score struct {
 	baseline, baselineOff float64
 	constant              *examples.Truth // the answer that is always the same, if it is from other rows
 
+	totals totals // of a regression
+
 	curve []segment
 	span  int // rows in each point but the last
 }
+
+// totals are the sums of the estimates, of the targets, and of the targets' absolute values.
+type totals struct{ estimates, targets, sizes float64 }
 
 // answers counts the answers with a label, and the right ones of these.
 type answers struct{ all, right int }
@@ -82,6 +87,9 @@ func (s *Score) Add(x examples.Truth, a estimator.Answer) {
 			off = maxOff
 		}
 		s.Count(x, off*off, off)
+		s.totals.estimates += a.Value
+		s.totals.targets += x.Value
+		s.totals.sizes += math.Abs(x.Value)
 		return
 	}
 	given := s.answers[a.Label]
@@ -205,6 +213,15 @@ func (s *Score) BeatsBaseline() bool {
 	return model.Better(baseline)
 }
 
+// TotalShare returns the sum of a regression's estimates as a share of the sum of the targets, and whether these differ by
+// more than a twentieth. They do not count as different if the targets mostly cancel out, which makes any share likely.
+func (s *Score) TotalShare() (share float64, deviates bool) {
+	const tolerance = 0.05
+	share = s.totals.estimates / s.totals.targets
+	meaningful := math.Abs(s.totals.targets) > s.totals.sizes/2 && !math.IsInf(share, 0)
+	return share, meaningful && math.Abs(share-1) > tolerance
+}
+
 // latest returns the figure for the last third of the rows, about.
 func (s *Score) latest() float64 {
 	sum, rows := 0.0, 0
@@ -296,6 +313,9 @@ func (s *Score) WriteFigures(w io.Writer, learning bool) {
 	fmt.Fprintf(w, "%s: %s%s%s\n", name, Format(s.typ, model.Main), latest, compared(baseline.Main))
 	if s.typ != "classifier" {
 		fmt.Fprintf(w, "MAE: %s%s\n", Format(s.typ, model.mae), compared(baseline.mae))
+	}
+	if share, deviates := s.TotalShare(); deviates && !learning {
+		fmt.Fprintf(w, "The estimates add up to %.0f %% of the sum of the targets.\n", 100*share)
 	}
 }
 
