@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/wire/fit"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/clustering/internal/online"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -66,12 +67,28 @@ func (c adaptive) Handlers() map[string]engine.Handler {
 		"get_revision":              engine.Do0(func() (uint64, error) { return c.Model.local.Revision(), nil }),
 		"get_core_members":          engine.Append0(c.coreMembers(withDatum)),
 		"get_core_members_light":    engine.Append0(c.coreMembers(withID)),
-		"get_k_center":              engine.Append0(c.centers),
+		"get_k_center":              c.handleCenters(),
 		"get_nearest_cluster":       vectors.AskOne(ask, c.nearest(appendCluster)),
 		"get_nearest_center":        vectors.AskOne(ask, c.nearest(func(b []byte, i int, _ float64) []byte { return c.appendCenter(b, i) })),
 		"get_nearest_members":       vectors.AskOne(ask, c.nearest(c.members(withDatum))),
 		"get_nearest_members_light": vectors.AskOne(ask, c.nearest(c.members(withID))),
 		"clear":                     c.Clear,
+	}
+}
+
+// handleCenters returns the handler of get_k_center.
+func (c adaptive) handleCenters() engine.Handler {
+	centers := engine.Append0(c.centers)
+	return func(call *engine.Call) error {
+		if err := centers(call); err != nil {
+			return err
+		}
+
+		// The model is still locked.
+		if report := fit.From(call.Context); report != nil && c.Model.local.Len() > 1 {
+			report(c.Model.local.Silhouette())
+		}
+		return nil
 	}
 }
 

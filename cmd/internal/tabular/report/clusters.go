@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/fit"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -47,7 +48,8 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 		places[column.Name], times[column.Name] = i-len(p.Columns), column.Use == examples.AsTime
 	}
 	p.Clusters = summarize(members, times)
-	centers, _ := m.Clustering("").GetKCenter(ctx) // dbscan has none
+	measuring := fit.With(ctx, func(silhouette float64) { p.Silhouette = &silhouette })
+	centers, _ := m.Clustering("").GetKCenter(measuring) // dbscan has none
 	for i, center := range centers {
 		for key, value := range center {
 			if words, ok := value.(string); ok {
@@ -74,6 +76,9 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 	}
 	if more := max(len(numbers)-maxShown, 0) + max(len(words)-maxShown, 0); more > 0 {
 		fmt.Fprintf(p.out, "\n%s more columns separate them less; --format json has all.\n", display.Count(more))
+	}
+	if p.Silhouette != nil {
+		fmt.Fprintf(p.out, "\nSilhouette: %.2f, from 0 for clusters that overlap to 1 for separate ones. Compare it for several values of --clusters.\n", *p.Silhouette)
 	}
 	return nil
 }
