@@ -155,7 +155,8 @@ func (d *directory) retire() (path, until string, err error) {
 	if err := os.Rename(d.Dir, path); err != nil {
 		return "", "", err
 	}
-	if err := retention.Prune(retention.Copies(d.Dir+".", suffix), retention.DirSize); err != nil {
+	copies := retention.EndingWith(retention.Copies(d.Dir+".", suffix), path)
+	if err := retention.Prune(copies, retention.DirSize); err != nil {
 		d.Log.Warn("cannot delete the older state directories: " + err.Error())
 	}
 	return path, retention.Rule, nil
