@@ -261,7 +261,11 @@ func (n *Node) shutdownCluster(leave bool) {
 					n.drain.grace = labelGrace
 				}
 			}
-			n.cluster.stopMixing(leave, size, n.drain.grace, n.late.Bequeath)
+			bequeath := n.late.Bequeath
+			if !joined { // its predictions may be from before a clear
+				bequeath = func(context.Context) error { return nil }
+			}
+			n.cluster.stopMixing(leave, size, n.drain.grace, bequeath)
 		}
 		if joined {
 			n.unshared.Report()

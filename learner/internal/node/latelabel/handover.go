@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -66,7 +67,11 @@ func (s *Service) HandleHandOver(ctx context.Context, req *rpc.Request, out []by
 // Bequeath hands the predictions over before the server leaves its cluster. It returns an error if the server's state
 // directory is still needed for another attempt.
 func (s *Service) Bequeath(ctx context.Context) error {
-	if s.server.Life.State().Phase != lifecycle.Leaving { // the last MIX has found no other server
+	// In the later phases, the server takes no more predictions. One that has not served yet may have some on its disk.
+	switch phase := s.server.Life.State().Phase; {
+	case phase == lifecycle.Draining && s.store != nil && s.store.Size() > 0:
+		return membership.ErrOnlyDisk // the last MIX has found no other server, but one may have arrived since
+	case phase < lifecycle.Leaving:
 		return nil
 	}
 

@@ -97,6 +97,32 @@ func TestNoBequestWithoutLeaving(t *testing.T) {
 	})
 }
 
+// The server may still leave the roster, which would declare its state directory useless.
+func TestPredictionsAreNotLeftBehind(t *testing.T) {
+	simulate(t, "it stops before it serves", func(t *testing.T) {
+		n, heir := newNode(t, newStore()), newNode(t, newStore())
+		n.joinActives("B")
+		n.callsReach(heir)
+		id := n.predict("a")
+		n.server.Life.Set(lifecycle.State{Phase: lifecycle.Joining})
+		n.server.Life.End(lifecycle.Draining)
+
+		n.must(n.Bequeath(t.Context()))
+		if !heir.has(id) {
+			t.Error("the prediction has not moved")
+		}
+	})
+	simulate(t, "its last MIX has found no other server", func(t *testing.T) {
+		n := newNode(t, newStore())
+		n.predict("a")
+		n.server.Life.End(lifecycle.Draining)
+
+		if n.Bequeath(t.Context()) == nil {
+			t.Error("nothing keeps the server from leaving")
+		}
+	})
+}
+
 // Predictions move on request only between ready servers of the clusters that the request names.
 func TestHandOver(t *testing.T) {
 	for name, test := range map[string]struct {
