@@ -133,9 +133,6 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if r.returns() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}
-	if r.stampKeeper() != nil {
-		r.stops = append(r.stops, r.watchStamps(ctx))
-	}
 	return nil
 }
 
@@ -154,6 +151,9 @@ func (r *run) enter(ctx context.Context) error {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: "it is registering with its cluster"})
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	}
+	if r.stampKeeper() != nil { // after a crash, the node takes updates while it waits to register
+		r.stops = append(r.stops, r.watchStamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
 		return err

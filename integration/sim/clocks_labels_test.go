@@ -70,7 +70,7 @@ func (l *labeling) call() {
 
 	for _, p := range l.predictions {
 		if l.random.IntN(4) == 0 {
-			l.send(p)
+			l.send(p) // which can fail while the server with the prediction is away
 		}
 	}
 }
@@ -82,14 +82,11 @@ func (l *labeling) send(p *prediction) {
 	}
 	_, err := l.at(proxyAddr).get("label", p.id, p.label)
 	l.note("label %s: %s", p.id, outcome(err))
-
-	refused := err != nil && strings.Contains(err.Error(), "it has its label already")
-	late := time.Since(p.at) > labelTimeout-time.Minute
-	if refused && !p.tried && !late && !l.mayExpire(p) {
-		l.t.Errorf("the label of %s is refused: %v", p.id, err)
-	}
 	p.labeled = err == nil
-	p.tried = p.tried || err != nil
+
+	// Other errors leave open whether the label has arrived.
+	refused := err != nil && strings.Contains(err.Error(), "it has its label already")
+	p.tried = p.tried || err != nil && !refused
 }
 
 // mayExpire reports whether a prediction may expire early. A server that starts can only take its age from the wall
@@ -113,6 +110,10 @@ func (l *labeling) judge() {
 	l.compare()
 	for _, p := range l.predictions {
 		l.send(p)
+		late := time.Since(p.at) > labelTimeout-time.Minute
+		if p.label != "" && !p.labeled && !p.tried && !late && !l.mayExpire(p) {
+			l.t.Errorf("the label of %s is refused", p.id)
+		}
 	}
 	time.Sleep(labelTimeout + 10*time.Second)
 	counts, err := listing("get_labels")(l.at(proxyAddr), nil)

@@ -14,7 +14,7 @@ import (
 type rewriting struct {
 	*clockSchedule
 	table
-	writes map[string][]write // by key; the first is the value at the last comparison
+	writes map[string][]write // by key; those without a time are from earlier rounds
 	last   int                // the last value
 }
 
@@ -169,6 +169,20 @@ func (r *rewriting) judge() {
 		if want := r.allowed(key); err != nil || !slices.Contains(want, got) {
 			r.t.Errorf("%s has the value %d, %v, want one of %v", key, got, err, want)
 		}
-		r.writes[key] = []write{{value: got}}
+		r.writes[key] = append(r.dormant(key), write{value: got})
 	}
+}
+
+// dormant returns the values that a retired server may have with a wrong time. They can prevail if it returns while a clock
+// is ahead again, which keeps it from correcting them.
+func (r *rewriting) dormant(key string) (values []write) {
+	if !slices.ContainsFunc(r.machines, func(m *machine) bool { return down(m) && hasState(m) }) {
+		return nil
+	}
+	for _, w := range r.writes[key] {
+		if !w.at.IsZero() && !r.ordered(w.at) {
+			values = append(values, write{value: w.value})
+		}
+	}
+	return values
 }

@@ -154,6 +154,31 @@ func TestALoneServerKeepsChangesAfterTheClockIsCorrected(t *testing.T) {
 	}
 }
 
+// The first removal has left a time from the future, and the other owner has a value from between the two.
+func TestALoneServerRemovesRowsAgain(t *testing.T) {
+	onThreeClocks(t, "recommender", func(*clockSchedule) {}, func(s *clockSchedule) {
+		s.end(s.machines[0], nil)
+		x, want := s.rowTable(), map[string]int{}
+		removeAll := func() {
+			for _, key := range x.keys {
+				check(s.t, x.remove(key))
+				want[key] = 0
+			}
+		}
+		s.setClock("c", time.Hour)
+		removeAll()
+		s.writeAll(x, 1, false)
+		s.setClock("c", day)
+		check(s.t, x.set("other", 1))
+
+		s.whileAway(s.machines[1], func() {
+			s.correct()
+			removeAll()
+		})
+		s.wantValues(x, want)
+	})
+}
+
 func TestChangesUnderFastClocksKeepTheirOrder(t *testing.T) {
 	withEachTable(t, func(s *clockSchedule, x table) {
 		s.writeAll(x, 1, false)

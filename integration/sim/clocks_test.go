@@ -230,4 +230,13 @@ func (c counted) longAfterEpisodes() bool {
 	return true
 }
 
-func (c counted) judge() { c.compare() }
+func (c counted) judge() {
+	c.calls.Wait()
+	c.agreement() // which starts the servers whose logs ordered needs
+	for _, u := range c.oracle.updates {
+		if d := u.deletion; d != nil && d.reach == owned && !c.ordered(d.begin) {
+			c.oracle.locked(func() { d.mayBeOff = true })
+		}
+	}
+	c.compare()
+}

@@ -8,6 +8,7 @@ package similar
 
 import (
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -178,7 +179,12 @@ func (x *Index) Begin(c *engine.Call) {
 }
 
 // MarkRemoved records that this call removes a row, so that older copies do not bring it back.
-func (x *Index) MarkRemoved(id []byte) { x.originals.MarkRemoved(id, x.now) }
+func (x *Index) MarkRemoved(id []byte) {
+	if _, earlier := x.originals.Times(id); earlier > x.now { // that time stays, but now stands for this removal
+		x.stamps.Raised(earlier, time.Unix(0, int64(x.now)))
+	}
+	x.originals.MarkRemoved(id, x.now)
+}
 
 // setAgain reports whether a client has removed a row and set it again. Its original features then
 // stay if MIX removes it, because another node can share that removal late. With an unlearner, they
