@@ -87,6 +87,38 @@ func TestWildTime(t *testing.T) {
 	}
 }
 
+// The forecast of a steady rise continues and levels off, in both directions and at any distance.
+func TestDistantForecast(t *testing.T) {
+	c := inProcess(t, "regression", "adaptive").Regression("")
+	on := func(days int) client.Datum {
+		return client.Datum{"day": time.Date(2024, 1, 1+days, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)}
+	}
+	r := rand.New(rand.NewPCG(1, 2))
+	for day := range 90 {
+		_, err := c.Train(t.Context(), client.Observation{Value: 5000 + 2*float64(day) + 3*r.NormFloat64(), Data: on(day)})
+		must(t, err)
+	}
+
+	const week, tolerance, furthest = 7, 30, 2000
+	for _, direction := range []int{1, -1} {
+		best := 0.0 // the largest change so far in the trend's direction
+		for weeks := 0; weeks < 100000; weeks += 1 + weeks/50 {
+			day := on(45 + direction*weeks*week)
+			values, err := c.Estimate(t.Context(), day)
+			must(t, err)
+
+			change := float64(direction) * (values[0] - 5090)
+			if change < best-tolerance || change > furthest {
+				t.Fatalf("%v: the estimate has changed by %.0f, and earlier by %.0f", day, change, best)
+			}
+			best = max(best, change)
+		}
+		if best < 250 {
+			t.Errorf("direction %d: the estimate changes by only %.0f", direction, best)
+		}
+	}
+}
+
 // Neither an id column nor early outliers among the targets harm a regression whose noise is 1.
 func TestUntidyRegression(t *testing.T) {
 	rows := generate(2500, func(i int, r *rand.Rand) observation {

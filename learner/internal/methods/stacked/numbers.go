@@ -33,19 +33,24 @@ type number struct {
 	bin    int
 
 	input float64 // what the experts see of it
-	// For the trend, known is the nearest number in the range of its column, and beyond is the rest, unless that is wild.
+	// For the trend, known is the nearest number in the range of its column, and beyond is the part of the rest that counts.
 	known, beyond float64
 }
 
 // divide divides a number outside the range of its column between the experts and a trend that has the column.
-func (n *number) divide(robust bool) {
+//
+// A wild number is probably a mistake, so the trend ignores it. But a query may ask about any time: there the trend continues
+// as far as the column's reach, and then levels off.
+func (n *number) divide(robust, isQuery bool) {
 	n.known = min(max(n.X, n.shape.Least), n.shape.Most)
-	if n.shape.Wild(n.X) {
+	isForecast := isQuery && n.Time
+	if n.shape.Wild(n.X) && !isForecast {
 		return
 	}
 
+	low, high := n.shape.Reach()
 	n.input = n.known
-	n.beyond = n.X - n.known
+	n.beyond = min(max(n.X, low), high) - n.known
 
 	// At the end of a long tail, the slope rests on a few rows, and a still larger number is often a mistake.
 	const longTail = 4 // standard deviations
@@ -103,7 +108,7 @@ func (f *features) placeNumbers() {
 			n.neutralize()
 		}
 		if trended && outside && f.model.trend.Deviation(n.shape.Hash) > 0 {
-			n.divide(f.model.trend.robust)
+			n.divide(f.model.trend.robust, !f.adds)
 		}
 		count++
 	}
