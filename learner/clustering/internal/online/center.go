@@ -35,7 +35,9 @@ func (s *Stream) Center(cluster int, v *fv.Vector) (texts []datum.Pair) {
 			words[a.key].Add(-space.score(a, x), uint32(i))
 			continue
 		}
-		if name := space.names.Name(uint32(i)); x >= 0.5 || !strings.Contains(name, "$") { // a string of a rule only if it is typical
+		name := space.names.Name(uint32(i))
+		isRuleString := a.kind == plain && strings.Contains(name, "$")
+		if isTypical := x >= 0.5; isTypical || !isRuleString {
 			v.AppendString(name, a.original(x))
 		}
 	}

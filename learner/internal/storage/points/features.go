@@ -2,6 +2,7 @@ package points
 
 import (
 	"bytes"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/storage/numbering"
 )
@@ -19,7 +20,8 @@ const (
 // it makes them plain, whatever the item's name is.
 const ItemSuffix = "@item#bin/bin"
 
-// kindOf returns the kind of a feature, and for a word also its key.
+// kindOf returns the kind of a feature, and for a word also its key. It misreads keys with a $ (see package colname), but
+// must not change: Pack writes the fields of a feature by its kind.
 func kindOf(name []byte) (k kind, key []byte) {
 	key, text, isString := bytes.Cut(name, []byte("$"))
 	switch {
@@ -59,11 +61,8 @@ func hasRule(text []byte) bool {
 }
 
 // Standardized reports whether a feature is a number that is compared in standard deviations.
-// A row without it has a missing value, not 0.
-func Standardized(feature string) bool {
-	k, _ := kindOf([]byte(feature))
-	return k == standard
-}
+// A row without it has a missing value, not 0. Unlike kindOf, it allows a $ in the key.
+func Standardized(feature string) bool { return strings.HasSuffix(feature, "@standard") }
 
 // features numbers the features of a column and counts the rows that have them.
 type features struct {
