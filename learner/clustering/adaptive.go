@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/colname"
 	"github.com/jubatus/jubatus-go/internal/wire/fit"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/clustering/internal/online"
@@ -12,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -31,6 +33,7 @@ func newAdaptive(cfg *config.Value, options fv.Options, env engine.Env) (engine.
 	if err != nil {
 		return nil, err
 	}
+	columns.WatchNames(e.Converter.State(), colname.Clusters, env.Log)
 	return adaptive{e}, nil
 }
 
