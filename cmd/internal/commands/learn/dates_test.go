@@ -239,3 +239,22 @@ func TestDateFarFromAllOthersIsNamed(t *testing.T) {
 		}
 	}
 }
+
+// A sample of 2,000 rows is used to rule out strays, but one that it lacks is still found.
+func TestSingleStrayDateAmongManyIsNamed(t *testing.T) {
+	for _, c := range []struct {
+		layout, date string
+		isStray      bool
+	}{
+		{time.DateTime, "2027-01-15 10:00:00", false},
+		{time.DateTime, "2033-01-15 10:00:00", true},
+		{time.DateTime, "2017-01-15 10:00:00", true},
+		{germanTime, "15.01.2033 10:00", true},
+	} {
+		folder(t, map[string]string{"loads.csv": strings.Replace(loads(6000, c.layout), hourIn(c.layout, 7*50), c.date, 1)})
+		warnings := strings.Join(resultOf(t, "", "loads.csv", "--label", "load", "--linear").Warnings, "\n")
+		if strings.Contains(warnings, fmt.Sprintf(`52: %q in the column "at" is far from`, c.date)) != c.isStray {
+			t.Errorf("%s has the warnings %q", c.date, warnings)
+		}
+	}
+}
