@@ -18,10 +18,10 @@ import (
 
 // history has the versions of a standalone node. In a cluster, agents keep them.
 type history struct {
-	n      *Node
-	keeper versions.Keeper
+	n        *Node
+	archiver versions.Archiver
 
-	// settings are set before the node serves. Afterwards, the keeper's turn guards all but the policy, which is constant.
+	// settings are set before the node serves. Afterwards, the archiver's turn guards all but the policy, which is constant.
 	settings versions.Standalone
 	origin   atomic.Pointer[versions.Replacement] // of the present model
 	renewed  chan struct{}                        // receives a value when origin has changed
@@ -37,7 +37,7 @@ func (n *Node) handleVersions() {
 		versions.Handle(n.server, versions.MethodReport, n.handleReport)
 		return
 	}
-	h := &history{n: n, keeper: versions.Keeper{Store: n.opts.Versions.Store, ID: standaloneID}, renewed: make(chan struct{}, 1)}
+	h := &history{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, renewed: make(chan struct{}, 1)}
 	h.origin.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
@@ -49,7 +49,7 @@ func (n *Node) handleVersions() {
 		if r.ID != "" {
 			return h.exports.read(r.ID, part, r.Offset)
 		}
-		return h.keeper.Store.Read(standaloneID, r, part)
+		return h.archiver.Store.Read(standaloneID, r, part)
 	})
 }
 
@@ -129,7 +129,7 @@ const notImported = "the model file is not kept as a version: "
 
 // importFile returns the new version with a file, or zero. A full disk must prevent neither a start nor a rollback.
 func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions.Version {
-	v, err := h.keeper.Import(ctx, h, f)
+	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
 		h.n.log.Warn(notImported + err.Error())
 	}
@@ -140,12 +140,12 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 func (h *history) schedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
 		origin := *h.origin.Load()
-		if !h.keeper.Due(h.settings.Policy, origin, time.Now()) {
-			wait.Within(ctx, h.renewed, time.Until(h.keeper.Next(origin))-versions.Tick)
+		if !h.archiver.Due(h.settings.Policy, origin, time.Now()) {
+			wait.Within(ctx, h.renewed, time.Until(h.archiver.Next(origin))-versions.Tick)
 			continue
 		}
 		err := h.during(ctx, versions.Scheduled, func(ctx context.Context) error {
-			_, _, err := h.keeper.Keep(ctx, h, versions.Request{})
+			_, _, err := h.archiver.Keep(ctx, h, versions.Request{})
 			return err
 		})
 		if err == nil {
@@ -157,9 +157,9 @@ func (h *history) schedule(ctx context.Context) {
 	}
 }
 
-// during calls do with the keeper's turn, and then deletes the versions that the policy no longer keeps.
+// during calls do with the archiver's turn, and then deletes the versions that the policy no longer keeps.
 func (h *history) during(ctx context.Context, cause string, do func(context.Context) error) error {
-	ctx, end, err := h.keeper.Begin(ctx, cause)
+	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (h *history) during(ctx context.Context, cause string, do func(context.Cont
 	if !h.keeps() {
 		return err
 	}
-	if _, failed := h.keeper.Store.Arrange(standaloneID, h.settings.Policy, nil); failed != nil {
+	if _, failed := h.archiver.Store.Arrange(standaloneID, h.settings.Policy, nil); failed != nil {
 		h.n.log.Warn("old versions remain: " + failed.Error())
 	}
 	return err
@@ -192,9 +192,9 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 	if !h.keeps() {
 		return versions.Listing{}, nil
 	}
-	l := h.keeper.Listing()
+	l := h.archiver.Listing()
 	l.Policy = h.settings.Policy
-	l.Lineage = h.keeper.Store.Lineage(standaloneID)
+	l.Lineage = h.archiver.Store.Lineage(standaloneID)
 	return l, nil
 }
 
@@ -204,7 +204,7 @@ func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Ve
 		return v, err
 	}
 	err = h.during(ctx, versions.Export, func(ctx context.Context) error {
-		e, _, err := h.keeper.Keep(ctx, h, versions.Request{Cause: versions.Export})
+		e, _, err := h.archiver.Keep(ctx, h, versions.Request{Cause: versions.Export})
 		v = e.Version
 		return err
 	})
@@ -218,7 +218,7 @@ func (h *history) replaced(cause string, from versions.Version) {
 	}
 	h.settings.Epoch++
 	h.settings.Base = from.Examples
-	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.keeper.Store
+	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.archiver.Store
 	h.origin.Store(&r)
 	wait.Wake(h.renewed)
 	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
@@ -234,7 +234,7 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 			return clear(ctx, req, out)
 		}
 		err = h.during(ctx, versions.Clear, func(keeping context.Context) (err error) {
-			if _, _, err := h.keeper.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
+			if _, _, err := h.archiver.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
 				h.n.log.Warn("no version was kept before clear: " + err.Error())
 			}
 			if result, err = clear(ctx, req, out); err == nil {
@@ -279,5 +279,5 @@ func (h *history) Base([]versions.Entry, uint64) uint64 { return h.settings.Base
 
 func (h *history) Number(_ context.Context, above uint64) (uint64, error) {
 	h.settings.Last = max(h.settings.Last, above) + 1
-	return h.settings.Last, h.keeper.Store.Record(h.settings)
+	return h.settings.Last, h.archiver.Store.Record(h.settings)
 }

@@ -119,7 +119,7 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 func (h *history) keepReplaced(ctx context.Context, old replaced, r versions.Request) (undo versions.Undo) {
 	if !h.keeps() {
 		undo.Lacking = "the server keeps no versions"
-	} else if e, _, err := h.keeper.Keep(ctx, old, r); err != nil {
+	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
 		undo.Lacking = err.Error()
 	} else {
 		_ = os.RemoveAll(old.Dir) // later replacements delete it
@@ -161,18 +161,18 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 		if err := h.acceptsFiles(); err != nil {
 			return versions.Undo{}, err
 		}
-		from, _ := versions.Find(h.keeper.Store.List(standaloneID), r.Number) // which is zero for a user's file
+		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // which is zero for a user's file
 		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
 		return undo, detailed(err)
 	}
 	if err := h.available(); err != nil {
 		return versions.Undo{}, err
 	}
-	target, ok := versions.Find(h.keeper.Store.List(standaloneID), r.Number)
+	target, ok := versions.Find(h.archiver.Store.List(standaloneID), r.Number)
 	if !ok {
 		return versions.Undo{}, versions.Missing(r.Number)
 	}
-	undo, err := h.replace(ctx, replacement{path: h.keeper.Store.Path(standaloneID, r.Number), cause: versions.Rollback, from: target.Version})
+	undo, err := h.replace(ctx, replacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, from: target.Version})
 	if err != nil {
 		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, detailed(err))
 	}

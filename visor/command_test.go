@@ -12,7 +12,7 @@ import (
 
 // The options of "jubatus up" also apply to the servers of jubactl, and to adopted ones.
 func TestOptionsForAllServers(t *testing.T) {
-	o := Options{FileMode: 0o600, Log: slog.New(slog.DiscardHandler), Wanted: &wanted.Keeper{Options: []string{"--memory", "1", "--sync", "always"}}}
+	o := Options{FileMode: 0o600, Log: slog.New(slog.DiscardHandler), Wanted: &wanted.Reconciler{Options: []string{"--memory", "1", "--sync", "always"}}}
 	start := DefaultStartOptions()
 	s := &server{Program: "jubastat", Type: "stat", Name: "old", Options: start.own()}
 	if s.Args = o.command(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.outdated(s) {
@@ -35,7 +35,7 @@ func (savesInRoot) Dir(_, _ string) string { return "/" }
 // The servers of "jubatus model" get their threads at each start. Those of jubactl keep the number of its command line.
 func TestThreadsOfServers(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	o := Options{FileMode: 0o600, Wanted: &wanted.Keeper{Saves: savesInRoot{}}}
+	o := Options{FileMode: 0o600, Wanted: &wanted.Reconciler{Saves: savesInRoot{}}}
 	start := DefaultStartOptions()
 
 	for processors, want := range map[int]int{1: 2, 2: 2, 3: 3, 16: 16} {

@@ -59,7 +59,7 @@ type Options struct {
 	Resume   bool          // whether the next agent starts the children again, also after a reboot
 
 	// Wanted, if not nil, starts and stops the servers of the models that "jubatus model" has created.
-	Wanted *wanted.Keeper
+	Wanted *wanted.Reconciler
 
 	// Open connects to the coordination service.
 	Open func(ctx context.Context) (coord.Coordinator, error)

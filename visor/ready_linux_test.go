@@ -36,7 +36,7 @@ func TestReadinessAfterAMove(t *testing.T) {
 
 	reachable := make(chan struct{})
 	m := newMachine(t, s, func(a *Agent) {
-		a.Wanted = &wanted.Keeper{
+		a.Wanted = &wanted.Reconciler{
 			Machine: wanted.Machine{Name: "moved"}, Files: wanted.Files(t.TempDir()), Log: slog.New(slog.DiscardHandler),
 			Reachable: reachable, Gateway: unreadyGateway{}, Transfer: noTransfer{}, Removed: func(string) bool { return false },
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
-// directed is an agent as its Keeper uses it. Any goroutine may call its methods.
+// directed is an agent as its Reconciler uses it. Any goroutine may call its methods.
 type directed struct{ *Agent }
 
 // Servers implements wanted.Agent.

@@ -174,7 +174,7 @@ func (r *agent) extend(o *visor.Options) {
 	}
 	models := folders.Models{Saves: r.up.Models, Base: r.Coordination.Dir, Log: r.logger}
 	models.AdoptShared()
-	o.Wanted = &wanted.Keeper{
+	o.Wanted = &wanted.Reconciler{
 		Machine: wanted.Machine{
 			Name: machine, Agent: self.Addr(), MaxServers: r.up.MaxServers,
 			Joined: r.up.Joined, Release: version.Program, Slot: r.Coordination.Slot,

@@ -16,17 +16,17 @@ type ModelFile struct {
 }
 
 // Import adds a file to the versions of a model, before a rollback or a start uses it. The caller has the turn.
-func (k *Keeper) Import(ctx context.Context, m Model, f ModelFile) (Version, error) {
+func (a *Archiver) Import(ctx context.Context, m Model, f ModelFile) (Version, error) {
 	info, err := os.Stat(f.Path)
 	if err != nil {
 		return Version{}, err
 	}
 
 	// The file may be the wrong one, so it must not displace the newest version.
-	newest := lastNumber(k.Store.List(k.ID))
+	newest := lastNumber(a.Store.List(a.ID))
 	v := Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: File}
-	err = k.Store.Add(k.ID, func(path string) (_ Entry, err error) {
-		if err := k.Store.makeRoom(k.ID, v.Size, newest); err != nil {
+	err = a.Store.Add(a.ID, func(path string) (_ Entry, err error) {
+		if err := a.Store.makeRoom(a.ID, v.Size, newest); err != nil {
 			return Entry{}, err
 		}
 		if err := files.LinkOrCopy(f.Path, path); err != nil {

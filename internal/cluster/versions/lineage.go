@@ -94,7 +94,7 @@ func (r Replacement) precedes(e Entry) bool {
 	return firstModel || keptSince
 }
 
-// lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The keeper then
+// lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The archiver then
 // stores it ahead of its schedule, because no rollback could return to it.
 func (r Replacement) lacksVersion(entries []Entry) bool {
 	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)

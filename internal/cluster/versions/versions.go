@@ -2,7 +2,7 @@
 //
 // A version is a backup of one model, or the model file of a standalone server. Pure functions decide whether a
 // model has changed (change.go), from which version it descends (lineage.go) and which versions stay (retain.go). A Store
-// has the files, a Keeper adds to them, and remote.go lets other processes read them.
+// has the files, a Archiver adds to them, and remote.go lets other processes read them.
 package versions
 
 import (

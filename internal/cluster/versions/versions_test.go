@@ -235,7 +235,7 @@ func TestStoredEntry(t *testing.T) {
 
 func TestCommandInterruptsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var k Keeper
+		var k Archiver
 		scheduled, end, err := k.Begin(t.Context(), Scheduled)
 		if err != nil {
 			t.Fatal(err)

@@ -20,7 +20,7 @@ func (c *countedClaims) Claim(string, string, string) error {
 
 func TestSavesAreClaimedOnceForEachModel(t *testing.T) {
 	saves := new(countedClaims)
-	k := &Keeper{Saves: saves, Log: slog.New(slog.DiscardHandler)}
+	k := &Reconciler{Saves: saves, Log: slog.New(slog.DiscardHandler)}
 	for i, step := range []struct {
 		model  Model
 		err    error

@@ -31,8 +31,8 @@ const (
 	// configsPath has the configurations to which the record refers, as VERSION-SHA256.
 	configsPath = coord.Root + "/model_configs"
 
-	// maxText is etcd's limit of 1.5 MiB for a request, less the rest of the transaction that writes the record.
-	maxText = 3<<19 - 256
+	// maxRecordBytes is etcd's limit of 1.5 MiB for a request, less the rest of the transaction that writes the record.
+	maxRecordBytes = 3<<19 - 256
 )
 
 // errTooLarge is the error for a change that was not sent, because it cannot be stored.
@@ -63,8 +63,8 @@ func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (stri
 	return string(node.Data), nil
 }
 
-// configs returns the fields of a model that have configurations.
-func (m *Model) configs() []*string {
+// configFields returns the fields of a model that have configurations.
+func (m *Model) configFields() []*string {
 	fields := []*string{&m.NextConfig}
 	if m.Fallback != nil {
 		fields = append(fields, &m.Fallback.Config)
@@ -75,11 +75,11 @@ func (m *Model) configs() []*string {
 	return fields
 }
 
-// references returns the paths to which the record refers.
-func (r Record) references() map[string]bool {
+// configReferences returns the paths to which the record refers.
+func (r Record) configReferences() map[string]bool {
 	paths := map[string]bool{}
 	for _, m := range r.Models {
-		for _, config := range m.configs() {
+		for _, config := range m.configFields() {
 			if isReference(*config) {
 				paths[*config] = true
 			}
@@ -92,15 +92,15 @@ func (r Record) references() map[string]bool {
 // written, by path. Both are as in release 1.7.0 if that can write the record. replaces is the version of the node
 // that the text is to replace.
 func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, err error) {
-	if text = r.Text(); len(text) <= maxText {
+	if text = r.Text(); len(text) <= maxRecordBytes {
 		return text, nil, nil
 	}
 
 	r = r.clone()
-	if nodes, err = r.moveConfigs(replaces); err != nil {
+	if nodes, err = r.externalizeConfigs(replaces); err != nil {
 		return nil, nil, err
 	}
-	for text = r.Text(); len(text) > maxText; text = r.Text() {
+	for text = r.Text(); len(text) > maxRecordBytes; text = r.Text() {
 		if !r.shortenLineages() {
 			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
 		}
@@ -108,20 +108,20 @@ func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, er
 	return text, nodes, nil
 }
 
-// moveConfigs replaces all configurations by references, and returns their texts by path.
-func (r Record) moveConfigs(replaces int64) (map[string][]byte, error) {
+// externalizeConfigs replaces all configurations by references, and returns their texts by path.
+func (r Record) externalizeConfigs(replaces int64) (map[string][]byte, error) {
 	nodes := map[string][]byte{}
 	for name, m := range r.Models {
-		for _, config := range m.configs() {
+		for _, config := range m.configFields() {
 			if *config == "" || isReference(*config) {
 				continue
 			}
 
 			// The model's manifest will have the configuration as a JSON string, and must fit into a request, too.
 			quoted, _ := json.Marshal(*config) // any string can be encoded
-			if len(quoted) > maxText {
+			if len(quoted) > maxRecordBytes {
 				return nil, fmt.Errorf("the configuration of %s is %w: as a JSON string, it has %d bytes instead of at most %d",
-					Base(name), errTooLarge, len(quoted), maxText)
+					Base(name), errTooLarge, len(quoted), maxRecordBytes)
 			}
 
 			reference := fmt.Sprintf("%s/%d-%s", configsPath, replaces, checksum(*config))
@@ -202,14 +202,14 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 // is too large to be changed, and only references get such a cluster going again.
 func usableBefore180(stored []byte) bool {
 	r, _ := Parse(stored) // the caller has parsed it before
-	return len(stored) <= maxText && r.Version < referencesVersion
+	return len(stored) <= maxRecordBytes && r.Version < referencesVersion
 }
 
 // sweepPause is the least time between two sweeps.
 const sweepPause = time.Second
 
-// runSweeps deletes the configurations that complete or failed changes have left, until ctx is done.
-func (k *Keeper) runSweeps(ctx context.Context, c coord.Coordinator) {
+// runConfigSweeps deletes the configurations that complete or failed changes have left, until ctx is done.
+func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator) {
 	wait.Each(ctx, c.Watch(ctx, configsPath), func() {
 		watching, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -218,7 +218,7 @@ func (k *Keeper) runSweeps(ctx context.Context, c coord.Coordinator) {
 		for ctx.Err() == nil {
 			switch remain, err := sweepConfigs(ctx, c); {
 			case err != nil:
-				k.Log.Debug("unused configurations were not deleted yet: " + err.Error())
+				rec.Log.Debug("unused configurations were not deleted yet: " + err.Error())
 			case remain:
 				wait.For(ctx, recordChanges()) // nothing else makes garbage
 			default:
@@ -244,7 +244,7 @@ func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err er
 		return false, err
 	}
 
-	garbage := unneeded(names, r, node.Version)
+	garbage := unreferencedConfigs(names, r, node.Version)
 	for _, name := range garbage {
 		if err := c.Delete(ctx, configsPath+"/"+name); err != nil {
 			return false, err
@@ -253,10 +253,10 @@ func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err er
 	return len(garbage) < len(names), nil
 }
 
-// unneeded returns the names of the configurations to which neither a record nor any later one refers. current is the
+// unreferencedConfigs returns the names of the configurations to which neither a record nor any later one refers. current is the
 // version of the record's node.
-func unneeded(names []string, r Record, current int64) (garbage []string) {
-	referenced := r.references()
+func unreferencedConfigs(names []string, r Record, current int64) (garbage []string) {
+	referenced := r.configReferences()
 	for _, name := range names {
 		number, _, _ := strings.Cut(name, "-")
 		replaces, err := strconv.ParseInt(number, 10, 64)

@@ -49,12 +49,12 @@ func TestEncodeKeepsTheEarlierFormWhileItFits(t *testing.T) {
 		return Record{Models: map[string]Model{"m": {NextConfig: sizedConfig("m", n-overhead)}}}
 	}
 
-	fits := sized(maxText)
+	fits := sized(maxRecordBytes)
 	if text, nodes, err := fits.Encode(0); err != nil || len(nodes) > 0 || !bytes.Equal(text, fits.Text()) {
 		t.Errorf("a record that fits has %d references, %v", len(nodes), err)
 	}
 
-	large := sized(maxText + 1)
+	large := sized(maxRecordBytes + 1)
 	text, nodes, err := large.Encode(0)
 	succeed(t, err)
 	if r, _ := Parse(text); len(nodes) != 1 || r.Version != referencesVersion {
@@ -66,7 +66,7 @@ func TestEncodeKeepsTheEarlierFormWhileItFits(t *testing.T) {
 }
 
 func TestAnyConfigurationsCanBeRecorded(t *testing.T) {
-	for _, test := range []struct{ models, size int }{{1, maxText - 2}, {4, 200_000}, {300, 2000}} {
+	for _, test := range []struct{ models, size int }{{1, maxRecordBytes - 2}, {4, 200_000}, {300, 2000}} {
 		c, ctx := openFake(t), t.Context()
 		config := func(field string, model int) string { return sizedConfig(fmt.Sprint(field, model), test.size) }
 		succeed(t, Update(ctx, c, func(r *Record) error {
@@ -94,14 +94,14 @@ func TestAnyConfigurationsCanBeRecorded(t *testing.T) {
 }
 
 func TestRefusedConfigurations(t *testing.T) {
-	half := sizedConfig("{}", maxText/2)
+	half := sizedConfig("{}", maxRecordBytes/2)
 	for _, test := range []struct {
 		release string
 		model   Model
 		want    string
 	}{
 		{"1.7.0", Model{NextConfig: half, Fallback: &Fallback{Config: half}}, "upgrade all machines"},
-		{"1.8.0", Model{NextConfig: strings.Repeat("\n", maxText/2)}, "as a JSON string"},
+		{"1.8.0", Model{NextConfig: strings.Repeat("\n", maxRecordBytes/2)}, "as a JSON string"},
 	} {
 		c, ctx := openFake(t), t.Context()
 		succeed(t, coord.CreateDirs(ctx, c, coord.Root, machinesPath))
@@ -120,7 +120,7 @@ func TestRefusedConfigurations(t *testing.T) {
 
 // A record that earlier releases cannot change anyway gets references even beside their machines.
 func TestUsableBefore180(t *testing.T) {
-	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxText), configsPath + "/0-a"}} {
+	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxRecordBytes), configsPath + "/0-a"}} {
 		for _, config := range configs {
 			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); usableBefore180(r.Text()) != want {
 				t.Errorf("with the configuration %.40q, want %v", config, want)
@@ -138,7 +138,7 @@ func TestSweepConfigs(t *testing.T) {
 			t.Fatalf("%s: %v, %v; want %d configurations", when, got, err, want)
 		}
 	}
-	next, earlier := sizedConfig("next", maxText/2), sizedConfig("earlier", maxText/2)
+	next, earlier := sizedConfig("next", maxRecordBytes/2), sizedConfig("earlier", maxRecordBytes/2)
 	succeed(t, Update(ctx, c, setModel("m", Model{})))
 	succeed(t, Update(ctx, c, setModel("m", Model{NextConfig: next, Fallback: &Fallback{Config: earlier}})))
 	sweep("with two references", 2)
@@ -176,7 +176,7 @@ func TestLineagesGiveWay(t *testing.T) {
 	stored, err := Parse(text)
 	succeed(t, err)
 	kept := stored.Models["0"].Lineage
-	if len(text) > maxText || len(kept) < 20 || !slices.Equal(kept, lineage[len(lineage)-len(kept):]) {
+	if len(text) > maxRecordBytes || len(kept) < 20 || !slices.Equal(kept, lineage[len(lineage)-len(kept):]) {
 		t.Errorf("the record has %d bytes, and the lineage %v", len(text), kept)
 	}
 	if got := stored.Models["short"].Lineage; len(got) != 2 || stored.Version >= referencesVersion {

@@ -44,7 +44,7 @@ func TestStepsBesideOtherServers(t *testing.T) {
 		own.Name = "m"
 		own.ID = "1"
 
-		got := steps(Record{Models: map[string]Model{"m": test.model}}, "here", []Server{own}, map[string]bool{"m": test.stranded})
+		got := planSteps(Record{Models: map[string]Model{"m": test.model}}, "here", []Server{own}, map[string]bool{"m": test.stranded})
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
@@ -54,11 +54,11 @@ func TestStepsBesideOtherServers(t *testing.T) {
 // A machine keeps its place in a model until others have taken over, and new servers avoid degraded machines.
 func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 	away := map[string]time.Duration{"id": 0}
-	absent := fleet{load: counts{"a": 1}, absent: map[string]time.Duration{"c": removed}}
+	absent := fleet{load: counts{"a": 1}, absentFor: map[string]time.Duration{"c": absentForever}}
 	gone := absent
 	gone.gone = map[string]bool{"c": true}
 	besideUnrelated := gone
-	besideUnrelated.absent = map[string]time.Duration{"c": removed, "d": 0}
+	besideUnrelated.absentFor = map[string]time.Duration{"c": absentForever, "d": 0}
 	replaced := Model{Servers: 1, Machines: placedOn("ac")}
 
 	for name, test := range map[string]struct {
@@ -76,7 +76,7 @@ func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 		"the emptiest one is degraded":   {Model{Servers: 1}, fleet{load: counts{"a": 0, "b": 5}, degraded: map[string]bool{"a": true}}, census{}, "b"},
 		"an absent one has a server": {
 			Model{Servers: 2, Machines: placedOn("aac")},
-			fleet{load: counts{"a": 2, "b": 0}, absent: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
+			fleet{load: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
 			census{2, 2, nil}, "aac",
 		},
 		"a withdrawn one does not stay": {
@@ -85,7 +85,7 @@ func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 			census{3, 3, nil}, "abcd",
 		},
 	} {
-		if got := place(test.model, test.fleet, test.servers); !maps.Equal(got, placedOn(test.want)) {
+		if got := placeServers(test.model, test.fleet, test.servers); !maps.Equal(got, placedOn(test.want)) {
 			t.Errorf("%s: got %v, want %s", name, got, test.want)
 		}
 	}
@@ -142,7 +142,7 @@ func TestImmovable(t *testing.T) {
 func TestWhichServersAreGivenUp(t *testing.T) {
 	degraded := machineNamed("c")
 	degraded.Degraded = true
-	away := map[string]time.Duration{"c": reconnect}
+	away := map[string]time.Duration{"c": reconnectGrace}
 
 	for name, test := range map[string]struct {
 		ring    bool
@@ -156,13 +156,13 @@ func TestWhichServersAreGivenUp(t *testing.T) {
 		"no member is away":            {true, "ab", census{2, 2, nil}, false},
 	} {
 		h := holdings(2, test.members, "ab")
-		f := fleet{load: placedOn("ab"), ring: test.ring, absent: away}
-		if got := outwaited(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
+		f := fleet{load: placedOn("ab"), ownsRows: test.ring, absentFor: away}
+		if got := shouldForgetAbsent(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: an absent machine is given up: %t", name, got)
 		}
 
 		f.connected = []Machine{degraded}
-		if _, got := spared(Model{Servers: 1, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
+		if _, got := machineToEvict(Model{Servers: 1, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: a degraded machine is given up: %t", name, got)
 		}
 	}
@@ -191,36 +191,36 @@ func TestOnlyAStalledMachineIsDrainedByThePlanner(t *testing.T) {
 // The clients of a machine that is still leaving do not return to it.
 func TestClientsStayAwayFromALeavingMachine(t *testing.T) {
 	g := &gateway{vacating: true}
-	r := &round{Keeper: &Keeper{Machine: Machine{Name: "a"}, Gateway: g}}
-	r.directGateway(Record{Leaving: map[string]Departure{"a": {}}})
+	r := &reconcileLoop{Reconciler: &Reconciler{Machine: Machine{Name: "a"}, Gateway: g}}
+	r.updateGateway(Record{Leaving: map[string]Departure{"a": {}}})
 
 	if !g.vacating {
 		t.Error("the clients return")
 	}
 }
 
-// A keeper remembers a model's last change for as long as the model or one of its servers exists, and deletes only
+// A reconciler remembers a model's last change for as long as the model or one of its servers exists, and deletes only
 // the leftovers of wanted models.
 func TestForgetDeletedKeepsWhatExists(t *testing.T) {
-	r := &round{c: openFake(t), ids: map[string]generation{"wanted": {}, "running": {}}, deleted: map[activity.Cluster]bool{}}
+	r := &reconcileLoop{c: openFake(t), generations: map[string]generation{"wanted": {}, "running": {}}, deletedModels: map[activity.Cluster]bool{}}
 	record := Record{Models: map[string]Model{"wanted": {}, "m": {Type: "stat"}}}
 	own := []Server{{Type: "stat", Name: "running"}, {Type: "stat", Name: "m", Wanted: true}}
 	succeed(t, r.forgetDeleted(t.Context(), record, own))
 
-	if len(r.ids) != 2 || len(r.deleted) > 0 {
-		t.Errorf("the keeper remembers %v, and is to delete %v", r.ids, r.deleted)
+	if len(r.generations) != 2 || len(r.deletedModels) > 0 {
+		t.Errorf("the reconciler remembers %v, and is to delete %v", r.generations, r.deletedModels)
 	}
 }
 
-// Within one session, a keeper follows the configurations of new models and of restored snapshots without stopping servers.
+// Within one session, a reconciler follows the configurations of new models and of restored snapshots without stopping servers.
 func TestGenerationsWithinASession(t *testing.T) {
 	onSite(t, "one model", "a", situation{}, func(x *site) {
-		r := &round{c: x.c, ids: map[string]generation{}, session: x.c.Session().ID}
+		r := &reconcileLoop{c: x.c, generations: map[string]generation{}, readSession: x.c.Session().ID}
 		record := x.record()
 		record.Models["unconfigured"] = Model{ID: "new", Type: "classifier"}
 		expect := func(version int64, config string) {
 			x.must(r.followGenerations(x.Context(), record, version))
-			if g := r.ids["m"]; g.config != config || !g.since.IsZero() {
+			if g := r.generations["m"]; g.config != config || !g.changedAt.IsZero() {
 				x.Errorf("at version %d, the generation is %+v", version, g)
 			}
 		}
@@ -231,8 +231,8 @@ func TestGenerationsWithinASession(t *testing.T) {
 	})
 }
 
-// A keeper deletes a stored configuration only when no part of a model refers to it.
-func TestKeeperSweepsConfigurations(t *testing.T) {
+// A reconciler deletes a stored configuration only when no part of a model refers to it.
+func TestReconcilerSweepsConfigurations(t *testing.T) {
 	names := []string{"0-fallback", "0-next", "0-source"}
 	path := func(i int) string { return configsPath + "/" + names[i] }
 	m := Model{Fallback: &Fallback{Config: path(0)}, NextConfig: path(1), Source: &Source{Config: path(2)}}
@@ -240,7 +240,7 @@ func TestKeeperSweepsConfigurations(t *testing.T) {
 	onSite(t, "three references", "b", situation{model: m}, func(x *site) {
 		x.must(coord.CreateDirs(x.Context(), x.c, configsPath, path(0), path(1), path(2), configsPath+"/0-unused"))
 		x.changeModel(func(m *Model) { m.Servers++ }) // so that no writer can add a reference of version 0
-		x.runKeeper()
+		x.runReconciler()
 		pass(2 * sweepPause)
 		if got := storedConfigs(x.T, x.c); !slices.Equal(got, names) {
 			x.Errorf("the configurations are %v, want %v", got, names)

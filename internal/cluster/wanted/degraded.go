@@ -36,7 +36,7 @@ func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Rep
 func ByHealth(all []Machine, reports health.Reports) []Machine {
 	// If most disks are slow, the cluster is overloaded, and changes have to wait for them.
 	stalls := func(m Machine) bool { return slices.ContainsFunc(reports.OfAgents(), m.Sent) }
-	overloaded := 2*count(all, stalls) > len(all)
+	overloaded := 2*countMatching(all, stalls) > len(all)
 
 	var healthy, degraded []Machine
 	for _, m := range all {
@@ -52,19 +52,19 @@ func ByHealth(all []Machine, reports health.Reports) []Machine {
 }
 
 // Sent reports whether a report is from a process of the machine.
-func (m Machine) Sent(r health.Report) bool { return m.is(r.Machine) }
+func (m Machine) Sent(r health.Report) bool { return m.isNamed(r.Machine) }
 
 // Runs reports whether a registered server is on the machine.
-func (m Machine) Runs(s manifest.Server) bool { return m.is(s.Machine) }
+func (m Machine) Runs(s manifest.Server) bool { return m.isNamed(s.Machine) }
 
 // Hosts reports whether an address is on the machine's host.
 func (m Machine) Hosts(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
-	return err == nil && m.is(host)
+	return err == nil && m.isNamed(host)
 }
 
-// is reports whether a process names the machine. Without a certificate, a server knows only its host.
-func (m Machine) is(name string) bool {
+// isNamed reports whether a process names the machine. Without a certificate, a server knows only its host.
+func (m Machine) isNamed(name string) bool {
 	host, _, err := net.SplitHostPort(m.Agent)
 	return name == m.Name || err == nil && name == host
 }
@@ -79,9 +79,9 @@ func (m Model) Excused(machines []Machine, registered manifest.Servers, reports 
 	excused := map[string]int{}
 	for _, machine := range machines {
 		placed := m.Machines[machine.Name]
-		n := min(placed, count(withdrawn, machine.Sent))
+		n := min(placed, countMatching(withdrawn, machine.Sent))
 		if machine.Stalled {
-			n = placed - count(registered, machine.Runs)
+			n = placed - countMatching(registered, machine.Runs)
 		}
 		if n > 0 {
 			excused[machine.Name] = n
@@ -90,7 +90,7 @@ func (m Model) Excused(machines []Machine, registered manifest.Servers, reports 
 	return excused
 }
 
-func count[S ~[]E, E any](all S, matches func(E) bool) (n int) {
+func countMatching[S ~[]E, E any](all S, matches func(E) bool) (n int) {
 	for _, e := range all {
 		if matches(e) {
 			n++
@@ -99,7 +99,7 @@ func count[S ~[]E, E any](all S, matches func(E) bool) (n int) {
 	return n
 }
 
-func total(byMachine map[string]int) (sum int) {
+func totalServers(byMachine map[string]int) (sum int) {
 	for _, n := range byMachine {
 		sum += n
 	}

@@ -38,14 +38,14 @@ type Gateway interface {
 // revocationDelay is longer than a removed machine can still read the record, which no longer lists it as leaving.
 const revocationDelay = time.Minute
 
-// directGateway keeps clients away from a machine that is drained, and admits them if its removal is canceled.
-func (r *round) directGateway(record Record) {
+// updateGateway keeps clients away from a machine that is drained, and admits them if its removal is canceled.
+func (r *reconcileLoop) updateGateway(record Record) {
 	switch d, leaves := record.Leaving[r.Machine.Name]; {
 	case r.Gateway == nil:
 	case d.Drained:
-		r.drained = time.Now()
+		r.drainedAt = time.Now()
 		r.Gateway.Vacate()
-	case !leaves && time.Since(r.drained) > revocationDelay:
+	case !leaves && time.Since(r.drainedAt) > revocationDelay:
 		r.Gateway.Stay()
 	}
 }
@@ -69,8 +69,8 @@ func (r Record) Hosts(machine string) (names []string) {
 	return names
 }
 
-// at reports whether an address is on the machine.
-func (d Departure) at(addr string) bool {
+// isOnHost reports whether an address is on the machine.
+func (d Departure) isOnHost(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && host == d.Host
 }
@@ -78,12 +78,12 @@ func (d Departure) at(addr string) bool {
 // Members returns the ids of the servers in a roster that were on the machine and are away, and whether
 // the roster has no others.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
-	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.at(m.Roster[id].Address) })
+	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isOnHost(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
-// forgettable returns the members on a machine that is gone, unless the model would begin empty without them.
-func (d Departure) forgettable(m manifest.Manifest, registered manifest.Servers) []string {
+// forgettableMembers returns the members on a machine that is gone, unless the model would begin empty without them.
+func (d Departure) forgettableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
 	}
@@ -91,7 +91,7 @@ func (d Departure) forgettable(m manifest.Manifest, registered manifest.Servers)
 }
 
 // reportDrained records that nothing is left on this machine, if it is leaving. It runs no server.
-func (r *round) reportDrained(ctx context.Context, record Record) error {
+func (r *reconcileLoop) reportDrained(ctx context.Context, record Record) error {
 	name := r.Machine.Name
 	if d, leaves := record.Leaving[name]; !leaves || d.Drained || len(record.Uses(name)) > 0 {
 		return nil
@@ -110,20 +110,20 @@ func (r *round) reportDrained(ctx context.Context, record Record) error {
 	}
 	return Update(ctx, r.c, func(now *Record) error {
 		if now.markDrained(name) {
-			r.drained = time.Now()
+			r.drainedAt = time.Now()
 		}
 		return nil
 	})
 }
 
-// depart takes the next step for each machine that is leaving.
-func (p *planner) depart(ctx context.Context, r Record, machines []Machine) (err error) {
+// advanceDepartures takes the next step for each machine that is leaving.
+func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Machine) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(r.Leaving)) {
 		var failed error
 		switch d := r.Leaving[name]; {
 		case len(r.Staying(machines)) == 0:
 		case d.Drained || d.Gone:
-			failed = p.remove(ctx, r, name, machines)
+			failed = p.advanceRemoval(ctx, r, name, machines)
 		case slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name && m.Stalled }):
 			failed = p.drainStalled(ctx, r, name, machines)
 		}
@@ -139,7 +139,7 @@ func (p *planner) drainStalled(ctx context.Context, r Record, name string, machi
 	if len(r.Uses(name)) > 0 {
 		return nil
 	}
-	if done, err := p.forgotten(ctx, r, r.Leaving[name], r.Staying(machines)); !done {
+	if done, err := p.rostersHaveForgotten(ctx, r, r.Leaving[name], r.Staying(machines)); !done {
 		return err
 	}
 	return Update(ctx, p.c, func(now *Record) error {
@@ -159,10 +159,10 @@ func (r Record) markDrained(machine string) bool {
 	return true
 }
 
-// forgotten reports whether no roster has a server of a machine that is gone. Their sessions can outlast the
+// rostersHaveForgotten reports whether no roster has a server of a machine that is gone. Their sessions can outlast the
 // machine's, so a registered one counts too, unless another machine has the address now.
-func (p *planner) forgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
-	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.at(m.Agent) })
+func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
+	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isOnHost(m.Agent) })
 	for name, m := range r.Models {
 		store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 		var running manifest.Servers
@@ -177,8 +177,8 @@ func (p *planner) forgotten(ctx context.Context, r Record, d Departure, staying 
 	return true, nil
 }
 
-// remove takes the next step for a machine that has nothing more to hand over.
-func (p *planner) remove(ctx context.Context, r Record, name string, machines []Machine) error {
+// advanceRemoval takes the next step for a machine that has nothing more to hand over.
+func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, machines []Machine) error {
 	d, staying := r.Leaving[name], r.Staying(machines)
 	if d.Gone && !p.Removed(name) {
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
@@ -194,7 +194,7 @@ func (p *planner) remove(ctx context.Context, r Record, name string, machines []
 	// A command on the machine itself can read that it is released before it loses its access.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
-		if done, err = p.forgotten(ctx, r, d, staying); err != nil {
+		if done, err = p.rostersHaveForgotten(ctx, r, d, staying); err != nil {
 			return err
 		}
 	}

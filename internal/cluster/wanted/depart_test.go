@@ -26,11 +26,11 @@ func TestGoneMachineWaitsForItsSessions(t *testing.T) {
 	if err := errors.Join(err, created, registered); err != nil {
 		t.Fatal(err)
 	}
-	p, r := &planner{Keeper: &Keeper{Log: slog.New(slog.DiscardHandler)}, c: c}, Record{Models: map[string]Model{"m": {Type: "stat"}}}
+	p, r := &planner{Reconciler: &Reconciler{Log: slog.New(slog.DiscardHandler)}, c: c}, Record{Models: map[string]Model{"m": {Type: "stat"}}}
 	expect := func(when, agent string, want bool) {
 		t.Helper()
-		err := p.forget(ctx, store, d.forgettable)
-		if got, failed := p.forgotten(ctx, r, d, []Machine{{Agent: agent}}); got != want || errors.Join(err, failed) != nil {
+		err := p.forgetMembers(ctx, store, d.forgettableMembers)
+		if got, failed := p.rostersHaveForgotten(ctx, r, d, []Machine{{Agent: agent}}); got != want || errors.Join(err, failed) != nil {
 			t.Errorf("%s: %t, %v, %v", when, got, err, failed)
 		}
 	}
@@ -62,8 +62,8 @@ func TestRemovedMachineGetsNoServer(t *testing.T) {
 		return nil
 	})
 	noticed := false
-	k := &Keeper{Machine: Machine{Name: "b"}, Ensemble: lateRevocation{}, Log: log, Removed: func(name string) bool { return noticed && name == "a" }}
-	p := &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
+	k := &Reconciler{Machine: Machine{Name: "b"}, Ensemble: lateRevocation{}, Log: log, Removed: func(name string) bool { return noticed && name == "a" }}
+	p := &planner{Reconciler: k, c: c, view: view, rosters: &rosterCache{c: c, view: view}}
 	plan := func() Record {
 		t.Helper()
 		before, unread := Read(ctx, c)
@@ -119,7 +119,7 @@ func TestDrainStalled(t *testing.T) {
 		succeed(t, err)
 
 		calls := service.Calls()
-		succeed(t, (&planner{c: c}).depart(ctx, r, []Machine{{Name: "a", Stalled: test.stalled}, {Name: "b"}}))
+		succeed(t, (&planner{c: c}).advanceDepartures(ctx, r, []Machine{{Name: "a", Stalled: test.stalled}, {Name: "b"}}))
 		reads := service.Calls() > calls
 
 		after, err := Read(ctx, c)
@@ -179,11 +179,11 @@ func TestDrainedMachineHasNoData(t *testing.T) {
 			succeed(t, err)
 		}
 
-		k := &Keeper{
+		k := &Reconciler{
 			Machine: Machine{Name: "a"}, History: holdingHistory{id: test.history},
 			Disks: func(_, _ string) []string { return []string{test.disk} },
 		}
-		succeed(t, (&round{Keeper: k, c: c}).reportDrained(ctx, record))
+		succeed(t, (&reconcileLoop{Reconciler: k, c: c}).reportDrained(ctx, record))
 
 		after, err := Read(ctx, c)
 		succeed(t, err)

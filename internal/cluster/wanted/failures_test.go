@@ -124,8 +124,8 @@ func TestFailedRestoreStaysPaused(t *testing.T) {
 func TestUnreadRosterDrainsNoMachine(t *testing.T) {
 	s := situation{members: "b", leaving: map[string]Departure{"b": {Host: "b"}}}
 	atEachRequest(t, "b", s, func(x *site, c *flakyCoordinator) {
-		x.keeper.Disks = func(_, _ string) []string { return []string{"b"} }
-		r := &round{Keeper: x.keeper, c: c}
+		x.reconciler.Disks = func(_, _ string) []string { return []string{"b"} }
+		r := &reconcileLoop{Reconciler: x.reconciler, c: c}
 		x.expectFailure(c, r.reportDrained(x.Context(), x.record()))
 
 		if x.record().Leaving["b"].Drained {
@@ -135,7 +135,7 @@ func TestUnreadRosterDrainsNoMachine(t *testing.T) {
 
 	atEachRequest(t, "a", s, func(x *site, c *flakyCoordinator) {
 		successor := Machine{Name: "a", Agent: "b:9198"}
-		forgotten, err := x.planner.forgotten(x.Context(), x.record(), s.leaving["b"], []Machine{successor})
+		forgotten, err := x.planner.rostersHaveForgotten(x.Context(), x.record(), s.leaving["b"], []Machine{successor})
 		x.expectFailure(c, err)
 
 		if forgotten {
@@ -160,11 +160,11 @@ func TestUnreadRecordLeavesNoLeftovers(t *testing.T) {
 func TestFailedExportIsRepeated(t *testing.T) {
 	atEachRequest(t, "b", loading(Source{Export: true}), func(x *site, c *flakyCoordinator) {
 		transfer := &faultyTransfer{store: x.store}
-		x.keeper.Transfer = transfer
-		x.keeper.Files = Files(x.TempDir())
+		x.reconciler.Transfer = transfer
+		x.reconciler.Files = Files(x.TempDir())
 		store := x.store
 		store.Coordinator = c
-		x.expectFailure(c, x.keeper.follow(x.Context(), store, x.model()))
+		x.expectFailure(c, x.reconciler.advanceSource(x.Context(), store, x.model()))
 
 		exported := !x.model().Source.Export
 		releasedTooEarly := exported && x.manifest().Hold != "F"
@@ -180,8 +180,8 @@ func TestFailedReplacementLeavesNoHold(t *testing.T) {
 		x.equip(nil)
 		store := x.store
 		store.Coordinator = c
-		if err := x.keeper.follow(x.Context(), store, x.model()); err != nil {
-			x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+		if err := x.reconciler.advanceSource(x.Context(), store, x.model()); err != nil {
+			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 		}
 
 		m, now := x.model(), x.manifest()
@@ -202,8 +202,8 @@ func (silentTransfer) Hold(context.Context, string, string) (string, error) { re
 // A server that does not answer has not confirmed that it has no hold.
 func TestSilentServerConfirmsNoHold(t *testing.T) {
 	onSite(t, "one server", "b", situation{active: "b"}, func(x *site) {
-		x.keeper.Transfer = silentTransfer{}
-		if err := x.keeper.awaitHold(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
+		x.reconciler.Transfer = silentTransfer{}
+		if err := x.reconciler.awaitHold(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
 			x.Errorf("got %v", err)
 		}
 	})
@@ -228,13 +228,13 @@ func TestLateConfirmationOfAHold(t *testing.T) {
 		delay time.Duration
 		want  []string
 	}{
-		"in time":  {holdLimit / 2, []string{"keep before " + versions.Load}},
-		"too late": {2 * holdLimit, nil},
+		"in time":  {holdTimeout / 2, []string{"keep before " + versions.Load}},
+		"too late": {2 * holdTimeout, nil},
 	} {
 		onSite(t, name, "b", loading(Source{Replace: true}), func(x *site) {
 			x.equip(nil)
-			x.keeper.Transfer = lateTransfer{from: time.Now().Add(test.delay)}
-			x.keeper.keepReplaced(x.Context(), x.store, x.model(), versions.Request{Hold: "F"})
+			x.reconciler.Transfer = lateTransfer{from: time.Now().Add(test.delay)}
+			x.reconciler.keepReplaced(x.Context(), x.store, x.model(), versions.Request{Hold: "F"})
 			x.expectEffects("versions", test.want...)
 		})
 	}

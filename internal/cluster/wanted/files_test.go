@@ -54,17 +54,17 @@ func TestAppendKeepsTheOrderOfParts(t *testing.T) {
 func TestSweepSparesNeededFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := Files(t.TempDir())
-		for name, age := range map[string]time.Duration{"NEEDED": abandoned, "LOADED": 0, "RECENT": abandoned - time.Minute, "OLD": abandoned} {
+		for name, age := range map[string]time.Duration{"NEEDED": abandonedFileAge, "LOADED": 0, "RECENT": abandonedFileAge - time.Minute, "OLD": abandonedFileAge} {
 			succeed(t, f.Append(name, 0, nil, false))
 			succeed(t, os.Chtimes(f.Path(name), time.Time{}, time.Now().Add(-age)))
 		}
 
 		version := filepath.Join(t.TempDir(), "version")
 		succeed(t, os.WriteFile(version, nil, 0o600))
-		succeed(t, os.Chtimes(version, time.Time{}, time.Now().Add(-abandoned)))
+		succeed(t, os.Chtimes(version, time.Time{}, time.Now().Add(-abandonedFileAge)))
 		succeed(t, f.Link("LINKED", version))
 
-		f.sweep([]string{"NEEDED"}, []string{"NEEDED", "LOADED"})
+		f.deleteUnneeded([]string{"NEEDED"}, []string{"NEEDED", "LOADED"})
 		if got, want := f.names(), []string{"LINKED", "NEEDED", "RECENT"}; !slices.Equal(got, want) {
 			t.Errorf("the files %v remain, want %v", got, want)
 		}

@@ -74,11 +74,11 @@ func loading(source Source) situation {
 	return situation{model: m, members: "b", active: "b"}
 }
 
-// equip connects the machine b, and gives its keeper what it needs for sources. staged is as in stagingTransfer.
+// equip connects the machine b, and gives its reconciler what it needs for sources. staged is as in stagingTransfer.
 func (x *site) equip(staged func() error) {
 	x.connect("b")
-	x.keeper.Transfer = stagingTransfer{effects: x.effects, store: x.store, staged: staged}
-	x.keeper.History = keepingHistory{effects: x.effects}
+	x.reconciler.Transfer = stagingTransfer{effects: x.effects, store: x.store, staged: staged}
+	x.reconciler.History = keepingHistory{effects: x.effects}
 }
 
 func (x *site) hold(file string) { x.changeManifest(func(m *manifest.Manifest) { m.Hold = file }) }
@@ -130,7 +130,7 @@ func TestLoadKeepsTheReplacedModel(t *testing.T) {
 		onSite(t, name, "b", s, func(x *site) {
 			x.effects.failing = test.failing
 			x.equip(nil)
-			x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -178,7 +178,7 @@ func TestLoadContinuesAfterARestart(t *testing.T) {
 			x.equip(nil)
 			x.hold(test.hold)
 			x.changeManifest(func(m *manifest.Manifest) { m.Epoch.Number = test.epoch })
-			x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -204,7 +204,7 @@ func TestSourceRestartsAModel(t *testing.T) {
 	} {
 		onSite(t, name, "b", loading(test.source), func(x *site) {
 			x.equip(nil)
-			x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -227,12 +227,12 @@ func TestSourceIsImportedFirst(t *testing.T) {
 	}{
 		"with versions":     {func(*site) {}, []string{"import"}, importedVersion},
 		"without versions":  {func(x *site) { x.changeModel(func(m *Model) { m.Versions.For = 0 }) }, nil, 0},
-		"without a history": {func(x *site) { x.keeper.History = nil }, nil, 0},
+		"without a history": {func(x *site) { x.reconciler.History = nil }, nil, 0},
 	} {
 		onSite(t, name, "b", loading(Source{Replace: true, Import: true}), func(x *site) {
 			x.equip(nil)
 			test.change(x)
-			x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			if s := x.model().Source; s == nil || s.Import || s.Version != test.version {
@@ -257,7 +257,7 @@ func TestInterruptedReplacement(t *testing.T) {
 	} {
 		onSite(t, name, "b", loading(Source{Replace: true}), func(x *site) {
 			x.equip(func() error { return test.staged(x) })
-			err := x.keeper.follow(x.Context(), x.store, x.model())
+			err := x.reconciler.advanceSource(x.Context(), x.store, x.model())
 			if (err != nil) != test.pending {
 				x.Errorf("got %v", err)
 			}
@@ -277,8 +277,8 @@ func TestInterruptedReplacement(t *testing.T) {
 func TestLoadWithoutAHistory(t *testing.T) {
 	onSite(t, "a replacement", "b", loading(Source{Replace: true}), func(x *site) {
 		x.equip(nil)
-		x.keeper.History = nil
-		x.must(x.keeper.follow(x.Context(), x.store, x.model()))
+		x.reconciler.History = nil
+		x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
 
 		if got := x.model().Loaded; got == nil || got.NoUndo == "" {
 			x.Errorf("the result is %+v", got)
@@ -293,13 +293,13 @@ func TestOutdatedSourceIsNotLoaded(t *testing.T) {
 		cached := x.model()
 		x.changeModel(func(m *Model) { m.Source = &Source{File: "G", Machine: "a", Replace: true} })
 
-		x.must(x.keeper.follow(x.Context(), x.store, cached))
+		x.must(x.reconciler.advanceSource(x.Context(), x.store, cached))
 		x.expectEffects("steps")
 	})
 }
 
-// A keeper loads only the sources of its machine, when the model may run and has exactly the servers that can register.
-func TestKeeperLoadsItsSources(t *testing.T) {
+// A reconciler loads only the sources of its machine, when the model may run and has exactly the servers that can register.
+func TestReconcilerLoadsItsSources(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*situation)
 		loads  bool
@@ -325,9 +325,9 @@ func TestKeeperLoadsItsSources(t *testing.T) {
 		onSite(t, name, "b", s, func(x *site) {
 			x.equip(nil)
 			x.hold("F")
-			x.keeper.History = nil
-			x.runKeeperWith(x.c, fixedAgent{effects: new(effects)})
-			pass(4 * period)
+			x.reconciler.History = nil
+			x.runReconcilerWith(x.c, fixedAgent{effects: new(effects)})
+			pass(4 * reconcilePeriod)
 
 			if loads := len(x.effects.take()) > 0; loads != test.loads {
 				x.Errorf("the file is loaded: %t", loads)
@@ -336,21 +336,21 @@ func TestKeeperLoadsItsSources(t *testing.T) {
 	}
 }
 
-// After a failed load, a keeper records the cause, keeps the file and tries again. It deletes the file when no model needs it.
-func TestKeeperKeepsTheFileOfAFailedLoad(t *testing.T) {
+// After a failed load, a reconciler records the cause, keeps the file and tries again. It deletes the file when no model needs it.
+func TestReconcilerKeepsTheFileOfAFailedLoad(t *testing.T) {
 	onSite(t, "a first load", "b", loading(Source{}), func(x *site) {
 		x.effects.failing = "load"
 		x.equip(nil)
 		x.hold("F")
-		x.keeper.History = nil
-		x.keeper.Files = Files(x.TempDir())
-		x.must(x.keeper.Files.Add("F", strings.NewReader("a model")))
+		x.reconciler.History = nil
+		x.reconciler.Files = Files(x.TempDir())
+		x.must(x.reconciler.Files.Add("F", strings.NewReader("a model")))
 		kept := func() bool {
-			_, err := os.Stat(x.keeper.Files.Path("F"))
+			_, err := os.Stat(x.reconciler.Files.Path("F"))
 			return err == nil
 		}
 
-		x.runKeeper(ownServer(0))
+		x.runReconciler(ownServer(0))
 		x.expectSoon("at first", "load")
 		if s := x.model().Source; s == nil || s.Error == "" || !kept() {
 			x.Errorf("the source is %+v, and its file is kept: %t", s, kept())
@@ -360,7 +360,7 @@ func TestKeeperKeepsTheFileOfAFailedLoad(t *testing.T) {
 		x.expectSoon("after the pause", "load")
 
 		x.changeModel(func(m *Model) { m.Source = nil })
-		pass(period)
+		pass(reconcilePeriod)
 		if kept() {
 			x.Error("the file outlasts its source")
 		}

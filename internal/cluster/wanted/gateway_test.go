@@ -16,7 +16,7 @@ func (g *gateway) Stay()        { g.vacating = false }
 func TestClientsLeaveBeforeTheirMachine(t *testing.T) {
 	c, ctx, g := coordtest.NewFake().Open(), t.Context(), new(gateway)
 	defer c.Close()
-	r := &round{Keeper: &Keeper{Machine: Machine{Name: "old"}, Gateway: g}, c: c}
+	r := &reconcileLoop{Reconciler: &Reconciler{Machine: Machine{Name: "old"}, Gateway: g}, c: c}
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -42,7 +42,7 @@ func TestClientsLeaveBeforeTheirMachine(t *testing.T) {
 		g.vacant = step.vacant
 		record, err := Read(ctx, c)
 		must(err)
-		r.directGateway(record)
+		r.updateGateway(record)
 		must(r.reportDrained(ctx, record))
 		record, err = Read(ctx, c)
 		must(err)

@@ -14,25 +14,25 @@ type generation struct {
 	id          string
 	hasFallback bool
 	config      string    // the stored one; empty until it has been read for this generation
-	since       time.Time // servers that were started earlier are outdated; zero if this process knows of no change
+	changedAt   time.Time // servers that were started earlier are outdated; zero if this process knows of no change
 }
 
-// after returns the generation once the machine has read a model. g is zero for the first reading.
-func (g generation) after(m Model, now time.Time) generation {
-	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, since: g.since}
+// withModel returns the generation once the machine has read a model. g is zero for the first reading.
+func (g generation) withModel(m Model, now time.Time) generation {
+	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
 
 	// A fallback stays until the servers of all connected machines run with the new configuration.
 	reconfigured := next.hasFallback && (!g.hasFallback || m.NextConfig != "")
 	if g.id != "" && (next.id != g.id || reconfigured) {
-		next.config, next.since = "", now
+		next.config, next.changedAt = "", now
 	}
 	return next
 }
 
-// with returns the generation once the machine has read the model's stored configuration.
-func (g generation) with(config string, now time.Time) generation {
+// withConfig returns the generation once the machine has read the model's stored configuration.
+func (g generation) withConfig(config string, now time.Time) generation {
 	if g.config != "" && g.config != config {
-		g.since = now
+		g.changedAt = now
 	}
 	g.config = config
 	return g
@@ -43,13 +43,13 @@ func (g generation) with(config string, now time.Time) generation {
 //
 // version is that of the record's node. If it has not grown, an earlier snapshot was restored. Servers then keep running,
 // because they would lose their models with its configurations.
-func (r *round) followGenerations(ctx context.Context, record Record, version int64) error {
+func (r *reconcileLoop) followGenerations(ctx context.Context, record Record, version int64) error {
 	session := r.c.Session().ID
-	advanced := version > r.version
+	advanced := version > r.readVersion
 	for name, m := range record.Models {
-		g := r.ids[name].after(m, time.Now())
-		r.ids[name] = g
-		known := g.config != "" && session == r.session && version >= r.version
+		g := r.generations[name].withModel(m, time.Now())
+		r.generations[name] = g
+		known := g.config != "" && session == r.readSession && version >= r.readVersion
 		if known || m.Paused() {
 			continue
 		}
@@ -64,10 +64,10 @@ func (r *round) followGenerations(ctx context.Context, record Record, version in
 		if !advanced {
 			g.config = ""
 		}
-		r.ids[name] = g.with(string(config), time.Now())
+		r.generations[name] = g.withConfig(string(config), time.Now())
 	}
 
-	r.session = session
-	r.version = version
+	r.readSession = session
+	r.readVersion = version
 	return nil
 }

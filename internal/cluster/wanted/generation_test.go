@@ -26,9 +26,9 @@ func TestChangesThatOutdateServers(t *testing.T) {
 		{"another model", Model{ID: "b"}, true},
 	} {
 		now := time.Unix(int64(i), 0)
-		g = g.after(step.model, now)
-		if g.since.Equal(now) != step.outdates {
-			t.Errorf("%s: servers are outdated since %v", step.name, g.since)
+		g = g.withModel(step.model, now)
+		if g.changedAt.Equal(now) != step.outdates {
+			t.Errorf("%s: servers are outdated since %v", step.name, g.changedAt)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestChangesThatOutdateServers(t *testing.T) {
 func TestAMissedUpdateOutdatesServers(t *testing.T) {
 	c := coordtest.NewFake().Open()
 	defer c.Close()
-	r := &round{c: c, ids: map[string]generation{}}
+	r := &reconcileLoop{c: c, generations: map[string]generation{}}
 	record := Record{Models: map[string]Model{"mail": {ID: "a", Type: "classifier"}}}
 
 	for _, step := range []struct {
@@ -44,12 +44,12 @@ func TestAMissedUpdateOutdatesServers(t *testing.T) {
 		version  int64
 		outdated bool
 	}{{"first", 5, false}, {"first", 6, false}, {"of a snapshot", 2, false}, {"of a snapshot", 3, false}, {"second", 4, true}} {
-		r.session = "an earlier one"
+		r.readSession = "an earlier one"
 		err := errors.Join(
 			coord.Prepare(t.Context(), c, "classifier", "mail"),
 			coord.WriteConfig(t.Context(), c, "classifier", "mail", []byte(step.config)),
 			r.followGenerations(t.Context(), record, step.version))
-		if since := r.ids["mail"].since; err != nil || since.IsZero() == step.outdated {
+		if since := r.generations["mail"].changedAt; err != nil || since.IsZero() == step.outdated {
 			t.Errorf("%s: servers are outdated since %v: %v", step.config, since, err)
 		}
 	}

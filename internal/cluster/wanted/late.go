@@ -9,8 +9,8 @@ import (
 // The reports of a degraded machine end with its servers, so a restart of all servers hides the fault. This file remembers it.
 
 const (
-	// suspicion is how long a machine is suspected after it was degraded.
-	suspicion = time.Minute
+	// suspicionPeriod is how long a machine is suspected after it was degraded.
+	suspicionPeriod = time.Minute
 	// headStart is how long such a machine waits for another one's server to become active.
 	headStart = 15 * time.Second
 )
@@ -19,7 +19,7 @@ const (
 type suspects map[string]time.Time
 
 func (s suspects) observe(machines []Machine, now time.Time) {
-	maps.DeleteFunc(s, func(_ string, degraded time.Time) bool { return now.Sub(degraded) >= suspicion })
+	maps.DeleteFunc(s, func(_ string, degraded time.Time) bool { return now.Sub(degraded) >= suspicionPeriod })
 	for _, m := range machines {
 		if m.Degraded {
 			s[m.Name] = now
@@ -27,8 +27,8 @@ func (s suspects) observe(machines []Machine, now time.Time) {
 	}
 }
 
-// all returns the set of their names.
-func (s suspects) all() map[string]bool {
+// names returns the set of their names.
+func (s suspects) names() map[string]bool {
 	names := map[string]bool{}
 	for name := range s {
 		names[name] = true
@@ -42,9 +42,9 @@ func (s suspects) all() map[string]bool {
 // cannot reach it.
 type lateStarts map[string]time.Time
 
-// delays reports whether a machine should let others start a model first, which has a number of active servers.
-func (l lateStarts) delays(machine string, suspected bool, m Model, active int, now time.Time) bool {
-	alone := total(m.Machines) == m.Machines[machine]
+// shouldDelay reports whether a machine should let others start a model first, which has a number of active servers.
+func (l lateStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
+	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {
 		l[m.ID] = cmp.Or(l[m.ID], now)
 		if now.Sub(l[m.ID]) < headStart {

@@ -16,7 +16,7 @@ func TestASuspectedMachineStartsLate(t *testing.T) {
 		"no server is active":        {time.Second, shared, 0, headStart},
 		"another server is active":   {time.Second, shared, 1, 0},
 		"no other machine has one":   {time.Second, own, 0, 0},
-		"the fault has ended before": {suspicion, shared, 0, 0},
+		"the fault has ended before": {suspicionPeriod, shared, 0, 0},
 	} {
 		began := time.Unix(1000, 0)
 		s := suspects{}
@@ -24,7 +24,7 @@ func TestASuspectedMachineStartsLate(t *testing.T) {
 		s.observe([]Machine{{Name: "a"}}, began)
 
 		var waited time.Duration
-		for l := (lateStarts{}); l.delays("a", s.all()["a"], test.model, test.active, began.Add(waited)); {
+		for l := (lateStarts{}); l.shouldDelay("a", s.names()["a"], test.model, test.active, began.Add(waited)); {
 			waited += time.Second
 		}
 		if waited != test.want {

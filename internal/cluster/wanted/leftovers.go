@@ -12,28 +12,28 @@ import (
 
 // forgetDeleted drops what this machine's servers of deleted models leave behind, once they have ended. If the machine was
 // absent during the deletion, they have started again and created their cluster's directories.
-func (r *round) forgetDeleted(ctx context.Context, record Record, own []Server) error {
+func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []Server) error {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
 	}
-	maps.DeleteFunc(r.ids, func(name string, _ generation) bool {
+	maps.DeleteFunc(r.generations, func(name string, _ generation) bool {
 		_, exists := record.Models[name]
 		return !exists && !runs(name)
 	})
 
 	for _, s := range own {
 		if s.Wanted && !record.Has(s.Type, s.Name) {
-			r.deleted[activity.Cluster{Type: s.Type, Name: s.Name}] = true
+			r.deletedModels[activity.Cluster{Type: s.Type, Name: s.Name}] = true
 		}
 	}
-	for cluster := range r.deleted {
+	for cluster := range r.deletedModels {
 		if runs(cluster.Name) {
 			continue
 		}
 		if err := deleteLeftovers(ctx, r.c, cluster.Type, cluster.Name); err != nil {
 			return err
 		}
-		delete(r.deleted, cluster)
+		delete(r.deletedModels, cluster)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func TestReturningMachineLeavesNoKeys(t *testing.T) {
 		must(coord.Prepare(ctx, c, "stat", name))
 		own = append(own, Server{Type: "stat", Name: name, Wanted: true})
 	}
-	r := &round{c: c, ids: map[string]generation{"deleted": {}}, deleted: map[activity.Cluster]bool{}}
+	r := &reconcileLoop{c: c, generations: map[string]generation{"deleted": {}}, deletedModels: map[activity.Cluster]bool{}}
 	must(r.forgetDeleted(ctx, Record{}, own))
 
 	must(coord.WriteConfig(ctx, c, "stat", "configured", []byte("{}")))
@@ -40,7 +40,7 @@ func TestReturningMachineLeavesNoKeys(t *testing.T) {
 	if want := []string{"configured", "created", "stopping"}; !slices.Equal(left, want) {
 		t.Errorf("the tree has %v, want %v", left, want)
 	}
-	if len(r.ids) != 0 || len(r.deleted) != 1 {
-		t.Errorf("the agent remembers %v and %v", r.ids, r.deleted)
+	if len(r.generations) != 0 || len(r.deletedModels) != 1 {
+		t.Errorf("the agent remembers %v and %v", r.generations, r.deletedModels)
 	}
 }

@@ -21,7 +21,7 @@ import (
 // backups call the models NAME and NAME@challenger. Names of new models have no @.
 
 const (
-	second = "@2"
+	secondClusterSuffix = "@2"
 	// ChallengerSuffix follows a model's name in that of its challenger.
 	ChallengerSuffix = "@challenger"
 )
@@ -38,15 +38,15 @@ func ValidName(name string) bool {
 
 // Base returns the name by which clients call the current model, given that of a wanted cluster or of a challenger.
 func Base(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, second), ChallengerSuffix)
+	return strings.TrimSuffix(strings.TrimSuffix(name, secondClusterSuffix), ChallengerSuffix)
 }
 
 // Clusters returns the two clusters that a name can have.
-func Clusters(name string) [2]string { return [2]string{Base(name), Base(name) + second} }
+func Clusters(name string) [2]string { return [2]string{Base(name), Base(name) + secondClusterSuffix} }
 
 // Side returns the index of a cluster in Clusters.
 func Side(cluster string) int {
-	if strings.HasSuffix(cluster, second) {
+	if strings.HasSuffix(cluster, secondClusterSuffix) {
 		return 1
 	}
 	return 0
@@ -58,7 +58,7 @@ func TalliesPath(name string) string { return coord.Root + "/trials/" + Base(nam
 // Rival returns the other cluster of a cluster's name.
 func Rival(cluster string) string {
 	if cluster == Base(cluster) {
-		return cluster + second
+		return cluster + secondClusterSuffix
 	}
 	return Base(cluster)
 }
@@ -147,8 +147,8 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 // FamilyID identifies the name of a model from its creation to its deletion, through all promotions.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
-// nameFamilies gives each cluster NAME@2 without a family that of the cluster NAME.
-func (r Record) nameFamilies() {
+// fillInFamilies gives each cluster NAME@2 without a family that of the cluster NAME.
+func (r Record) fillInFamilies() {
 	for cluster, m := range r.Models {
 		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {
 			m.Family = first.FamilyID()

@@ -10,11 +10,11 @@ import (
 // This file decides on which machines the servers of a model run.
 
 const (
-	// reconnect is how long a machine may be absent before a new one takes its place. Sessions end
+	// reconnectGrace is how long a machine may be absent before a new one takes its place. Sessions end
 	// when the coordination service is away, and it takes a moment until all have new ones.
-	reconnect = 15 * time.Second
-	// novice is how long a machine counts as new.
-	novice = time.Hour
+	reconnectGrace = 15 * time.Second
+	// newMachineAge is how long a machine counts as new.
+	newMachineAge = time.Hour
 )
 
 // fleet is what is known about the machines.
@@ -24,8 +24,8 @@ type fleet struct {
 	maxServers   map[string]int           // of the connected ones, as in Machine
 	leaving      map[string]bool          // connected ones that are being removed
 	degraded     map[string]bool          // connected ones, as in Machine
-	novices      map[string]bool          // connected ones that have joined lately
-	absent       map[string]time.Duration // the others that have servers, and for how long
+	newlyJoined  map[string]bool          // connected ones that have joined lately
+	absentFor    map[string]time.Duration // the others that have servers, and for how long
 	gone         map[string]bool          // absent ones that the operator has given up
 	replaceAfter time.Duration
 
@@ -33,20 +33,22 @@ type fleet struct {
 	excused map[string]int // see Model.Excused
 	// withdrawn counts the members on degraded machines that are away, even if they are no longer placed there.
 	withdrawn int
-	ring      bool // whether its servers own rows, which they hand to all other members when they leave
+	ownsRows  bool // whether its servers own rows, which they hand to all other members when they leave
 }
 
 // census is what is known about the servers of a model.
 type census struct {
 	registered, active int
-	away               map[string]time.Duration // members of the roster without a session by id, and for how long
+	awayFor            map[string]time.Duration // members of the roster without a session by id, and for how long
 }
 
-// steady reports whether the model has exactly n servers, which are all active.
-func (c census) steady(n int) bool { return c.registered == n && c.active == n && len(c.away) == 0 }
+// isSteady reports whether the model has exactly n servers, which are all active.
+func (c census) isSteady(n int) bool {
+	return c.registered == n && c.active == n && len(c.awayFor) == 0
+}
 
-// placed returns how many servers of a model belong on the connected machines, and on those that stay.
-func (f fleet) placed(m Model) (connected, staying int) {
+// countPlaced returns how many servers of a model belong on the connected machines, and on those that stay.
+func (f fleet) countPlaced(m Model) (connected, staying int) {
 	for name := range f.load {
 		connected += m.Machines[name]
 		if !f.leaving[name] {
@@ -56,9 +58,9 @@ func (f fleet) placed(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// working is like placed, but leaves out the servers that are excused.
-func (f fleet) working(m Model) (connected, staying int) {
-	connected, staying = f.placed(m)
+// countWorking is like placed, but leaves out the servers that are excused.
+func (f fleet) countWorking(m Model) (connected, staying int) {
+	connected, staying = f.countPlaced(m)
 	for name, n := range f.excused {
 		connected -= n
 		if !f.leaving[name] {
@@ -68,9 +70,9 @@ func (f fleet) working(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// suffices reports whether the working servers of a model are all active, and enough of them stay, so that others may go.
-func (f fleet) suffices(m Model, c census) bool {
-	working, staying := f.working(m)
+// hasEnoughServers reports whether the working servers of a model are all active, and enough of them stay, so that others may go.
+func (f fleet) hasEnoughServers(m Model, c census) bool {
+	working, staying := f.countWorking(m)
 	movable := !m.Fixed() && m.Source == nil
 	return movable && staying >= m.Servers && c.registered == working && c.active == working
 }
@@ -78,15 +80,15 @@ func (f fleet) suffices(m Model, c census) bool {
 // mayShrink reports whether a server of a model could hand over what it has now. expected is the number of those on absent
 // machines. These and those of degraded machines are not needed for that, unless they own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
-	tolerated := expected + max(total(f.excused), f.withdrawn)
-	if f.ring {
+	tolerated := expected + max(totalServers(f.excused), f.withdrawn)
+	if f.ownsRows {
 		tolerated = 0
 	}
-	return f.suffices(m, c) && len(c.away) <= tolerated
+	return f.hasEnoughServers(m, c) && len(c.awayFor) <= tolerated
 }
 
-// surplus returns the machine that is to stop a server of a model next. ranked are those that stay, from the emptiest to the fullest.
-func (f fleet) surplus(m Model, ranked []string) string {
+// machineToShrink returns the machine that is to stop a server of a model next. ranked are those that stay, from the emptiest to the fullest.
+func (f fleet) machineToShrink(m Model, ranked []string) string {
 	var leaving, degraded, fullest string
 	for _, name := range slices.Concat(ranked, slices.Sorted(maps.Keys(f.leaving))) {
 		switch {
@@ -102,11 +104,11 @@ func (f fleet) surplus(m Model, ranked []string) string {
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// exporter returns the machine that is to move a fixed model off its surplus servers, or "". These are on machines
+// chooseExporter returns the machine that is to move a fixed model off its surplus servers, or "". These are on machines
 // that are leaving, or remain from a cancelled removal. That begins when all servers are active.
-func exporter(m Model, f fleet, c census) (machine string) {
-	connected, staying := f.placed(m)
-	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.steady(connected) {
+func chooseExporter(m Model, f fleet, c census) (machine string) {
+	connected, staying := f.countPlaced(m)
+	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isSteady(connected) {
 		return ""
 	}
 	for name := range f.load {
@@ -133,26 +135,26 @@ func (m *Model) dropSurplus(leaving map[string]Departure) {
 	}
 }
 
-// place returns the next numbers of a model's servers on each machine.
+// placeServers returns the next numbers of a model's servers on each machine.
 //
 // Missing servers are added at once. One is removed only while all others that can run are active, so that it can hand
 // over what it has, and a server moves by adding one first, as from a machine that is leaving. A machine that was replaced stays in the result
 // until the roster has forgotten its servers: if it returns, these may have the only copy of the model.
-func place(m Model, f fleet, c census) map[string]int {
+func placeServers(m Model, f fleet, c census) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
 		next = map[string]int{}
 	}
-	connected, staying := f.placed(m)
+	connected, staying := f.countPlaced(m)
 	expected := 0
 	for name, n := range next {
-		switch absent, is := f.absent[name]; {
+		switch absent, is := f.absentFor[name]; {
 		case !is:
-		case !f.replaces(m, c, absent):
+		case !f.shouldReplace(m, c, absent):
 			expected += n
-		case len(c.away) == 0 && c.active >= m.Servers:
+		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
-		case f.gone[name] && (c.active >= m.Servers || f.awaitsAny(m)):
+		case f.gone[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
 			// A removal does not wait for the servers of other machines. planner.forgotten waits for its own.
 			delete(next, name)
 		}
@@ -182,24 +184,24 @@ func place(m Model, f fleet, c census) map[string]int {
 	}
 
 	all := ranked()
-	if working, _ := f.working(m); working > m.Servers {
-		name := f.surplus(m, all)
+	if working, _ := f.countWorking(m); working > m.Servers {
+		name := f.machineToShrink(m, all)
 		if next[name]--; next[name] == 0 {
 			delete(next, name)
 		}
 		return next
 	}
 
-	complete := expected == 0 && c.steady(connected)
+	complete := expected == 0 && c.isSteady(connected)
 	if name, ok := emptiest(); ok && complete && next[all[len(all)-1]] > next[name]+1 {
 		next[name]++
 	}
 	return next
 }
 
-// awaitsAny reports whether a model has servers on an absent machine that has not been given up.
-func (f fleet) awaitsAny(m Model) bool {
-	for name := range f.absent {
+// awaitsAbsentMachine reports whether a model has servers on an absent machine that has not been given up.
+func (f fleet) awaitsAbsentMachine(m Model) bool {
+	for name := range f.absentFor {
 		if m.Machines[name] > 0 && !f.gone[name] {
 			return true
 		}
@@ -207,21 +209,21 @@ func (f fleet) awaitsAny(m Model) bool {
 	return false
 }
 
-// removed is the absence of a machine that was removed from the cluster.
-const removed = time.Duration(1<<63 - 1)
+// absentForever is the absence of a machine that was removed from the cluster.
+const absentForever = time.Duration(1<<63 - 1)
 
-// replaces reports whether the servers of a machine that has been absent for a time are started elsewhere.
+// shouldReplace reports whether the servers of a machine that has been absent for a time are started elsewhere.
 // A new machine without a server of the model is taken for the replacement.
-func (f fleet) replaces(m Model, c census, absent time.Duration) bool {
+func (f fleet) shouldReplace(m Model, c census, absent time.Duration) bool {
 	switch {
 	case m.Fixed():
-		return absent == removed
+		return absent == absentForever
 	case absent >= f.replaceAfter:
 		return true
-	case absent < reconnect || c.active == 0:
+	case absent < reconnectGrace || c.active == 0:
 		return false
 	}
-	for name := range f.novices {
+	for name := range f.newlyJoined {
 		if m.Machines[name] == 0 && !f.leaving[name] {
 			return true
 		}
@@ -229,14 +231,14 @@ func (f fleet) replaces(m Model, c census, absent time.Duration) bool {
 	return false
 }
 
-// forgettable returns the members of a model's roster that have been replaced. uncovered is set if the running
+// replacedMembers returns the members of a model's roster that have been replaced. uncovered is set if the running
 // servers may lack some of its data.
-func forgettable(m Model, c census, uncovered bool, after time.Duration) (ids []string) {
+func replacedMembers(m Model, c census, uncovered bool, after time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil
 	}
-	for _, id := range slices.Sorted(maps.Keys(c.away)) {
-		if c.away[id] >= after {
+	for _, id := range slices.Sorted(maps.Keys(c.awayFor)) {
+		if c.awayFor[id] >= after {
 			ids = append(ids, id)
 		}
 	}

@@ -61,13 +61,13 @@ func TestPlace(t *testing.T) {
 	} {
 		f := fleet{load: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
 		if test.absent > 0 {
-			f.absent = map[string]time.Duration{"c": test.absent}
+			f.absentFor = map[string]time.Duration{"c": test.absent}
 		}
 		if test.novice != "" {
-			f.novices = map[string]bool{test.novice: true}
+			f.newlyJoined = map[string]bool{test.novice: true}
 		}
 		before := maps.Clone(test.model.Machines)
-		if got := place(test.model, f, test.servers); !maps.Equal(got, test.want) || !maps.Equal(before, test.model.Machines) {
+		if got := placeServers(test.model, f, test.servers); !maps.Equal(got, test.want) || !maps.Equal(before, test.model.Machines) {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
 	}
@@ -77,18 +77,18 @@ func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
 	m := Model{Servers: 3, Machines: counts{"a": 1, "b": 1, "c": 1}}
 	f := fleet{
 		load:         counts{"a": 1, "d": 0},
-		absent:       map[string]time.Duration{"b": removed, "c": time.Minute},
+		absentFor:    map[string]time.Duration{"b": absentForever, "c": time.Minute},
 		gone:         map[string]bool{"b": true},
 		replaceAfter: defaultReplaceAfter,
 	}
-	servers := census{registered: 1, active: 1, away: map[string]time.Duration{"on c": time.Minute}}
-	if got, want := place(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
+	servers := census{registered: 1, active: 1, awayFor: map[string]time.Duration{"on c": time.Minute}}
+	if got, want := placeServers(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 
 	f.gone["c"] = true
-	f.absent["c"] = removed
-	if got := place(m, f, servers); got["b"] == 0 {
+	f.absentFor["c"] = absentForever
+	if got := placeServers(m, f, servers); got["b"] == 0 {
 		t.Errorf("the removal does not wait for the new servers: %v", got)
 	}
 }
@@ -102,7 +102,7 @@ func TestPlacementsConverge(t *testing.T) {
 		for range 30 {
 			running := total(m.Machines)
 			load := counts{"a": m.Machines["a"] + 5, "b": m.Machines["b"], "c": m.Machines["c"] + 1}
-			if m.Machines = place(m, fleet{load: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
+			if m.Machines = placeServers(m, fleet{load: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
 				t.Fatalf("case %d: %d servers become %v", n, running, m.Machines)
 			}
 		}
@@ -129,7 +129,7 @@ func TestForgettable(t *testing.T) {
 		"perhaps both owners":    {"recommender", 2, two, true, nil},
 		"the only owner (stat)":  {"stat", 2, one, true, nil},
 	} {
-		got := forgettable(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.uncovered, time.Minute)
+		got := replacedMembers(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.uncovered, time.Minute)
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
@@ -162,7 +162,7 @@ func TestSteps(t *testing.T) {
 		"shares first":           {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
 		"forgotten":              {model(1), []Server{server("1", func(s *Server) { s.Active, s.Forgotten = false, true }), two}, step(Retire, 0, "1")},
 		"failed just now":        {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
-		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},
+		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, startupPatience })}, step(Start, 1, "")},
 		"new configuration":      {Model{Type: "graph", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
 		"deleted":                {Model{Type: "graph", Deleted: true}, []Server{one}, step(Pause, 0, "1")},
 		"deleted and stopped":    {Model{Type: "graph", Deleted: true}, nil, step(Erase, 0, "")},
@@ -175,7 +175,7 @@ func TestSteps(t *testing.T) {
 		"keeps a new epoch":      {changed(false), []Server{failed(1)}, nil},
 		"of jubactl":             {Model{Type: "weight"}, []Server{server("1", func(s *Server) { s.Wanted = false })}, nil},
 	} {
-		if got := steps(Record{Models: map[string]Model{"m": test.model}}, "here", test.own, map[string]bool{"m": strings.HasPrefix(name, "stranded")}); !reflect.DeepEqual(got, test.want) {
+		if got := planSteps(Record{Models: map[string]Model{"m": test.model}}, "here", test.own, map[string]bool{"m": strings.HasPrefix(name, "stranded")}); !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
@@ -185,14 +185,14 @@ func TestSteps(t *testing.T) {
 func TestFixedModelsMoveByExport(t *testing.T) {
 	m := Model{Type: "stat", Servers: 1, Machines: counts{"a": 1}}
 	f := fleet{load: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
-	if m.Machines = place(m, f, census{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
+	if m.Machines = placeServers(m, f, census{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
 		t.Fatal(m.Machines)
 	}
-	if early, then := exporter(m, f, census{2, 1, nil}), exporter(m, f, census{2, 2, nil}); early != "" || then != "b" {
+	if early, then := chooseExporter(m, f, census{2, 1, nil}), chooseExporter(m, f, census{2, 2, nil}); early != "" || then != "b" {
 		t.Errorf("the exporters are %q and %q", early, then)
 	}
 	cancelled := Model{Type: "stat", Servers: 2, Machines: counts{"a": 1, "b": 2}}
-	if machine := exporter(cancelled, fleet{load: f.load}, census{3, 3, nil}); machine != "b" {
+	if machine := chooseExporter(cancelled, fleet{load: f.load}, census{3, 3, nil}); machine != "b" {
 		t.Errorf("after a cancelled removal, the exporter is %q", machine)
 	}
 	cancelled.dropSurplus(nil)
@@ -203,7 +203,7 @@ func TestFixedModelsMoveByExport(t *testing.T) {
 	own := []Server{{Type: "stat", Name: "m", ID: "1", Registered: true, Active: true, Others: 1}}
 	for source, retired := range map[*Source]int{nil: 0, {Export: true}: 0, {Replace: true}: 0, {}: 1} {
 		m.Source = source
-		if len(steps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
+		if len(planSteps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
 			t.Errorf("with the source %v, the server is not retired %d times", source, retired)
 		}
 	}
@@ -223,8 +223,8 @@ func TestReason(t *testing.T) {
 
 func TestEachMachineHasItsOwnCapacity(t *testing.T) {
 	machines := []Machine{{Name: "a"}, {Name: "b", MaxServers: 40}, {Name: "c", MaxServers: 2}}
-	p := &planner{Keeper: &Keeper{}}
-	got := place(Model{Servers: 100}, p.observe(Record{}, machines, time.Now()), census{})
+	p := &planner{Reconciler: &Reconciler{}}
+	got := placeServers(Model{Servers: 100}, p.observeFleet(Record{}, machines, time.Now()), census{})
 	if want := (counts{"a": 16, "b": 40, "c": 2}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -252,16 +252,16 @@ func TestShrinkingBesideAFault(t *testing.T) {
 		"not while another one joins":   {1, "withdrawn", false, census{2, 1, oneAway}, three},
 		"a degraded machine goes first": {2, "degraded", false, census{3, 3, nil}, counts{"b": 1, "c": 1}},
 	} {
-		f := fleet{load: maps.Clone(three), degraded: map[string]bool{"a": true}, ring: test.ring, replaceAfter: defaultReplaceAfter}
+		f := fleet{load: maps.Clone(three), degraded: map[string]bool{"a": true}, ownsRows: test.ring, replaceAfter: defaultReplaceAfter}
 		switch test.fault {
 		case "withdrawn":
 			f.excused = counts{"a": 1}
 		case "absent":
 			delete(f.load, "a")
-			f.absent = map[string]time.Duration{"a": time.Minute}
+			f.absentFor = map[string]time.Duration{"a": time.Minute}
 		}
 
-		if got := place(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
+		if got := placeServers(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
@@ -273,10 +273,10 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
 	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
 		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
-		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.withdrawn([]Machine{degraded, healthy})}
+		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.countWithdrawn([]Machine{degraded, healthy})}
 
 		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
-		if got := place(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
+		if got := placeServers(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
 			t.Errorf("while the member at %s is away: got %v, want %v", address, got, want)
 		}
 	}
@@ -287,10 +287,10 @@ func TestNoRebalancingBesideAFault(t *testing.T) {
 	m := Model{Servers: 2, Machines: counts{"a": 2, "c": 1}}
 	servers := census{2, 2, map[string]time.Duration{"on c": 0}}
 	for name, f := range map[string]fleet{
-		"absent":    {load: counts{"a": 2, "b": 0}, absent: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
+		"absent":    {load: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
 		"withdrawn": {load: counts{"a": 2, "b": 0, "c": 1}, excused: counts{"c": 1}},
 	} {
-		if got := place(m, f, servers); !maps.Equal(got, m.Machines) {
+		if got := placeServers(m, f, servers); !maps.Equal(got, m.Machines) {
 			t.Errorf("while a server is %s, the model moves to %v", name, got)
 		}
 	}

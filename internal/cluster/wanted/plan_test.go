@@ -208,7 +208,7 @@ func TestPlannerWithAnOutdatedRecord(t *testing.T) {
 // After a restore to another cluster, no model waits for the machines of the earlier one.
 func TestPlannerAdoptsAForeignRecord(t *testing.T) {
 	onSite(t, "stat", "a", situation{model: Model{Type: "stat", Servers: 1, Machines: placedOn("z")}}, func(x *site) {
-		x.keeper.Authority = "the new cluster"
+		x.reconciler.Authority = "the new cluster"
 		x.plan("a")
 		x.expectPlaced("after the adoption", "")
 
@@ -236,7 +236,7 @@ func TestPlannerReplacesAnAbsentMachine(t *testing.T) {
 			x.expectPlaced("at first", test.first)
 
 			time.Sleep(defaultReplaceAfter)
-			x.keeper.Ensemble = lateRevocation{}
+			x.reconciler.Ensemble = lateRevocation{}
 			x.plan("a")
 			x.expectPlaced("later", test.then)
 			x.expectMembers("later", "b")
@@ -251,11 +251,11 @@ func TestNewMachineReplacesAnAbsentOne(t *testing.T) {
 		leaves      bool
 		want        string
 	}{
-		"it is new":                 {absent: reconnect, want: "abc"},
-		"it is not new":             {age: novice, absent: reconnect, want: "ab"},
-		"its clock was far ahead":   {age: -novice - reconnect, absent: reconnect, want: "ab"},
-		"it is leaving again":       {absent: reconnect, leaves: true, want: "ab"},
-		"the other one may be back": {absent: reconnect - time.Second, want: "ab"},
+		"it is new":                 {absent: reconnectGrace, want: "abc"},
+		"it is not new":             {age: newMachineAge, absent: reconnectGrace, want: "ab"},
+		"its clock was far ahead":   {age: -newMachineAge - reconnectGrace, absent: reconnectGrace, want: "ab"},
+		"it is leaving again":       {absent: reconnectGrace, leaves: true, want: "ab"},
+		"the other one may be back": {absent: reconnectGrace - time.Second, want: "ab"},
 	} {
 		s := situation{model: Model{Servers: 2, Machines: placedOn("ab")}, members: "ab", active: "a"}
 		if test.leaves {
@@ -302,7 +302,7 @@ func TestPlannerForgetsReplacedMembers(t *testing.T) {
 func TestReturnedMemberIsNotForgotten(t *testing.T) {
 	onSite(t, "one of two", "a", situation{members: "abc", active: "ab"}, func(x *site) {
 		decided := func(manifest.Manifest, manifest.Servers) []string { return letters("bc") }
-		x.must(x.planner.forget(x.Context(), x.store, decided))
+		x.must(x.planner.forgetMembers(x.Context(), x.store, decided))
 		x.expectMembers("afterwards", "ab")
 	})
 }
@@ -319,7 +319,7 @@ func TestPlannerForgetsAGoneMachine(t *testing.T) {
 	} {
 		s := situation{members: test.members, leaving: map[string]Departure{"b": {Host: "b", Gone: test.gone}}}
 		onSite(t, name, "a", s, func(x *site) {
-			x.keeper.Ensemble = lateRevocation{}
+			x.reconciler.Ensemble = lateRevocation{}
 			x.plan("a")
 			x.expectMembers("afterwards", test.want)
 		})
@@ -331,9 +331,9 @@ func TestRostersFollowChanges(t *testing.T) {
 	onSite(t, "two members", "a", situation{members: "a", joining: "ab"}, func(x *site) {
 		expectAway := func(when string, want int) {
 			synctest.Wait()
-			c, err := x.planner.rosters.count(x.Context(), "m", x.model(), time.Now())
-			if err != nil || len(c.away) != want {
-				x.Errorf("%s, %v are away: %v", when, c.away, err)
+			c, err := x.planner.rosters.takeCensus(x.Context(), "m", x.model(), time.Now())
+			if err != nil || len(c.awayFor) != want {
+				x.Errorf("%s, %v are away: %v", when, c.awayFor, err)
 			}
 		}
 		expectAway("at first", 0)
@@ -491,7 +491,7 @@ func TestPlannerSparesInTwoSteps(t *testing.T) {
 
 		time.Sleep(awayPeriod)
 		x.plan("abc")
-		time.Sleep(spareDelay - time.Millisecond)
+		time.Sleep(evictionDelay - time.Millisecond)
 		x.plan("abc")
 		x.expectPlaced("during the delay", "abc")
 
@@ -501,7 +501,7 @@ func TestPlannerSparesInTwoSteps(t *testing.T) {
 	})
 
 	onSite(t, "it has just become the only owner of some", "a", s, func(x *site) {
-		_, err := x.planner.rosters.count(x.Context(), "m", x.model(), time.Now())
+		_, err := x.planner.rosters.takeCensus(x.Context(), "m", x.model(), time.Now())
 		x.must(err)
 		x.changeManifest(func(m *manifest.Manifest) { m.Ring.Copies = 1 })
 
@@ -516,7 +516,7 @@ func TestPlannerOutwaitsAnAbsentMachine(t *testing.T) {
 	for want, copies := range map[string]int{"ab": 2, "abc": 1} {
 		onSite(t, want, "a", s, func(x *site) {
 			x.plan("ab")
-			time.Sleep(reconnect - time.Millisecond)
+			time.Sleep(reconnectGrace - time.Millisecond)
 			x.plan("ab")
 			x.expectMembers("while the machine may be reconnecting", "abc")
 

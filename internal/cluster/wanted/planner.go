@@ -28,22 +28,22 @@ const batchTime = time.Second
 // planner changes the record, if its machine is the first of the connected ones that stay. On the others,
 // it only notes since when machines are absent.
 type planner struct {
-	*Keeper
+	*Reconciler
 	c    coord.Coordinator
 	view *coord.View
 
-	rosters  *rosters
-	suspects suspects
-	reports  health.Reports       // as read with the record
-	absent   map[string]time.Time // by machine
-	forgot   map[string]time.Time // when spare has taken its first step, by the id of a model
+	rosters     *rosterCache
+	suspects    suspects
+	reports     health.Reports       // as read with the record
+	absentSince map[string]time.Time // by machine
+	forgottenAt map[string]time.Time // when spare has taken its first step, by the id of a model
 }
 
 // plan makes the next change of each model.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
 	// The session of a removed machine outlasts its certificate. It must neither get servers nor be expected to plan.
 	machines = slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return p.Removed(m.Name) })
-	f := p.observe(r, machines, now)
+	f := p.observeFleet(r, machines, now)
 	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
 		return nil
 	}
@@ -52,12 +52,12 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	began := time.Now()
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
-		next, failed := p.next(ctx, r, name, f, now)
+		next, failed := p.nextModelState(ctx, r, name, f, now)
 		if failed == nil && (next == nil || !next.equal(m)) {
 			changes[name] = next
-			f.reserve(m, next)
+			f.reserveCapacity(m, next)
 		}
-		if failed != nil && failed != errOutdated { // which begins another round
+		if failed != nil && failed != errModelChanged { // which begins another round
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 
@@ -67,14 +67,14 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 		}
 	}
 	if len(changes) > 0 { // which begin another round, too
-		return errors.Join(err, p.replace(ctx, r, changes))
+		return errors.Join(err, p.storeChanges(ctx, r, changes))
 	}
-	return errors.Join(err, p.depart(ctx, r, machines))
+	return errors.Join(err, p.advanceDepartures(ctx, r, machines))
 }
 
-// reserve adds the servers that a model gains to the loads of the machines. Those that it loses still count, because
+// reserveCapacity adds the servers that a model gains to the loads of the machines. Those that it loses still count, because
 // its change may not be stored.
-func (f fleet) reserve(m Model, next *Model) {
+func (f fleet) reserveCapacity(m Model, next *Model) {
 	if next == nil {
 		return
 	}
@@ -90,23 +90,23 @@ func (m Model) equal(other Model) bool {
 	return same && reflect.DeepEqual(m, other)
 }
 
-// observe returns the state of the machines.
-func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
+// observeFleet returns the state of the machines.
+func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		connected:    machines,
 		load:         map[string]int{},
 		maxServers:   map[string]int{},
 		leaving:      map[string]bool{},
 		degraded:     map[string]bool{},
-		novices:      map[string]bool{},
-		absent:       map[string]time.Duration{},
+		newlyJoined:  map[string]bool{},
+		absentFor:    map[string]time.Duration{},
 		gone:         map[string]bool{},
 		replaceAfter: cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
 	}
 	for _, m := range machines {
 		f.load[m.Name] = 0
-		if now.Sub(m.Joined).Abs() < novice { // it may have joined with a clock that was ahead
-			f.novices[m.Name] = true
+		if now.Sub(m.Joined).Abs() < newMachineAge { // it may have joined with a clock that was ahead
+			f.newlyJoined[m.Name] = true
 		}
 		f.maxServers[m.Name] = m.MaxServers
 		f.degraded[m.Name] = m.Degraded
@@ -122,32 +122,32 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 				continue
 			}
 			f.gone[name] = r.Leaving[name].Gone
-			absent[name] = cmp.Or(p.absent[name], now)
-			f.absent[name] = now.Sub(absent[name])
+			absent[name] = cmp.Or(p.absentSince[name], now)
+			f.absentFor[name] = now.Sub(absent[name])
 			if r.Authority != p.Authority || p.Removed(name) || f.gone[name] {
-				f.absent[name] = removed
+				f.absentFor[name] = absentForever
 			}
 		}
 	}
-	p.absent = absent
+	p.absentSince = absent
 	return f
 }
 
-// next returns the next state of a model, or nil if it has been deleted.
-func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
+// nextModelState returns the next state of a model, or nil if it has been deleted.
+func (p *planner) nextModelState(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 	if m.Paused() {
-		if stopped, err := p.stopped(ctx, store, m, f); !stopped {
+		if stopped, err := p.ensureStopped(ctx, store, m, f); !stopped {
 			return &m, err
 		}
 	}
 
 	if m.Source != nil { // the load needs every server that is placed
-		f.degraded = p.suspects.all()
+		f.degraded = p.suspects.names()
 	}
 
-	connected := func(machine string) bool { _, absent := f.absent[machine]; return !absent }
+	connected := func(machine string) bool { _, absent := f.absentFor[machine]; return !absent }
 	erases := func(x Machine) bool { _, placed := m.Machines[x.Name]; return placed && !x.Stalled }
 	switch {
 	case m.Deleted && slices.ContainsFunc(f.connected, erases):
@@ -157,7 +157,7 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 			return errors.Join(deleteTree(ctx, p.c, TalliesPath(name)), deleteCluster(ctx, p.c, m.Type, name))
 		})
 	case m.NextConfig != "":
-		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, store, m) })
+		err := p.ifUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
 		m.NextConfig = ""
 		if m.Source != nil { // no server has data, so none is worth waiting for
 			m.Machines = maps.Clone(m.Machines)
@@ -167,51 +167,51 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		}
 		return &m, err
 	case m.Source != nil && p.Removed(m.Source.Machine):
-		if undone, err := abandon(ctx, store, m.Source); undone || err != nil {
-			m.end(errors.New("the machine with the file has been removed"))
+		if undone, err := abandonSource(ctx, store, m.Source); undone || err != nil {
+			m.endSource(errors.New("the machine with the file has been removed"))
 			return &m, err
 		}
 	}
-	c, err := p.rosters.count(ctx, name, m, now)
+	c, err := p.rosters.takeCensus(ctx, name, m, now)
 	if err != nil {
 		return nil, err
 	}
 	known, reports := p.rosters.known[m.ID], p.reports.Of(m.Type, name)
 	f.excused = m.Excused(f.connected, known.servers, reports)
-	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.withdrawn(f.connected)
-	f.ring = known.manifest.Ring.Copies > 0
+	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawn(f.connected)
+	f.ownsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
-	if ids := forgettable(m, c, divided && !known.covered(), f.replaceAfter); len(ids) > 0 {
-		return &m, p.forget(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
+	if ids := replacedMembers(m, c, divided && !known.awayRowsAreCovered(), f.replaceAfter); len(ids) > 0 {
+		return &m, p.forgetMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {
-		if d.Gone && len(c.away) > 0 {
-			err = errors.Join(err, p.forget(ctx, store, d.forgettable))
+		if d.Gone && len(c.awayFor) > 0 {
+			err = errors.Join(err, p.forgetMembers(ctx, store, d.forgettableMembers))
 		}
 	}
-	if placed, _ := f.placed(m); c.active > 0 && c.active >= placed {
+	if placed, _ := f.countPlaced(m); c.active > 0 && c.active >= placed {
 		m.Fallback = nil
 	}
-	if working, _ := f.working(m); c.active > 0 && c.active >= working {
+	if working, _ := f.countWorking(m); c.active > 0 && c.active >= working {
 		if m.Challenger && m.Source == nil && !m.Trial.Noted {
 			err = errors.Join(err, p.beginTrial(ctx, r, name, &m))
 		}
 	}
-	if done, failed := p.spare(ctx, store, &m, f, c, now); done {
+	if done, failed := p.advanceEviction(ctx, store, &m, f, c, now); done {
 		return &m, errors.Join(err, failed)
 	}
-	if machine := exporter(m, f, c); machine != "" {
+	if machine := chooseExporter(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}
 	}
-	m.Machines = place(m, f, c)
+	m.Machines = placeServers(m, f, c)
 	return &m, err
 }
 
-// stopped reports whether no server of a paused model is registered any more. A stalled agent cannot stop its servers,
+// ensureStopped reports whether no server of a paused model is registered any more. A stalled agent cannot stop its servers,
 // and an idle one does not notice the hung disk. Once all others have ended, stopped deletes their nodes, which ends them.
-func (p *planner) stopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
+func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
 	if err != nil || len(nodes) == 0 || len(stalled) == 0 {
@@ -254,7 +254,7 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 	return nil
 }
 
-var errOutdated = errors.New("the model has just changed")
+var errModelChanged = errors.New("the model has just changed")
 
 // ifUnchanged calls do unless the stored model differs from the cached one.
 func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func() error) error {
@@ -263,13 +263,13 @@ func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func
 		return err
 	}
 	if !r.Models[name].equal(m) {
-		return errOutdated
+		return errModelChanged
 	}
 	return do()
 }
 
-// forget removes servers from a roster, unless they have returned.
-func (p *planner) forget(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
+// forgetMembers removes servers from a roster, unless they have returned.
+func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		for _, id := range ids(m, registered) {
 			if m.Has(id) && !registered.Has(id) {
@@ -282,8 +282,8 @@ func (p *planner) forget(ctx context.Context, store manifest.Store, ids func(man
 	return err
 }
 
-// replace stores the next states of some models, each unless what it was derived from has changed meanwhile.
-func (p *planner) replace(ctx context.Context, before Record, changes map[string]*Model) error {
+// storeChanges stores the next states of some models, each unless what it was derived from has changed meanwhile.
+func (p *planner) storeChanges(ctx context.Context, before Record, changes map[string]*Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
 		if r.Authority != before.Authority || !maps.Equal(r.Leaving, before.Leaving) {
 			return nil
@@ -309,9 +309,9 @@ func (p *planner) replace(ctx context.Context, before Record, changes map[string
 	})
 }
 
-// configure stores a model's next configuration. If there is none yet, or the model begins with a file,
+// storeNextConfig stores a model's next configuration. If there is none yet, or the model begins with a file,
 // it must not continue one that had its name. Its servers are then on hold until the file is loaded.
-func configure(ctx context.Context, s manifest.Store, m Model) error {
+func storeNextConfig(ctx context.Context, s manifest.Store, m Model) error {
 	c := s.Coordinator
 	config, err := ConfigText(ctx, c, m.NextConfig)
 	if err != nil {

@@ -23,8 +23,8 @@ func TestOneWritePlacesManyModels(t *testing.T) {
 		succeed(t, err)
 		succeed(t, Update(ctx, c, setModel("0", Model{ID: "0", Type: "classifier", Servers: 2})))
 
-		k := &Keeper{Machine: Machine{Name: "a"}, Log: log, Removed: func(string) bool { return false }}
-		p := &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
+		k := &Reconciler{Machine: Machine{Name: "a"}, Log: log, Removed: func(string) bool { return false }}
+		p := &planner{Reconciler: k, c: c, view: view, rosters: &rosterCache{c: c, view: view}}
 		succeed(t, p.plan(ctx, before, []Machine{{Name: "a", MaxServers: 3}, {Name: "b", MaxServers: 3}}, time.Now()))
 
 		after, err := Read(ctx, c)
@@ -70,8 +70,8 @@ func TestWhichMachinePlans(t *testing.T) {
 
 		log := slog.New(slog.DiscardHandler)
 		view := coord.NewView(c, log)
-		k := &Keeper{Machine: Machine{Name: test.machine}, Log: log, Removed: func(string) bool { return false }}
-		err = (&planner{Keeper: k, c: c, view: view}).plan(ctx, before, machines, time.Now())
+		k := &Reconciler{Machine: Machine{Name: test.machine}, Log: log, Removed: func(string) bool { return false }}
+		err = (&planner{Reconciler: k, c: c, view: view}).plan(ctx, before, machines, time.Now())
 		view.Close()
 		succeed(t, err)
 

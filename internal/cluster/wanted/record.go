@@ -3,7 +3,7 @@
 // One record in the coordination service has all wanted models, and how many servers of each
 // belong on which machine. The first of the connected machines changes these numbers (place.go,
 // planner.go), and removes machines that are leaving (depart.go). Every machine starts and stops its own
-// servers to match them (steps.go, keeper.go), and loads the files that it has for models (source.go).
+// servers to match them (steps.go, reconciler.go), and loads the files that it has for models (source.go).
 package wanted
 
 import (
@@ -30,9 +30,9 @@ const (
 	// machinesPath has an ephemeral node with a Machine for each connected one.
 	machinesPath = coord.Root + "/machines"
 
-	// version is that of the record's format. Release 1.3.0 would drop sources, departures, versions and
+	// recordVersion is that of the record's format. Release 1.3.0 would drop sources, departures, versions and
 	// challengers when it changes the record, so only one without them is written in its version, which is 1.
-	version = 2
+	recordVersion = 2
 	// referencesVersion is that of a record that refers to configurations; see configs.go.
 	referencesVersion = 3
 
@@ -265,24 +265,24 @@ func Parse(text []byte) (Record, error) {
 		return last.record.clone(), nil
 	}
 
-	r, err := decode(text)
+	r, err := decodeRecord(text)
 	if err == nil {
-		lastParsed.Store(&parsed{string(text), r.clone()})
+		lastParsed.Store(&parseResult{string(text), r.clone()})
 	}
 	return r, err
 }
 
-// parsed is a result of Parse, which never changes.
-type parsed struct {
+// parseResult is a result of Parse, which never changes.
+type parseResult struct {
 	text   string
 	record Record
 }
 
 // lastParsed saves most of the time of Parse: all parts of an agent read the record after each change, and a backup
 // reads it several times for each model.
-var lastParsed atomic.Pointer[parsed]
+var lastParsed atomic.Pointer[parseResult]
 
-func decode(text []byte) (Record, error) {
+func decodeRecord(text []byte) (Record, error) {
 	var r Record
 	var err error
 	if len(text) > 0 {
@@ -300,7 +300,7 @@ func decode(text []byte) (Record, error) {
 	if r.Leaving == nil {
 		r.Leaving = map[string]Departure{}
 	}
-	r.nameFamilies()
+	r.fillInFamilies()
 	return r, nil
 }
 
@@ -330,9 +330,9 @@ func (r Record) Text() []byte {
 	r.Version = 1
 	later := func(m Model) bool { return m.Source != nil || m.Versions.ID != "" }
 	if len(r.Leaving) > 0 || len(r.Pairs()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), later) {
-		r.Version = version
+		r.Version = recordVersion
 	}
-	if len(r.references()) > 0 {
+	if len(r.configReferences()) > 0 {
 		r.Version = referencesVersion
 	}
 	text, _ := json.MarshalIndent(r, "", "  ") // it has only strings, integers and flags

@@ -90,7 +90,7 @@ func BenchmarkParse(b *testing.B) {
 		}
 	}
 	text := r.Text()
-	for name, parse := range map[string]func([]byte) (Record, error){"changed": decode, "unchanged": Parse} {
+	for name, parse := range map[string]func([]byte) (Record, error){"changed": decodeRecord, "unchanged": Parse} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				if _, err := parse(text); err != nil {

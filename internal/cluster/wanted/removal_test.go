@@ -51,8 +51,8 @@ func TestPlannerRemovesAMachine(t *testing.T) {
 	} {
 		test.leaving = map[string]Departure{"b": test.before}
 		onSite(t, name, "a", test.situation, func(x *site) {
-			x.keeper.Ensemble = recordedEnsemble{effects: x.effects, released: !test.pending}
-			x.must(x.planner.depart(x.Context(), x.record(), []Machine{machineNamed("a")}))
+			x.reconciler.Ensemble = recordedEnsemble{effects: x.effects, released: !test.pending}
+			x.must(x.planner.advanceDepartures(x.Context(), x.record(), []Machine{machineNamed("a")}))
 
 			x.expectEffects("steps", test.want...)
 			if got := x.record().Leaving["b"]; got != test.after {
@@ -66,14 +66,14 @@ func TestPlannerRemovesAMachine(t *testing.T) {
 func TestPlannerInterruptsARemoval(t *testing.T) {
 	s := situation{leaving: map[string]Departure{"b": {Host: "b", Drained: true}}}
 	onSite(t, "no machine stays", "b", s, func(x *site) {
-		x.keeper.Ensemble = recordedEnsemble{effects: x.effects}
+		x.reconciler.Ensemble = recordedEnsemble{effects: x.effects}
 		x.plan("b")
 		x.expectEffects("steps")
 	})
 
 	onSite(t, "it is canceled meanwhile", "a", s, func(x *site) {
 		cancel := func() { x.changeRecord(func(r *Record) { clear(r.Leaving) }) }
-		x.keeper.Ensemble = recordedEnsemble{effects: x.effects, released: true, during: cancel}
+		x.reconciler.Ensemble = recordedEnsemble{effects: x.effects, released: true, during: cancel}
 		x.plan("ab")
 
 		if got := x.record().Leaving; len(got) > 0 {

@@ -13,14 +13,14 @@ import (
 
 const (
 	// awayPeriod is how often the roster of a model is read while a member is away.
-	awayPeriod = 2 * period
+	awayPeriod = 2 * reconcilePeriod
 	// modelsPerAwayPeriod is the number of models above which that period grows with them. Otherwise, the absence of
 	// a machine with a hundred servers would cost each of the others hundreds of requests a second.
 	modelsPerAwayPeriod = 32
 )
 
-// rosters caches which members of the models are away.
-type rosters struct {
+// rosterCache caches which members of the models are away.
+type rosterCache struct {
 	c     coord.Coordinator
 	view  *coord.View
 	known map[string]roster // by the id of a model
@@ -28,15 +28,15 @@ type rosters struct {
 
 // roster is what was last read about the members of a model.
 type roster struct {
-	at                 time.Time
+	readAt             time.Time
 	registered, active []coord.Identity     // at that time
-	away               map[string]time.Time // since when, by id
+	awaySince          map[string]time.Time // since when, by id
 	servers            manifest.Servers     // the registered ones
 	manifest           manifest.Manifest
 }
 
-// retain forgets the models that are not in a record.
-func (rs *rosters) retain(r Record) {
+// retainModels forgets the models that are not in a record.
+func (rs *rosterCache) retainModels(r Record) {
 	exists := map[string]bool{}
 	for _, m := range r.Models {
 		exists[m.ID] = true
@@ -45,12 +45,12 @@ func (rs *rosters) retain(r Record) {
 }
 
 // maxAge returns how long a roster with an absent member is used.
-func (rs *rosters) maxAge() time.Duration {
+func (rs *rosterCache) maxAge() time.Duration {
 	return awayPeriod * time.Duration(max(len(rs.known)/modelsPerAwayPeriod, 1))
 }
 
-// count returns the census of a model. It reads the roster only if that may have changed.
-func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Time) (census, error) {
+// takeCensus returns the census of a model. It reads the roster only if that may have changed.
+func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now time.Time) (census, error) {
 	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
 	if err != nil {
 		return census{}, err
@@ -61,7 +61,7 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 	}
 	r, known := rs.known[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
-	expired := len(r.away) > 0 && now.Sub(r.at) >= rs.maxAge()
+	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.maxAge()
 	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
@@ -69,7 +69,7 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 		}
 		next := roster{now, registered, active, map[string]time.Time{}, servers, record}
 		for _, id := range record.Away(servers) {
-			next.away[id] = cmp.Or(r.away[id], now)
+			next.awaySince[id] = cmp.Or(r.awaySince[id], now)
 		}
 		r = next
 		if rs.known == nil {
@@ -78,14 +78,14 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 		rs.known[m.ID] = r
 	}
 	c := census{len(registered), len(active), map[string]time.Duration{}}
-	for id, since := range r.away {
-		c.away[id] = now.Sub(since)
+	for id, since := range r.awaySince {
+		c.awayFor[id] = now.Sub(since)
 	}
 	return c, nil
 }
 
-// covered reports whether the running servers have copies of all rows of those that are away.
-func (r roster) covered() bool { return r.manifest.Dispensable(r.manifest.Away(r.servers)) }
+// awayRowsAreCovered reports whether the running servers have copies of all rows of those that are away.
+func (r roster) awayRowsAreCovered() bool { return r.manifest.Dispensable(r.manifest.Away(r.servers)) }
 
 // readRoster returns the registered servers and the manifest.
 func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {

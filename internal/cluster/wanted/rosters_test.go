@@ -24,13 +24,13 @@ func TestAbsentMembersCostFewRequests(t *testing.T) {
 				x.create(store.Path(), manifest.Manifest{Cluster: name}.Admit(serverOn("b"), nil).Text())
 			}
 
-			r := &round{Keeper: x.keeper, c: x.c, view: x.view, planner: x.planner}
+			r := &reconcileLoop{Reconciler: x.reconciler, c: x.c, view: x.view, planner: x.planner}
 			requests := func(rounds int) int {
 				before := x.service.Calls()
 				for range rounds {
-					_, err := r.stranded(x.Context(), record, nil)
+					_, err := r.findStrandedModels(x.Context(), record, nil)
 					x.must(err)
-					time.Sleep(period)
+					time.Sleep(reconcilePeriod)
 				}
 				return x.service.Calls() - before
 			}
@@ -46,16 +46,16 @@ func TestAbsentMembersCostFewRequests(t *testing.T) {
 // A member whose disk is here is stranded, unless a server of its model is starting. That takes no request to see.
 func TestAStartingServerIsNotStranded(t *testing.T) {
 	onSite(t, "one member", "a", situation{members: "a"}, func(x *site) {
-		x.keeper.Disks = func(_, _ string) []string { return []string{"a"} }
-		r := &round{Keeper: x.keeper, c: x.c, view: x.view, planner: x.planner}
+		x.reconciler.Disks = func(_, _ string) []string { return []string{"a"} }
+		r := &reconcileLoop{Reconciler: x.reconciler, c: x.c, view: x.view, planner: x.planner}
 		record := x.record()
-		if names, err := r.stranded(x.Context(), record, nil); err != nil || !names["m"] {
+		if names, err := r.findStrandedModels(x.Context(), record, nil); err != nil || !names["m"] {
 			x.Errorf("without a server: %v, %v", names, err)
 		}
 
 		synctest.Wait()
 		before := x.service.Calls()
-		names, err := r.stranded(x.Context(), record, []Server{{Type: "classifier", Name: "m"}})
+		names, err := r.findStrandedModels(x.Context(), record, []Server{{Type: "classifier", Name: "m"}})
 		if requests := x.service.Calls() - before; err != nil || names["m"] || requests > 0 {
 			x.Errorf("with a server: %v, %v, after %d requests", names, err, requests)
 		}

@@ -19,18 +19,18 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 )
 
-// site is a coordination service with the model "m", and the keeper of one machine.
+// site is a coordination service with the model "m", and the reconciler of one machine.
 //
 // Machines are named by single letters. Each has at most one server of the model, whose id and host are that letter.
 type site struct {
 	*testing.T
-	service *coordtest.Fake
-	c       *coordtest.FakeClient
-	view    *coord.View
-	store   manifest.Store
-	keeper  *Keeper
-	planner *planner
-	effects *effects
+	service    *coordtest.Fake
+	c          *coordtest.FakeClient
+	view       *coord.View
+	store      manifest.Store
+	reconciler *Reconciler
+	planner    *planner
+	effects    *effects
 }
 
 // situation is the state in which a site begins. Its strings have a letter for each server or machine.
@@ -47,7 +47,7 @@ type situation struct {
 // storedConfig is the configuration with which a site begins.
 const storedConfig = "the stored configuration"
 
-// onSite runs a subtest on a fake clock, with the keeper of a machine.
+// onSite runs a subtest on a fake clock, with the reconciler of a machine.
 func onSite(t *testing.T, name, machine string, s situation, test func(*site)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -59,14 +59,14 @@ func onSite(t *testing.T, name, machine string, s situation, test func(*site)) {
 			x.view = coord.NewView(x.c, log)
 			t.Cleanup(x.view.Close)
 
-			x.keeper = &Keeper{
+			x.reconciler = &Reconciler{
 				Machine: machineNamed(machine), Log: log,
 				Removed: func(name string) bool { return name != "" && strings.Contains(s.removed, name) },
 				Disks:   func(_, _ string) []string { return nil },
 			}
 			x.planner = &planner{
-				Keeper: x.keeper, c: x.c, view: x.view, rosters: &rosters{c: x.c, view: x.view},
-				suspects: suspects{}, forgot: map[string]time.Time{},
+				Reconciler: x.reconciler, c: x.c, view: x.view, rosters: &rosterCache{c: x.c, view: x.view},
+				suspects: suspects{}, forgottenAt: map[string]time.Time{},
 			}
 
 			x.arrange(s)
@@ -215,7 +215,7 @@ func (x *site) expectEffects(when string, want ...string) {
 	}
 }
 
-// effects records what a keeper has done to its machine. Any goroutine may use it.
+// effects records what a reconciler has done to its machine. Any goroutine may use it.
 type effects struct {
 	mu       sync.Mutex
 	distinct []string // in the order of their first occurrence

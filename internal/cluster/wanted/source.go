@@ -46,59 +46,59 @@ type Importer interface {
 }
 
 const (
-	sourcePeriod = 100 * time.Millisecond // between looks at the cached record
-	sourcePause  = 5 * time.Second        // after a failed attempt
-	holdLimit    = 15 * time.Second       // for servers to confirm a hold; longer than a session
+	sourcePeriod     = 100 * time.Millisecond // between looks at the cached record
+	sourceRetryDelay = 5 * time.Second        // after a failed attempt
+	holdTimeout      = 15 * time.Second       // for servers to confirm a hold; longer than a session
 )
 
 // runSources follows the sources of this machine until ctx is done. Without any, it rests until reread reports a new record.
-func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
-	defer k.Transfer.Close()
+func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
+	defer rec.Transfer.Close()
 	failed := map[string]time.Time{} // by the id of a model
 	waiting := map[string]Model{}    // likewise; the models as they were when they last waited for their servers
 	var used []string                // files
 	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
-		r := k.record.Load()
+		r := rec.record.Load()
 		if r == nil || !c.Session().Valid {
 			continue
 		}
 		var files []string
 		for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 			m := r.Models[name]
-			if m.Source == nil || m.Source.Machine != k.Machine.Name {
+			if m.Source == nil || m.Source.Machine != rec.Machine.Name {
 				continue
 			}
 			files = append(files, m.Source.File)
-			if m.Paused() || time.Since(failed[m.ID]) < sourcePause {
+			if m.Paused() || time.Since(failed[m.ID]) < sourceRetryDelay {
 				continue
 			}
 
 			store := manifest.Store{Coordinator: c, Type: m.Type, Name: name}
-			if waiting[m.ID].equal(m) && k.lacksServers(ctx, view, store, m) {
+			if waiting[m.ID].equal(m) && rec.lacksServers(ctx, view, store, m) {
 				continue
 			}
 			delete(waiting, m.ID)
 
-			switch err := k.follow(ctx, store, m); {
+			switch err := rec.advanceSource(ctx, store, m); {
 			case errors.Is(err, errUnregistered):
 				waiting[m.ID] = m
 			case err != nil && ctx.Err() == nil:
 				failed[m.ID] = time.Now()
-				k.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
+				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
 				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() }) // the log has it
 			}
 		}
-		if !slices.Equal(files, used) || time.Since(swept) >= abandoned {
+		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {
 			if len(files) == 0 {
-				k.Transfer.Close()
+				rec.Transfer.Close()
 				clear(failed)
 				clear(waiting)
 			}
-			k.Files.sweep(files, used)
+			rec.Files.deleteUnneeded(files, used)
 			used, swept = files, time.Now()
 		}
 		if len(files) == 0 {
-			wait.Within(ctx, reread, abandoned)
+			wait.Within(ctx, reread, abandonedFileAge)
 		}
 	}
 }
@@ -108,8 +108,8 @@ var errUnregistered = errors.New("the servers have not registered yet")
 
 // lacksServers reports whether allRegistered is known to be false. While servers are starting, the cached state shows
 // that without a request.
-func (k *Keeper) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
-	_, machines := k.cached()
+func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
+	_, machines := rec.cachedState()
 	expected := 0
 	for _, machine := range machines {
 		if !machine.Degraded {
@@ -124,21 +124,21 @@ func (k *Keeper) lacksServers(ctx context.Context, view *coord.View, s manifest.
 	return err == nil && !complete
 }
 
-// follow takes the next step for the source of a model, if its servers are ready for that.
-func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) error {
+// advanceSource takes the next step for the source of a model, if its servers are ready for that.
+func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cached Model) error {
 	r, err := Read(ctx, s.Coordinator) // a step that was taken must not be repeated
 	m := r.Models[s.Name]
 	if err != nil || !m.equal(cached) {
 		return err
 	}
 	if m.Source.Export {
-		return k.export(ctx, s, m)
+		return rec.exportModel(ctx, s, m)
 	}
 	if m.Source.Import {
-		return k.importSource(ctx, s, m)
+		return rec.importSource(ctx, s, m)
 	}
 	if m.Source.Broken {
-		return restart(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAside})
+		return restartWithSource(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
 	}
 	now, err := s.Read(ctx)
 	if err != nil {
@@ -151,31 +151,31 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		}
 	}
 	if begins {
-		return k.begin(ctx, s, m, now.Hold)
+		return rec.beginReplacement(ctx, s, m, now.Hold)
 	}
 	var failed error
 	switch {
 	case now.Hold == m.Source.File && m.Source.Config != "":
-		return restart(ctx, s, m, k.keepReplaced(ctx, s, m, versions.Request{Hold: now.Hold}))
+		return restartWithSource(ctx, s, m, rec.keepReplaced(ctx, s, m, versions.Request{Hold: now.Hold}))
 	case now.Hold == m.Source.File:
 		var pending bool
-		if pending, failed = k.load(ctx, s, m); pending {
+		if pending, failed = rec.loadSource(ctx, s, m); pending {
 			return failed
 		}
 	case m.Source.Replace && now.Epoch.Number == m.Source.Epoch:
-		failed = errors.New("the load was given up; see the log of the machine " + k.Machine.Name)
+		failed = errors.New("the load was given up; see the log of the machine " + rec.Machine.Name)
 	}
-	return k.finish(ctx, s, m, failed)
+	return rec.finishSource(ctx, s, m, failed)
 }
 
 // importSource makes a version of a source before the servers load it. A full disk must not prevent that load.
-func (k *Keeper) importSource(ctx context.Context, s manifest.Store, m Model) error {
+func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
-	if importer, ok := k.History.(Importer); ok && m.Versions.Keeps() {
+	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
 		var err error
 		imported, err = importer.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
 		if err != nil {
-			k.Log.Warn(fmt.Sprintf("the file for the model %s is not kept as a version: %v", Base(s.Name), err))
+			rec.Log.Warn(fmt.Sprintf("the file for the model %s is not kept as a version: %v", Base(s.Name), err))
 		}
 	}
 
@@ -185,15 +185,15 @@ func (k *Keeper) importSource(ctx context.Context, s manifest.Store, m Model) er
 	})
 }
 
-// begin stages a source that replaces a model, puts the servers on hold, and continues. hold is the present one.
-func (k *Keeper) begin(ctx context.Context, s manifest.Store, m Model, hold string) error {
+// beginReplacement stages a source that replaces a model, puts the servers on hold, and continues. hold is the present one.
+func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
-	if err := k.awaitHold(ctx, s, hold); err != nil { // calls must not wait for the session of a server that has failed
+	if err := rec.awaitHold(ctx, s, hold); err != nil { // calls must not wait for the session of a server that has failed
 		return err
 	}
-	if stager, ok := k.Transfer.(Stager); ok && m.Source.Config == "" {
-		if failed := stager.Stage(ctx, s, hold, k.Files.Path(file)); failed != nil {
-			return k.refuse(ctx, s, m, failed)
+	if stager, ok := rec.Transfer.(Stager); ok && m.Source.Config == "" {
+		if failed := stager.Stage(ctx, s, hold, rec.Files.Path(file)); failed != nil {
+			return rec.rejectSource(ctx, s, m, failed)
 		}
 	}
 	if err := setHold(ctx, s, "", file, true); err != nil {
@@ -211,7 +211,7 @@ func (k *Keeper) begin(ctx context.Context, s manifest.Store, m Model, hold stri
 	err = changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
 		if table, ok := service.Lookup(m.Type); ok && table.Divided && !now.Dispensable(now.Away(registered)) {
-			m.Source.NoUndo = "a server with a part of it is away. " + setAside
+			m.Source.NoUndo = "a server with a part of it is away. " + setAsideHint
 		}
 		begun = *m
 	})
@@ -221,28 +221,28 @@ func (k *Keeper) begin(ctx context.Context, s manifest.Store, m Model, hold stri
 	if begun.Source == nil { // a restore has replaced the record
 		return setHold(ctx, s, file, "", false)
 	}
-	return k.follow(ctx, s, begun)
+	return rec.advanceSource(ctx, s, begun)
 }
 
-// refuse ends a source that could not be staged, unless that is due to a server which has stopped.
-func (k *Keeper) refuse(ctx context.Context, s manifest.Store, m Model, failed error) error {
+// rejectSource ends a source that could not be staged, unless that is due to a server which has stopped.
+func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
 	if ctx.Err() != nil || errors.Is(failed, rpc.ErrConnect) || errors.Is(failed, rpc.ErrClosed) {
 		return failed
 	}
-	if _, err := abandon(ctx, s, m.Source); err != nil {
+	if _, err := abandonSource(ctx, s, m.Source); err != nil {
 		return errors.Join(failed, err)
 	}
-	return k.finish(ctx, s, m, failed)
+	return rec.finishSource(ctx, s, m, failed)
 }
 
-// load loads a source into servers that are on hold, and clears that. If it fails, pending reports whether the hold remains.
-func (k *Keeper) load(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
+// loadSource loads a source into servers that are on hold, and clears that. If it fails, pending reports whether the hold remains.
+func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
 	// The old model then has every acknowledged update. And no server that cannot be reached becomes an owner of rows,
 	// after which it could not withdraw.
-	if failed = k.awaitHold(ctx, s, file); failed == nil {
-		failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file))
+	if failed = rec.awaitHold(ctx, s, file); failed == nil {
+		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
 	if failed == nil {
 		failed = setHold(ctx, s, file, "", false)
@@ -251,30 +251,30 @@ func (k *Keeper) load(ctx context.Context, s manifest.Store, m Model) (pending b
 	if !m.Source.Replace || ctx.Err() != nil {
 		return true, failed
 	}
-	undone, err := abandon(ctx, s, m.Source)
+	undone, err := abandonSource(ctx, s, m.Source)
 	return !undone, errors.Join(failed, err)
 }
 
-// finish removes a source whose hold is cleared. failed is why it has not been loaded, or nil.
-func (k *Keeper) finish(ctx context.Context, s manifest.Store, m Model, failed error) error {
-	_ = k.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
+// finishSource removes a source whose hold is cleared. failed is why it has not been loaded, or nil.
+func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
+	_ = rec.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
 	now, err := s.Read(ctx)
 	if err != nil {
 		return err
 	}
 	undo := versions.Undo{Version: versions.Version{Number: m.Source.Undo}, Lacking: m.Source.NoUndo}
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
-		undo = k.keepReplaced(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
+		undo = rec.keepReplaced(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
 		m.Source.Epoch = now.Epoch.Number
-		m.end(failed)
+		m.endSource(failed)
 	})
 }
 
-// restart makes a model begin again with its source, and with the configuration of that.
-func restart(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
+// restartWithSource makes a model begin again with its source, and with the configuration of that.
+func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
@@ -285,33 +285,33 @@ func restart(ctx context.Context, s manifest.Store, m Model, undo versions.Undo)
 	})
 }
 
-// setAside ends the reason why a replaced model is not a version.
-const setAside = "Its servers have set it aside in their state directories; see their logs"
+// setAsideHint ends the reason why a replaced model is not a version.
+const setAsideHint = "Its servers have set it aside in their state directories; see their logs"
 
 // keepReplaced keeps a version of the model that a source replaces. A failure does not prevent the replacement, which
 // may be the repair of a model that cannot be saved.
-func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
-	if k.History == nil || !m.Versions.Keeps() {
-		return versions.Undo{Lacking: "the model keeps none. " + setAside}
+func (rec *Reconciler) keepReplaced(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
+	if rec.History == nil || !m.Versions.Keeps() {
+		return versions.Undo{Lacking: "the model keeps none. " + setAsideHint}
 	}
 	r.Cause, r.Number = versions.Load, m.Source.Version
 	if m.Source.rollsBack() {
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
-	err := k.awaitHold(ctx, s, r.Hold)
+	err := rec.awaitHold(ctx, s, r.Hold)
 	if err == nil {
-		kept, err = k.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
+		kept, err = rec.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
 	}
 	if err != nil {
-		k.Log.Warn(fmt.Sprintf("no version has the model of %s from before the %s: %v", Base(s.Name), r.Cause, err))
-		return versions.Undo{Lacking: err.Error() + ". " + setAside}
+		rec.Log.Warn(fmt.Sprintf("no version has the model of %s from before the %s: %v", Base(s.Name), r.Cause, err))
+		return versions.Undo{Lacking: err.Error() + ". " + setAsideHint}
 	}
 	return versions.Undo{Version: kept}
 }
 
-// end removes a model's source. failed is why it has not been loaded, or nil.
-func (m *Model) end(failed error) {
+// endSource removes a model's source. failed is why it has not been loaded, or nil.
+func (m *Model) endSource(failed error) {
 	if s := m.Source; s.Replace || s.Restarted || s.Version != 0 {
 		m.Loaded = &Source{File: s.File, Version: s.Version, Rollback: s.Rollback, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
 		if failed != nil {
@@ -321,8 +321,8 @@ func (m *Model) end(failed error) {
 	m.Source = nil
 }
 
-// abandon clears the hold of a source, and reports whether it has, if the servers still have their whole model.
-func abandon(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
+// abandonSource clears the hold of a source, and reports whether it has, if the servers still have their whole model.
+func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
 		if undone && m.Hold == source.File {
@@ -349,22 +349,22 @@ func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error)
 	for _, machine := range machines {
 		placed += m.Machines[machine.Name]
 	}
-	placed -= total(m.Excused(machines, registered, reports.Of(s.Type, s.Name)))
+	placed -= totalServers(m.Excused(machines, registered, reports.Of(s.Type, s.Name)))
 	return placed > 0 && len(registered) == placed, nil
 }
 
-// export writes a fixed model to its source, and lets its surplus servers stop.
-func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
+// exportModel writes a fixed model to its source, and lets its surplus servers stop.
+func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
-	err := k.Files.create()
+	err := rec.Files.createDir()
 	if err == nil {
 		err = setHold(ctx, s, "", file, false)
 	}
 	if err == nil {
-		err = k.awaitHold(ctx, s, file)
+		err = rec.awaitHold(ctx, s, file)
 	}
 	if err == nil {
-		err = k.Transfer.Save(ctx, s, file, k.Files.Path(file))
+		err = rec.Transfer.Save(ctx, s, file, rec.Files.Path(file))
 	}
 	if err != nil { // the model answers until the next attempt
 		return errors.Join(err, setHold(ctx, s, file, "", false))
@@ -387,13 +387,13 @@ func setHold(ctx context.Context, s manifest.Store, from, to string, replacing b
 }
 
 // awaitHold returns nil when all registered servers report a hold.
-func (k *Keeper) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
-	ctx, cancel := context.WithTimeout(ctx, holdLimit)
+func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
 	registered, err := s.Registered(ctx)
 	for _, server := range registered {
 		addr := server.Identity.Addr()
-		for has, failed := k.Transfer.Hold(ctx, addr, s.Name); failed != nil || has != hold; has, failed = k.Transfer.Hold(ctx, addr, s.Name) {
+		for has, failed := rec.Transfer.Hold(ctx, addr, s.Name); failed != nil || has != hold; has, failed = rec.Transfer.Hold(ctx, addr, s.Name) {
 			if failed != nil || !wait.Sleep(ctx, sourcePeriod/5) {
 				return errors.Join(fmt.Errorf("the server %s has not confirmed the hold", addr), failed)
 			}

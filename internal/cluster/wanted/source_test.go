@@ -40,13 +40,13 @@ func TestSourceWaitsWithoutRequests(t *testing.T) {
 
 		m := Model{ID: "id", Type: "stat", Servers: 1, Machines: map[string]int{"a": 1}, Source: &Source{File: "F", Machine: "a"}}
 		succeed(t, Update(ctx, c, setModel("m", m)))
-		succeed(t, configure(ctx, manifest.Store{Coordinator: c, Type: "stat", Name: "m"}, m))
+		succeed(t, storeNextConfig(ctx, manifest.Store{Coordinator: c, Type: "stat", Name: "m"}, m))
 		succeed(t, coord.CreateDirs(ctx, c, machinesPath, coord.NodesPath("stat", "m")))
 		_, err := c.Create(ctx, machinesPath+"/a", []byte("{}"), coord.Ephemeral)
 		succeed(t, err)
 
 		transfer := reportingTransfer{loads: make(chan struct{}, 1)}
-		k := &Keeper{Machine: Machine{Name: "a"}, Transfer: transfer, Files: Files(t.TempDir()), Log: log}
+		k := &Reconciler{Machine: Machine{Name: "a"}, Transfer: transfer, Files: Files(t.TempDir()), Log: log}
 		k.machines.Store(&[]Machine{k.Machine})
 		k.record.Store(&Record{Models: map[string]Model{"m": m}})
 		defer wait.Go(ctx, func(ctx context.Context) { k.runSources(ctx, c, view, nil) })()
@@ -143,9 +143,9 @@ func TestHoldOfASource(t *testing.T) {
 			m := Model{ID: "id", Type: "stat", Servers: test.servers, Machines: counts{"a": test.servers}, Source: &source}
 			store := runOneServer(t, m)
 			transfer := &faultyTransfer{store: store, fault: test.fault}
-			k := &Keeper{Transfer: transfer, Files: Files(t.TempDir()), Log: slog.New(slog.DiscardHandler)}
+			k := &Reconciler{Transfer: transfer, Files: Files(t.TempDir()), Log: slog.New(slog.DiscardHandler)}
 
-			failed := k.follow(t.Context(), store, m)
+			failed := k.advanceSource(t.Context(), store, m)
 			r, err := Read(t.Context(), store.Coordinator)
 			succeed(t, err)
 			now, err := store.Read(t.Context())
@@ -170,7 +170,7 @@ func runOneServer(t *testing.T, m Model) manifest.Store {
 	c, ctx := openFake(t), t.Context()
 	store := manifest.Store{Coordinator: c, Type: m.Type, Name: "m"}
 	succeed(t, Update(ctx, c, setModel(store.Name, m)))
-	succeed(t, configure(ctx, store, m))
+	succeed(t, storeNextConfig(ctx, store, m))
 	if m.Source.Replace || m.Source.Export {
 		succeed(t, setHold(ctx, store, m.Source.File, "", false))
 	}
@@ -189,7 +189,7 @@ func TestEarlierSourceChangesNothing(t *testing.T) {
 	store := runOneServer(t, m)
 
 	succeed(t, setHold(ctx, store, "earlier", "", false))
-	_, err := abandon(ctx, store, &Source{File: "earlier", Export: true})
+	_, err := abandonSource(ctx, store, &Source{File: "earlier", Export: true})
 	succeed(t, err)
 	if now, err := store.Read(ctx); err != nil || now.Hold != "F" {
 		t.Errorf("the hold is %q: %v", now.Hold, err)

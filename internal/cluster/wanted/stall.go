@@ -16,13 +16,13 @@ import (
 // no step. It then publishes a report, so that no other machine and no command waits for it.
 
 const (
-	// slowRound is how long a round may take before the keeper probes its disk.
+	// slowRound is how long a round may take before the reconciler probes its disk.
 	slowRound = time.Second
 	// HungProbe is how long that probe may take. Servers have the same limit.
 	HungProbe = 3 * time.Second
 )
 
-// DiskProbes passes requests for a probe of the disk to a machine's Keeper. Each is closed when its probe has ended.
+// DiskProbes passes requests for a probe of the disk to a machine's Reconciler. Each is closed when its probe has ended.
 // The channel must have no buffer.
 type DiskProbes chan chan struct{}
 
@@ -45,34 +45,34 @@ func (p DiskProbes) Await(ctx context.Context) {
 }
 
 // watchDisk makes the probes that are requested, until ctx is done.
-func (k *Keeper) watchDisk(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
+func (rec *Reconciler) watchDisk(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case ended := <-requests:
-			k.probeDisk(presence)
+			rec.probeDisk(presence)
 			close(ended)
 		}
 	}
 }
 
 // probeDisk writes to the disk, and keeps a report while that hangs.
-func (k *Keeper) probeDisk(presence *coord.Presence) {
-	host, port, _ := net.SplitHostPort(k.Machine.Agent) // readers ignore a report with an invalid name
+func (rec *Reconciler) probeDisk(presence *coord.Presence) {
+	host, port, _ := net.SplitHostPort(rec.Machine.Agent) // readers ignore a report with an invalid name
 	path := health.Path + "/" + host + "_" + port
-	report := health.Report{Machine: k.Machine.Name, Disk: health.Hung}
+	report := health.Report{Machine: rec.Machine.Name, Disk: health.Hung}
 
 	reported := make(chan struct{})
 	hung := time.AfterFunc(HungProbe, func() {
 		defer close(reported)
 		presence.Keep(path, report.Text())
 	})
-	_ = files.Probe(filepath.Dir(string(k.Files))) // only its duration matters
+	_ = files.Probe(filepath.Dir(string(rec.Files))) // only its duration matters
 
 	if !hung.Stop() {
 		<-reported
 		presence.Drop(path)
-		k.Log.Warn("writes to this machine's disk have hung, so the cluster has not waited for its servers meanwhile")
+		rec.Log.Warn("writes to this machine's disk have hung, so the cluster has not waited for its servers meanwhile")
 	}
 }

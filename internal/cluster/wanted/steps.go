@@ -22,7 +22,7 @@ type Server struct {
 	Reason           string        // why it has last ended by itself
 	Age              time.Duration // since its last start
 
-	// The keeper sets these.
+	// The reconciler sets these.
 	Registered, Active bool
 	Outdated           bool // it was started for another model with the name, or with another configuration
 	Forgotten          bool // it has withdrawn, and is not in the roster
@@ -49,14 +49,14 @@ type Step struct {
 	ID         string // of the server to pause or retire, or that does not start
 }
 
-// patience is how long a server has to become active before it is retired anyway, and the time
+// startupPatience is how long a server has to become active before it is retired anyway, and the time
 // after which a failed one is started again.
-const patience = time.Minute
+const startupPatience = time.Minute
 
-// steps returns what a machine with some servers does next. stranded has the names of the models with
+// planSteps returns what a machine with some servers does next. stranded has the names of the models with
 // a member that is away and has its disk here. Such a server has not finished leaving, so it is
 // started again, and then retired like any other that is not needed.
-func steps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
+func planSteps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
 	byCluster := map[activity.Cluster][]Server{}
 	for _, s := range own {
 		cluster := activity.Cluster{Type: s.Type, Name: s.Name}
@@ -87,12 +87,12 @@ func steps(r Record, machine string, own []Server, stranded map[string]bool) (al
 			if i := slices.IndexFunc(servers, func(s Server) bool { return s.Forgotten }); i >= 0 {
 				last = servers[i]
 			}
-			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < patience
+			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < startupPatience
 			if last.Others < m.Servers || joining {
 				continue // it may have the only copy of the model, or updates to share
 			}
 			step.Verb, step.ID = Retire, last.ID
-		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= patience }):
+		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= startupPatience }):
 			step.Verb, step.Count = Start, want
 		default:
 			continue
@@ -102,13 +102,13 @@ func steps(r Record, machine string, own []Server, stranded map[string]bool) (al
 	return all
 }
 
-// decoration matches what a server logs around the cause of its end.
-var decoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
+// logDecoration matches what a server logs around the cause of its end.
+var logDecoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
 
 // Reason returns in one line why a process has ended, given how it did and its last output.
 func Reason(how, output string) string {
 	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
-		return decoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
+		return logDecoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
 	}
 	return how
 }

@@ -76,7 +76,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// Random pairs of commands run at once and are interrupted, keepers crash and machines are lost, while clients
+// Random pairs of commands run at once and are interrupted, reconcilers crash and machines are lost, while clients
 // update and read. Afterwards, some order of the commands must explain the cluster. A seed fixes the commands
 // and their times, but not the order of goroutines. A failure prints them (lines with **) among the processes' logs.
 // Commands that change the members of the coordination service are simulated in coord/member.
@@ -383,7 +383,7 @@ func (s *schedule) round() {
 	for range s.random.IntN(3) {
 		h := hosts[s.random.IntN(len(hosts))]
 		time.Sleep(s.pause())
-		fmt.Fprintln(s.log("**"), "the keeper crashes on", h.name)
+		fmt.Fprintln(s.log("**"), "the reconciler crashes on", h.name)
 		select {
 		case h.crash <- struct{}{}:
 		default: // it has been removed

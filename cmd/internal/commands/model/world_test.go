@@ -42,7 +42,7 @@ import (
 
 const proxyAddr = "127.0.0.1:900"
 
-// world has real keepers, servers and a gateway, with a simulated clock, network and coordination service.
+// world has real reconcilers, servers and a gateway, with a simulated clock, network and coordination service.
 type world struct {
 	t       *testing.T
 	root    string
@@ -171,7 +171,7 @@ type simHost struct {
 	name, ip, dir string
 	port          int
 	stop          context.CancelFunc // ends the machine
-	crash         chan struct{}      // restarts its keeper
+	crash         chan struct{}      // restarts its reconciler
 	versions      *history.Agent
 	probes        wanted.DiskProbes
 
@@ -241,7 +241,7 @@ func (h *simHost) models() folders.Models {
 	return folders.Models{Saves: filepath.Join(h.dir, "models"), Base: h.dir, Log: h.logger(h.name)}
 }
 
-// keep runs a keeper until it crashes.
+// keep runs a reconciler until it crashes.
 func (h *simHost) keep(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -256,7 +256,7 @@ func (h *simHost) keep(ctx context.Context) {
 	defer c.Close()
 	view := coord.NewView(c, log)
 	defer view.Close()
-	(&wanted.Keeper{
+	(&wanted.Reconciler{
 		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: version.Program}, Removed: h.removed, Log: log,
 		Erase: h.models().Erase, Saves: h.models(),
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },

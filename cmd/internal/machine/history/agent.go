@@ -34,7 +34,7 @@ type Agent struct {
 	Store   versions.Store
 	Sources wanted.Files
 	Network fleet.Network
-	Probes  wanted.DiskProbes // those of the machine's wanted.Keeper, or nil
+	Probes  wanted.DiskProbes // those of the machine's wanted.Reconciler, or nil
 	Log     *slog.Logger
 
 	coordinator atomic.Pointer[coord.Coordinator] // set while Run runs
@@ -44,12 +44,12 @@ type Agent struct {
 
 // history is the state of one history on this machine.
 type history struct {
-	versions.Keeper
+	versions.Archiver
 	replicating waitlock.Mutex // held while versions are copied to this machine, handed over or erased
 	spreading   atomic.Uint64  // the number of the version that is being added and copied, or 0
 	undone      atomic.Int64   // when a replaced model was last kept, in nanoseconds since 1970
 
-	last kept // guarded by the keeper's turn
+	last kept // guarded by the archiver's turn
 }
 
 // spreadsLast reports whether the last of some entries is being copied. A version gets its number before
@@ -67,7 +67,7 @@ type kept struct {
 }
 
 func (a *Agent) history(id string) *history {
-	h, _ := a.histories.LoadOrStore(id, &history{Keeper: versions.Keeper{Store: a.Store, ID: id}})
+	h, _ := a.histories.LoadOrStore(id, &history{Archiver: versions.Archiver{Store: a.Store, ID: id}})
 	return h.(*history)
 }
 

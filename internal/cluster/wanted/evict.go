@@ -15,8 +15,8 @@ import (
 // data, the planner removes it in two steps. First the roster forgets it, after which it refuses updates. Then its
 // machine loses it, unless a later report shows an update from just before.
 
-// spareDelay is the time between these steps. It is longer than a server needs to report an update.
-const spareDelay = 3 * time.Second
+// evictionDelay is the time between these steps. It is longer than a server needs to report an update.
+const evictionDelay = 3 * time.Second
 
 // Holdings say where the data of a model are.
 type Holdings struct {
@@ -25,17 +25,17 @@ type Holdings struct {
 	Reports    health.Reports // of the model
 }
 
-// away returns the ids of the members on a machine that have no session.
-func (h Holdings) away(machine Machine) []string {
+// awayMembers returns the ids of the members on a machine that have no session.
+func (h Holdings) awayMembers(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// withdrawn returns the number of members without a session on those of some machines that are degraded.
-func (h Holdings) withdrawn(machines []Machine) (n int) {
+// countWithdrawn returns the number of members without a session on those of some machines that are degraded.
+func (h Holdings) countWithdrawn(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
-			n += len(h.away(machine))
+			n += len(h.awayMembers(machine))
 		}
 	}
 	return n
@@ -47,7 +47,7 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		return h.Manifest.Covered(h.Registered.Has)
 	}
 
-	unknown := h.away(machine)
+	unknown := h.awayMembers(machine)
 	for _, r := range h.Reports.Withdrawn() {
 		switch {
 		case !machine.Sent(r):
@@ -63,27 +63,27 @@ func (h Holdings) Dispensable(machine Machine) bool {
 // Immovable reports whether a model may have data that are only on a degraded machine, and cannot leave it.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
 	placed := m.Machines[machine.Name]
-	if placed == 0 && len(h.away(machine)) == 0 {
+	if placed == 0 && len(h.awayMembers(machine)) == 0 {
 		return false
 	}
 
 	// Servers without copies elsewhere keep their sessions.
-	neverWithdraw := m.Fixed() || placed == total(m.Machines)
+	neverWithdraw := m.Fixed() || placed == totalServers(m.Machines)
 	return neverWithdraw || !h.Dispensable(machine)
 }
 
-// spared returns a degraded machine whose servers without a session a model should give up now.
+// machineToEvict returns a degraded machine whose servers without a session a model should give up now.
 //
 // That is only necessary if the machine is leaving, or if another server is to leave and cannot hand its rows to them.
 // Otherwise, they stay until the fault has ended, because only their reports keep new servers off their machine.
-func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
-	if !f.suffices(m, c) {
+func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
+	if !f.hasEnoughServers(m, c) {
 		return Machine{}, false
 	}
 
 	for _, machine := range f.connected {
 		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.movesRows(m))
-		hasServers := f.excused[machine.Name] > 0 || len(h.away(machine)) > 0
+		hasServers := f.excused[machine.Name] > 0 || len(h.awayMembers(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
 		}
@@ -91,34 +91,34 @@ func spared(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 	return Machine{}, false
 }
 
-// outwaited reports whether the roster of a model should forget its members on absent machines now, because another server
+// shouldForgetAbsent reports whether the roster of a model should forget its members on absent machines now, because another server
 // is to leave and cannot hand its rows to them. Their machines keep these servers, which join again if they return.
-func outwaited(m Model, f fleet, c census, h Holdings) bool {
+func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 	absent := 0
-	for name, duration := range f.absent {
-		if duration >= reconnect {
+	for name, duration := range f.absentFor {
+		if duration >= reconnectGrace {
 			absent += m.Machines[name]
 		}
 	}
-	onlyAbsent := len(c.away) > 0 && len(c.away) <= absent
-	return onlyAbsent && f.suffices(m, c) && f.movesRows(m) && h.Manifest.Covered(h.Registered.Has)
+	onlyAbsent := len(c.awayFor) > 0 && len(c.awayFor) <= absent
+	return onlyAbsent && f.hasEnoughServers(m, c) && f.movesRows(m) && h.Manifest.Covered(h.Registered.Has)
 }
 
 // movesRows reports whether a working server of a model is to hand its rows to the others.
 func (f fleet) movesRows(m Model) bool {
-	working, _ := f.working(m)
-	return f.ring && working > m.Servers
+	working, _ := f.countWorking(m)
+	return f.ownsRows && working > m.Servers
 }
 
-// spare takes the next step to give up the servers that spared and outwaited select. If done is set, m has changed or must not change.
-func (p *planner) spare(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
+// advanceEviction takes the next step to give up the servers that spared and outwaited select. If done is set, m has changed or must not change.
+func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
-	since := p.forgot[m.ID]
-	delete(p.forgot, m.ID)
+	since := p.forgottenAt[m.ID]
+	delete(p.forgottenAt, m.ID)
 
-	if outwaited(*m, f, c, h) {
-		return true, p.forget(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+	if shouldForgetAbsent(*m, f, c, h) {
+		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			if latest.Covered(registered.Has) {
 				return latest.Away(registered)
 			}
@@ -126,14 +126,14 @@ func (p *planner) spare(ctx context.Context, store manifest.Store, m *Model, f f
 		})
 	}
 
-	machine, found := spared(*m, f, c, h)
+	machine, found := machineToEvict(*m, f, c, h)
 	if !found {
 		return false, nil
 	}
-	if len(h.away(machine)) > 0 {
-		return true, p.forget(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+	if len(h.awayMembers(machine)) > 0 {
+		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			if h := (Holdings{latest, registered, h.Reports}); h.Dispensable(machine) {
-				return h.away(machine)
+				return h.awayMembers(machine)
 			}
 			return nil
 		})
@@ -142,8 +142,8 @@ func (p *planner) spare(ctx context.Context, store manifest.Store, m *Model, f f
 	if since.IsZero() {
 		since = now
 	}
-	if now.Sub(since) < spareDelay {
-		p.forgot[m.ID] = since
+	if now.Sub(since) < evictionDelay {
+		p.forgottenAt[m.ID] = since
 		return true, nil
 	}
 

@@ -57,15 +57,15 @@ func TestOutwaited(t *testing.T) {
 		manifest manifest.Manifest
 		want     bool
 	}{
-		"another server is to leave": {1, reconnect, ring, true},
-		"none is":                    {2, reconnect, ring, false},
+		"another server is to leave": {1, reconnectGrace, ring, true},
+		"none is":                    {2, reconnectGrace, ring, false},
 		"it may only be restarting":  {1, time.Second, ring, false},
-		"it may have the only copy":  {1, reconnect, ring.Begin(manifest.Epoch{Marker: 1}, true, servers, time.Now()), false},
+		"it may have the only copy":  {1, reconnectGrace, ring.Begin(manifest.Epoch{Marker: 1}, true, servers, time.Now()), false},
 	} {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
-		f := fleet{load: counts{"a": 1, "b": 1}, absent: map[string]time.Duration{"c": test.absent}, ring: true}
+		f := fleet{load: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, ownsRows: true}
 		c := census{2, 2, map[string]time.Duration{"C": test.absent}}
-		if got := outwaited(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
+		if got := shouldForgetAbsent(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
@@ -95,11 +95,11 @@ func TestSpared(t *testing.T) {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
 		f := fleet{
 			connected: []Machine{{Name: "a"}, {Name: "b"}, {Name: "c", Degraded: !test.healthy}},
-			load:      m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, ring: true,
+			load:      m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, ownsRows: true,
 		}
 		h := Holdings{Manifest: members.Found(test.copies), Registered: servers[:2]}
 
-		machine, found := spared(m, f, census{registered: 2, active: 2}, h)
+		machine, found := machineToEvict(m, f, census{registered: 2, active: 2}, h)
 		if found != test.want || (machine.Name == "c") != test.want {
 			t.Errorf("%s: got %q and %t, want %t", name, machine.Name, found, test.want)
 		}

@@ -25,8 +25,8 @@ type Model interface {
 	Number(ctx context.Context, above uint64) (uint64, error)
 }
 
-// Keeper adds versions to one history.
-type Keeper struct {
+// Archiver adds versions to one history.
+type Archiver struct {
 	Store Store
 	ID    string
 
@@ -49,20 +49,20 @@ const probePeriod = time.Minute
 
 // Due reports whether it is time to look for a change. The first look is a while after the first call, or at once
 // after the replacement with which the model has begun.
-func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (a *Archiver) Due(p Policy, origin Replacement, now time.Time) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	pause := min(p.Every, probePeriod)
-	if k.next.IsZero() || k.next.Sub(now) > pause { // the policy has changed, or the clock
-		k.next = now.Add(pause)
+	if a.next.IsZero() || a.next.Sub(now) > pause { // the policy has changed, or the clock
+		a.next = now.Add(pause)
 	}
-	early := now.Before(k.next)
-	if !p.Keeps() || early && sameModel(origin, k.origin) {
+	early := now.Before(a.next)
+	if !p.Keeps() || early && sameModel(origin, a.origin) {
 		return false
 	}
-	k.origin = origin
-	k.next = now.Add(pause)
-	all := k.Store.List(k.ID)
+	a.origin = origin
+	a.next = now.Add(pause)
+	all := a.Store.List(a.ID)
 	if origin.lacksVersion(all) {
 		return true
 	}
@@ -72,38 +72,38 @@ func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
 }
 
 // Next returns the time before which Due is false for the model that has begun with origin.
-func (k *Keeper) Next(origin Replacement) time.Time {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if !sameModel(origin, k.origin) { // Due has not seen this model yet
+func (a *Archiver) Next(origin Replacement) time.Time {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !sameModel(origin, a.origin) { // Due has not seen this model yet
 		return time.Time{}
 	}
-	return k.next
+	return a.next
 }
 
 // lasting is the number of failures in a row that are not those of a server that restarts.
 const lasting = 3
 
 // Listing returns the versions, and what keeps the machine from following the policy.
-func (k *Keeper) Listing() Listing {
-	l := Listing{Entries: k.Store.List(k.ID)}
-	l.Disk, l.Stored = k.Store.usage()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.failures >= lasting || errors.Is(k.failure, errNoRoom) {
-		l.Failure = k.failure.Error()
+func (a *Archiver) Listing() Listing {
+	l := Listing{Entries: a.Store.List(a.ID)}
+	l.Disk, l.Stored = a.Store.usage()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.failures >= lasting || errors.Is(a.failure, errNoRoom) {
+		l.Failure = a.failure.Error()
 	}
 	return l
 }
 
 // note records the result of an attempt to keep a scheduled version.
-func (k *Keeper) note(err error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.failure = err
-	k.failures++
+func (a *Archiver) note(err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.failure = err
+	a.failures++
 	if err == nil {
-		k.failures = 0
+		a.failures = 0
 	}
 }
 
@@ -112,46 +112,46 @@ var ErrInterrupted = errors.New("a command keeps a version instead")
 
 // Begin waits for the turn to call Keep. Calls of clients may be waiting for a command, so that interrupts a
 // scheduled turn, by canceling its context.
-func (k *Keeper) Begin(ctx context.Context, cause string) (_ context.Context, end func(), err error) {
+func (a *Archiver) Begin(ctx context.Context, cause string) (_ context.Context, end func(), err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	k.mu.Lock()
+	a.mu.Lock()
 	switch {
 	case cause != Scheduled:
-		k.commands++
-		if k.interrupt != nil {
-			k.interrupt()
+		a.commands++
+		if a.interrupt != nil {
+			a.interrupt()
 		}
-	case k.commands > 0:
+	case a.commands > 0:
 		cancel(ErrInterrupted)
 	default:
-		k.interrupt = func() { cancel(ErrInterrupted) }
+		a.interrupt = func() { cancel(ErrInterrupted) }
 	}
-	k.mu.Unlock()
+	a.mu.Unlock()
 	leave := func() {
 		cancel(nil)
-		k.mu.Lock()
-		defer k.mu.Unlock()
+		a.mu.Lock()
+		defer a.mu.Unlock()
 		if cause != Scheduled {
-			k.commands--
+			a.commands--
 		}
 	}
-	if ctx.Err() != nil || k.turn.LockContext(ctx) != nil {
+	if ctx.Err() != nil || a.turn.LockContext(ctx) != nil {
 		defer leave()
 		return ctx, nil, context.Cause(ctx)
 	}
-	return ctx, func() { k.turn.Unlock(); leave() }, nil
+	return ctx, func() { a.turn.Unlock(); leave() }, nil
 }
 
 // Unchanged reports whether a scheduled call of Keep would certainly add no version. latest is the highest number that a
 // version has had on any machine. The caller need not have the turn.
-func (k *Keeper) Unchanged(ctx context.Context, m Model, latest uint64) bool {
+func (a *Archiver) Unchanged(ctx context.Context, m Model, latest uint64) bool {
 	reports, err := m.Reports(ctx)
-	known := k.Store.List(k.ID)
+	known := a.Store.List(a.ID)
 	if err != nil || lastNumber(known) < latest || stateOf(reports).changed(lastOwn(known), false) {
 		return false
 	}
 
-	k.note(nil)
+	a.note(nil)
 	return true
 }
 
@@ -167,20 +167,20 @@ func lastOwn(known []Entry) *Entry {
 
 // Keep adds a version unless the model is as in the last one. It returns the version that has the model, which is
 // zero for one that has never learned anything, and whether it is new. The caller has the turn.
-func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added bool, err error) {
+func (a *Archiver) Keep(ctx context.Context, m Model, r Request) (e Entry, added bool, err error) {
 	cause := r.Cause
 	defer func() {
 		if err != nil && ctx.Err() != nil {
 			err = context.Cause(ctx)
 		} else if cause == Scheduled {
-			k.note(err)
+			a.note(err)
 		}
 	}()
 	reports, err := m.Reports(ctx) // first, so that they count no change that the file lacks
 	if err != nil {
 		return e, false, err
 	}
-	known, now := k.Store.List(k.ID), stateOf(reports)
+	known, now := a.Store.List(a.ID), stateOf(reports)
 	last := lastOwn(known)
 	if last != nil {
 		e = *last
@@ -196,11 +196,11 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 		}
 	}
 	after := ""
-	if origin := k.Store.Lineage(k.ID).Latest(); cause == Scheduled && origin.lacksVersion(known) && time.Since(origin.Time) < probePeriod {
+	if origin := a.Store.Lineage(a.ID).Latest(); cause == Scheduled && origin.lacksVersion(known) && time.Since(origin.Time) < probePeriod {
 		after = origin.Cause
 	}
-	err = k.Store.Add(k.ID, func(path string) (_ Entry, err error) {
-		if now.Examples, err = m.Save(ctx, path, func(size int64) error { return k.Store.makeRoom(k.ID, size, spared) }); err != nil {
+	err = a.Store.Add(a.ID, func(path string) (_ Entry, err error) {
+		if now.Examples, err = m.Save(ctx, path, func(size int64) error { return a.Store.makeRoom(a.ID, size, spared) }); err != nil {
 			return e, err
 		}
 		info, err := os.Stat(path)

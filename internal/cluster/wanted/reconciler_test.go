@@ -45,23 +45,23 @@ func ownServer(age time.Duration) Server {
 	return Server{Type: "classifier", Name: "m", ID: "b_9199", Wanted: true, Age: age}
 }
 
-// runKeeper runs the keeper of the machine b until the test ends. The machine a is to plan, and never does.
-func (x *site) runKeeper(own ...Server) {
-	x.runKeeperWith(x.c, fixedAgent{effects: x.effects, servers: own})
+// runReconciler runs the reconciler of the machine b until the test ends. The machine a is to plan, and never does.
+func (x *site) runReconciler(own ...Server) {
+	x.runReconcilerWith(x.c, fixedAgent{effects: x.effects, servers: own})
 }
 
-func (x *site) runKeeperWith(c coord.Coordinator, agent Agent) {
+func (x *site) runReconcilerWith(c coord.Coordinator, agent Agent) {
 	x.connect("a")
-	if x.keeper.Files == "" {
-		x.keeper.Files = Files(filepath.Join(x.TempDir(), "sources"))
+	if x.reconciler.Files == "" {
+		x.reconciler.Files = Files(filepath.Join(x.TempDir(), "sources"))
 	}
-	if x.keeper.Transfer == nil {
-		x.keeper.Transfer = reportingTransfer{}
+	if x.reconciler.Transfer == nil {
+		x.reconciler.Transfer = reportingTransfer{}
 	}
-	x.Cleanup(wait.Go(x.Context(), func(ctx context.Context) { x.keeper.Run(ctx, c, x.view, agent) }))
+	x.Cleanup(wait.Go(x.Context(), func(ctx context.Context) { x.reconciler.Run(ctx, c, x.view, agent) }))
 }
 
-// pass lets some time go by, and returns when the keeper is idle.
+// pass lets some time go by, and returns when the reconciler is idle.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -70,16 +70,16 @@ func pass(d time.Duration) {
 // expectSoon compares the effects of the next few rounds.
 func (x *site) expectSoon(when string, want ...string) {
 	x.Helper()
-	pass(4 * period)
+	pass(4 * reconcilePeriod)
 	x.expectEffects(when, want...)
 }
 
-// A keeper starts only the servers of its machine, and retires one only when the others can take over its data.
-func TestKeeperStartsAndRetires(t *testing.T) {
+// A reconciler starts only the servers of its machine, and retires one only when the others can take over its data.
+func TestReconcilerStartsAndRetires(t *testing.T) {
 	here := Model{Servers: 1, Machines: placedOn("b")}
 	moved := Model{Servers: 1, Machines: placedOn("a")}
 	young := []Server{ownServer(0)}
-	old := []Server{ownServer(patience)}
+	old := []Server{ownServer(startupPatience)}
 	starts := []string{"start 1"}
 	retires := []string{"retire b_9199"}
 
@@ -106,8 +106,8 @@ func TestKeeperStartsAndRetires(t *testing.T) {
 		"the servers wait for a file":            {situation: situation{model: withSource(moved), members: "ab", active: "a"}, disk: "b"},
 	} {
 		onSite(t, name, "b", test.situation, func(x *site) {
-			x.keeper.Disks = func(_, _ string) []string { return []string{test.disk} }
-			x.runKeeper(test.own...)
+			x.reconciler.Disks = func(_, _ string) []string { return []string{test.disk} }
+			x.runReconciler(test.own...)
 			x.expectSoon("steps", test.want...)
 		})
 	}
@@ -119,12 +119,12 @@ func withSource(m Model) Model {
 	return m
 }
 
-// A keeper takes no step before other machines reach its own, or while it is cut off from the coordination service.
-func TestKeeperActsOnlyWhileConnected(t *testing.T) {
+// A reconciler takes no step before other machines reach its own, or while it is cut off from the coordination service.
+func TestReconcilerActsOnlyWhileConnected(t *testing.T) {
 	onSite(t, "one server", "b", situation{model: Model{Servers: 1, Machines: placedOn("b")}}, func(x *site) {
 		reachable := make(chan struct{})
-		x.keeper.Reachable = reachable
-		x.runKeeper()
+		x.reconciler.Reachable = reachable
+		x.runReconciler()
 		x.expectSoon("while it is not reachable")
 
 		close(reachable)
@@ -143,10 +143,10 @@ type deafCoordinator struct{ coord.Coordinator }
 
 func (deafCoordinator) Watch(context.Context, string) <-chan struct{} { return nil }
 
-// A keeper uses its cached record for as long as its session lasts, and never in a later session.
-func TestKeeperRereadsInANewSession(t *testing.T) {
+// A reconciler uses its cached record for as long as its session lasts, and never in a later session.
+func TestReconcilerRereadsInANewSession(t *testing.T) {
 	onSite(t, "one server", "b", situation{model: Model{Servers: 1}}, func(x *site) {
-		x.runKeeperWith(deafCoordinator{x.c}, fixedAgent{effects: x.effects})
+		x.runReconcilerWith(deafCoordinator{x.c}, fixedAgent{effects: x.effects})
 		x.expectSoon("at first")
 
 		x.changeModel(func(m *Model) { m.Machines = placedOn("b") })
@@ -158,10 +158,10 @@ func TestKeeperRereadsInANewSession(t *testing.T) {
 }
 
 // A record that cannot be read stops no server.
-func TestKeeperIgnoresADamagedRecord(t *testing.T) {
+func TestReconcilerIgnoresADamagedRecord(t *testing.T) {
 	steady := situation{model: Model{Servers: 1, Machines: placedOn("b")}, members: "b", active: "b"}
 	onSite(t, "one server", "b", steady, func(x *site) {
-		x.runKeeper(ownServer(time.Hour))
+		x.runReconciler(ownServer(time.Hour))
 		x.expectSoon("at first")
 
 		_, err := x.c.Set(x.Context(), Path, []byte("{"))
@@ -170,8 +170,8 @@ func TestKeeperIgnoresADamagedRecord(t *testing.T) {
 	})
 }
 
-// When another model takes a name, a keeper stops exactly the servers that were started before.
-func TestKeeperStopsServersOfAnEarlierModel(t *testing.T) {
+// When another model takes a name, a reconciler stops exactly the servers that were started before.
+func TestReconcilerStopsServersOfAnEarlierModel(t *testing.T) {
 	steady := situation{model: Model{Servers: 1, Machines: placedOn("b")}, members: "b", active: "b"}
 	for name, test := range map[string]struct {
 		age  time.Duration
@@ -181,7 +181,7 @@ func TestKeeperStopsServersOfAnEarlierModel(t *testing.T) {
 		"started since":  {0, nil},
 	} {
 		onSite(t, name, "b", steady, func(x *site) {
-			x.runKeeper(ownServer(test.age))
+			x.runReconciler(ownServer(test.age))
 			x.expectSoon("at first")
 
 			x.changeModel(func(m *Model) { m.ID = "another" })
@@ -191,29 +191,29 @@ func TestKeeperStopsServersOfAnEarlierModel(t *testing.T) {
 }
 
 // A degraded machine gives the others a head start, so that its server does not become the only member of an empty model.
-func TestDegradedKeeperStartsLate(t *testing.T) {
+func TestDegradedReconcilerStartsLate(t *testing.T) {
 	onSite(t, "two servers", "b", situation{model: Model{Servers: 2, Machines: placedOn("ab")}, withdrawn: "b"}, func(x *site) {
 		reachable := make(chan struct{})
-		x.keeper.Reachable = reachable
-		x.runKeeper()
-		pass(period) // the keeper registers its machine beside its first round
+		x.reconciler.Reachable = reachable
+		x.runReconciler()
+		pass(reconcilePeriod) // the reconciler registers its machine beside its first round
 		close(reachable)
 
-		pass(headStart - period)
+		pass(headStart - reconcilePeriod)
 		x.expectEffects("during the head start")
 		x.expectSoon("afterwards", "start 1")
 	})
 }
 
 // A server that does not start makes its model return to the earlier configuration, unless the model has changed meanwhile.
-func TestKeeperRevertsAConfiguration(t *testing.T) {
+func TestReconcilerRevertsAConfiguration(t *testing.T) {
 	updated := situation{model: Model{Servers: 1, Machines: placedOn("b"), Fallback: &Fallback{Config: "earlier"}}}
 	failed := ownServer(0)
 	failed.Failed = true
 
 	onSite(t, "unchanged", "b", updated, func(x *site) {
-		x.runKeeper(failed)
-		pass(period)
+		x.runReconciler(failed)
+		pass(reconcilePeriod)
 
 		m := x.model()
 		reverted := m.NextConfig == "earlier" && m.Fallback == nil
@@ -226,8 +226,8 @@ func TestKeeperRevertsAConfiguration(t *testing.T) {
 		cached := x.model()
 		x.changeModel(func(m *Model) { m.NextConfig = "later" })
 
-		r := &round{Keeper: x.keeper, c: x.c}
-		x.must(r.revert(x.Context(), cached, failed))
+		r := &reconcileLoop{Reconciler: x.reconciler, c: x.c}
+		x.must(r.revertConfig(x.Context(), cached, failed))
 		if got := x.model().NextConfig; got != "later" {
 			x.Errorf("the next configuration is %q", got)
 		}
@@ -253,7 +253,7 @@ type erasedHistory struct {
 func (h erasedHistory) Erase(id string) error { return h.add("erase the history %s", id) }
 
 // A machine leaves a deleted model only when it has erased the data, and keeps the saves that the name's other model needs.
-func TestKeeperErasesADeletedModel(t *testing.T) {
+func TestReconcilerErasesADeletedModel(t *testing.T) {
 	const (
 		claim   = "claim m for id"
 		history = "erase the history H"
@@ -279,16 +279,16 @@ func TestKeeperErasesADeletedModel(t *testing.T) {
 		deleted := Model{Deleted: true, Machines: placedOn("ab"), Versions: Versions{ID: test.history}}
 		onSite(t, name, "b", situation{model: deleted}, func(x *site) {
 			x.effects.failing = test.failing
-			x.keeper.Saves = recordedSaves{effects: x.effects}
-			x.keeper.History = erasedHistory{effects: x.effects}
-			x.keeper.Erase = func(_, name string) error { return x.effects.add("erase the state of %s", name) }
+			x.reconciler.Saves = recordedSaves{effects: x.effects}
+			x.reconciler.History = erasedHistory{effects: x.effects}
+			x.reconciler.Erase = func(_, name string) error { return x.effects.add("erase the state of %s", name) }
 			record := x.record()
 			if test.rival != nil {
 				record.Models["m@2"] = *test.rival
 			}
 
-			r := &round{Keeper: x.keeper, c: x.c}
-			err := r.erase(x.Context(), Step{Verb: Erase, Type: "classifier", Name: "m"}, record)
+			r := &reconcileLoop{Reconciler: x.reconciler, c: x.c}
+			err := r.eraseModel(x.Context(), Step{Verb: Erase, Type: "classifier", Name: "m"}, record)
 			if remains := test.placed == "ab"; (err != nil) != remains {
 				x.Errorf("got %v", err)
 			}
@@ -298,8 +298,8 @@ func TestKeeperErasesADeletedModel(t *testing.T) {
 	}
 }
 
-// A keeper erases the state of a deleted model only after its server has ended, also on a machine without versions and saves.
-func TestKeeperErasesAfterItsServers(t *testing.T) {
+// A reconciler erases the state of a deleted model only after its server has ended, also on a machine without versions and saves.
+func TestReconcilerErasesAfterItsServers(t *testing.T) {
 	deleted := situation{model: Model{Deleted: true, Machines: placedOn("b"), Versions: Versions{ID: "H"}}}
 	stopping := ownServer(0)
 	stopping.Stopping = true
@@ -314,8 +314,8 @@ func TestKeeperErasesAfterItsServers(t *testing.T) {
 		"it has ended":   {nil, []string{"erase m"}, ""},
 	} {
 		onSite(t, name, "b", deleted, func(x *site) {
-			x.keeper.Erase = func(_, name string) error { return x.effects.add("erase %s", name) }
-			x.runKeeper(test.own...)
+			x.reconciler.Erase = func(_, name string) error { return x.effects.add("erase %s", name) }
+			x.runReconciler(test.own...)
 			x.expectSoon("steps", test.want...)
 			x.expectPlaced("afterwards", test.placed)
 		})
@@ -325,11 +325,11 @@ func TestKeeperErasesAfterItsServers(t *testing.T) {
 // A late deletion takes no server from a model that has been created with the same name since.
 func TestLateEraseSparesTheSuccessor(t *testing.T) {
 	onSite(t, "one server", "b", situation{model: Model{Machines: placedOn("b")}}, func(x *site) {
-		x.keeper.Erase = func(_, _ string) error { return nil }
+		x.reconciler.Erase = func(_, _ string) error { return nil }
 		cached := Record{Models: map[string]Model{"m": {ID: "earlier", Deleted: true}}}
 
-		r := &round{Keeper: x.keeper, c: x.c}
-		x.must(r.erase(x.Context(), Step{Verb: Erase, Name: "m"}, cached))
+		r := &reconcileLoop{Reconciler: x.reconciler, c: x.c}
+		x.must(r.eraseModel(x.Context(), Step{Verb: Erase, Name: "m"}, cached))
 		x.expectPlaced("afterwards", "b")
 	})
 }
@@ -337,7 +337,7 @@ func TestLateEraseSparesTheSuccessor(t *testing.T) {
 // The saves of a name's second cluster are claimed again each time, because servers of release 1.4.0 may have added some.
 func TestSavesOfASecondClusterAreClaimedAgain(t *testing.T) {
 	saves := new(countedClaims)
-	k := &Keeper{Saves: saves}
+	k := &Reconciler{Saves: saves}
 	for range 2 {
 		k.claimSaves(Record{Models: map[string]Model{"m@2": {ID: "a"}}})
 	}
@@ -348,7 +348,7 @@ func TestSavesOfASecondClusterAreClaimedAgain(t *testing.T) {
 }
 
 // A machine is drained only if it is leaving, and has neither a running server nor a placed one.
-func TestKeeperReportsDrained(t *testing.T) {
+func TestReconcilerReportsDrained(t *testing.T) {
 	leaving := map[string]Departure{"b": {Host: "b"}}
 	for name, test := range map[string]struct {
 		situation
@@ -362,9 +362,9 @@ func TestKeeperReportsDrained(t *testing.T) {
 	} {
 		onSite(t, name, "b", test.situation, func(x *site) {
 			g := &gateway{vacant: true}
-			x.keeper.Gateway = g
-			x.runKeeper(test.own...)
-			pass(period)
+			x.reconciler.Gateway = g
+			x.runReconciler(test.own...)
+			pass(reconcilePeriod)
 
 			if got := x.record().Leaving["b"].Drained; got != test.want || g.vacating != test.want {
 				x.Errorf("the machine is drained: %t; its clients leave: %t", got, g.vacating)
@@ -373,15 +373,15 @@ func TestKeeperReportsDrained(t *testing.T) {
 	}
 }
 
-// A keeper knows the wanted models by their clusters and by their names, once it has read the record.
-func TestKeeperHas(t *testing.T) {
-	for _, k := range []*Keeper{nil, {}} {
+// A reconciler knows the wanted models by their clusters and by their names, once it has read the record.
+func TestReconcilerHas(t *testing.T) {
+	for _, k := range []*Reconciler{nil, {}} {
 		if k.Has("stat", "m") || k.Names() != nil {
-			t.Error("a keeper without a record has models")
+			t.Error("a reconciler without a record has models")
 		}
 	}
 
-	k := new(Keeper)
+	k := new(Reconciler)
 	k.record.Store(&Record{Models: map[string]Model{"m@2": {Type: "stat"}}})
 	for name, want := range map[string]bool{"m": true, "m@2": true, "other": false} {
 		if got := k.Has("stat", name); got != want {
@@ -403,23 +403,23 @@ func (h runningHistory) Run(context.Context, coord.Coordinator, func() (*Record,
 	_ = h.add("keep versions") // no failure is injected
 }
 
-// A keeper claims the saves of its models and keeps their versions.
-func TestKeeperRunsItsParts(t *testing.T) {
+// A reconciler claims the saves of its models and keeps their versions.
+func TestReconcilerRunsItsParts(t *testing.T) {
 	onSite(t, "versions", "b", situation{}, func(x *site) {
-		x.keeper.History = runningHistory{erasedHistory{effects: x.effects}}
-		x.runKeeper()
+		x.reconciler.History = runningHistory{erasedHistory{effects: x.effects}}
+		x.runReconciler()
 		x.expectSoon("at first", "keep versions")
 	})
 
 	onSite(t, "saves", "b", situation{}, func(x *site) {
-		x.keeper.Saves = recordedSaves{effects: x.effects}
-		x.runKeeper()
+		x.reconciler.Saves = recordedSaves{effects: x.effects}
+		x.runReconciler()
 		x.expectSoon("at first", "claim m for id")
 	})
 }
 
-// A keeper with slow rounds publishes a report only while its disk hangs.
-func TestKeeperReportsAHungDisk(t *testing.T) {
+// A reconciler with slow rounds publishes a report only while its disk hangs.
+func TestReconcilerReportsAHungDisk(t *testing.T) {
 	for name, hangs := range map[string]bool{"the disk hangs": true, "the disk works": false} {
 		onSite(t, name, "b", situation{}, func(x *site) {
 			recovered := make(chan struct{})
@@ -434,14 +434,14 @@ func TestKeeperReportsAHungDisk(t *testing.T) {
 				return len(reports.OfAgents()) > 0
 			}
 
-			x.runKeeperWith(x.c, fixedAgent{effects: x.effects, delay: 2 * slowRound})
-			pass(slowRound + HungProbe + period)
+			x.runReconcilerWith(x.c, fixedAgent{effects: x.effects, delay: 2 * slowRound})
+			pass(slowRound + HungProbe + reconcilePeriod)
 			if got := reported(); got != hangs {
 				x.Errorf("there is a report: %t", got)
 			}
 
 			close(recovered)
-			pass(period)
+			pass(reconcilePeriod)
 			if reported() {
 				x.Error("the report outlasts the fault")
 			}
