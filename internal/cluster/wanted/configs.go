@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// This file keeps the record within one request of etcd.
+// This file keeps the record small enough for one request to etcd.
 //
 // The record contains the configurations of all changes that are under way. If they do not fit, each moves to a node
 // of its own, and the record has the path of that node instead. Such a reference stays until the change is complete.
@@ -28,7 +28,7 @@ import (
 // record is past that version, no writer can add a reference to the node. If there is none then, it is garbage.
 
 const (
-	// configsPath has the configurations to which the record refers, as VERSION-SHA256.
+	// configsPath is the parent node of the configurations that the record refers to. Their names are VERSION-SHA256.
 	configsPath = coord.Root + "/model_configs"
 
 	// maxRecordBytes is etcd's limit of 1.5 MiB for a request, less the rest of the transaction that writes the record.
@@ -38,12 +38,12 @@ const (
 // errTooLarge is the error for a change that was not sent, because it cannot be stored.
 var errTooLarge = errors.New("too large for the coordination service")
 
-// isReference reports whether a configuration in the record is the path of its text.
+// isReference reports whether config, a configuration in the record, is the path of a node rather than the text itself.
 func isReference(config string) bool { return strings.HasPrefix(config, configsPath+"/") }
 
 func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
 
-// SameConfig reports whether a configuration in the record is a text, or refers to it.
+// SameConfig reports whether recorded, a configuration in the record, equals text or refers to a node with that text.
 func SameConfig(recorded, text string) bool {
 	if isReference(recorded) {
 		return strings.HasSuffix(recorded, "-"+checksum(text))
@@ -51,7 +51,7 @@ func SameConfig(recorded, text string) bool {
 	return recorded == text
 }
 
-// ConfigText returns the text of a configuration in the record.
+// ConfigText returns the text of recorded, a configuration in the record. If that is a reference, it reads the node.
 func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (string, error) {
 	if !isReference(recorded) {
 		return recorded, nil
@@ -63,7 +63,7 @@ func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (stri
 	return string(node.Data), nil
 }
 
-// configFields returns the fields of a model that have configurations.
+// configFields returns pointers to all fields of m that can hold a configuration.
 func (m *Model) configFields() []*string {
 	fields := []*string{&m.NextConfig}
 	if m.Fallback != nil {
@@ -75,7 +75,7 @@ func (m *Model) configFields() []*string {
 	return fields
 }
 
-// configReferences returns the paths to which the record refers.
+// configReferences returns the set of the paths of all configuration nodes that the record refers to.
 func (r Record) configReferences() map[string]bool {
 	paths := map[string]bool{}
 	for _, m := range r.Models {
@@ -88,9 +88,10 @@ func (r Record) configReferences() map[string]bool {
 	return paths
 }
 
-// Encode returns a text of the record that fits into one request, and the nodes that must be created before it is
-// written, by path. Both are as in release 1.7.0 if that can write the record. replaces is the version of the node
-// that the text is to replace.
+// Encode serializes the record so that it fits into one request. It also returns the configuration nodes, by path, that
+// the caller must create before it writes text. replaces is the current version of the record's node.
+//
+// A record that fits as it is gets no references, so that release 1.7.0 can still read it.
 func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, err error) {
 	if text = r.Text(); len(text) <= maxRecordBytes {
 		return text, nil, nil
@@ -100,6 +101,8 @@ func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, er
 	if nodes, err = r.externalizeConfigs(replaces); err != nil {
 		return nil, nil, err
 	}
+
+	// Only if the configurations were not the problem is the oldest history of replacements given up.
 	for text = r.Text(); len(text) > maxRecordBytes; text = r.Text() {
 		if !r.shortenLineages() {
 			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
@@ -108,7 +111,8 @@ func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, er
 	return text, nodes, nil
 }
 
-// externalizeConfigs replaces all configurations by references, and returns their texts by path.
+// externalizeConfigs replaces each configuration in the record by a reference, and returns the texts by path. replaces
+// is the current version of the record's node.
 func (r Record) externalizeConfigs(replaces int64) (map[string][]byte, error) {
 	nodes := map[string][]byte{}
 	for name, m := range r.Models {
@@ -133,7 +137,8 @@ func (r Record) externalizeConfigs(replaces int64) (map[string][]byte, error) {
 	return nodes, nil
 }
 
-// shortenLineages drops the oldest replacement of the longest lineages. It reports false if each has only its latest.
+// shortenLineages drops the oldest entry from each of the longest lineages. It returns false if no lineage has more
+// than one.
 func (r Record) shortenLineages() bool {
 	longest := 0
 	for _, m := range r.Models {
@@ -152,7 +157,7 @@ func (r Record) shortenLineages() bool {
 	return true
 }
 
-// CheckReferences returns an error if a machine would refuse a record that refers to configurations.
+// CheckReferences returns an error if any of machines runs a release that cannot read references to configurations.
 func CheckReferences(machines []Machine) error {
 	for _, m := range machines {
 		if releases.Before(m.Release, "1.8.0") {
@@ -163,7 +168,8 @@ func CheckReferences(machines []Machine) error {
 	return nil
 }
 
-// createConfigs creates the nodes that Encode has returned. stored is the text of the record that is to be replaced.
+// createConfigs creates the configuration nodes that Encode has returned. stored is the record's text before the
+// change.
 func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
 	if len(nodes) == 0 {
 		return nil
@@ -198,17 +204,18 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	return nil
 }
 
-// usableBefore180 reports whether earlier releases can read and change a stored record. Their restore can leave one that
-// is too large to be changed, and only references get such a cluster going again.
+// usableBefore180 reports whether releases before 1.8.0 can still read and change the record stored. If so, references
+// must wait until all machines are upgraded. A restore by such a release can leave a record that is too large to
+// change, and only references make that cluster usable again.
 func usableBefore180(stored []byte) bool {
 	r, _ := Parse(stored) // the caller has parsed it before
 	return len(stored) <= maxRecordBytes && r.Version < referencesVersion
 }
 
-// sweepPause is the least time between two sweeps.
+// sweepPause is the minimum time between two calls of sweepConfigs.
 const sweepPause = time.Second
 
-// runConfigSweeps deletes the configurations that complete or failed changes have left, until ctx is done.
+// runConfigSweeps deletes the configuration nodes that completed or failed changes have left behind, until ctx is done.
 func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator) {
 	wait.Each(ctx, c.Watch(ctx, configsPath), func() {
 		watching, cancel := context.WithCancel(ctx)
@@ -220,7 +227,8 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 			case err != nil:
 				rec.Log.Debug("unused configurations were not deleted yet: " + err.Error())
 			case remain:
-				wait.For(ctx, recordChanges()) // nothing else makes garbage
+				// Only a change of the record can turn the remaining nodes into garbage.
+				wait.For(ctx, recordChanges())
 			default:
 				return
 			}
@@ -253,13 +261,15 @@ func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err er
 	return len(garbage) < len(names), nil
 }
 
-// unreferencedConfigs returns the names of the configurations to which neither a record nor any later one refers. current is the
-// version of the record's node.
+// unreferencedConfigs returns the names of the configuration nodes that can be deleted: r does not refer to them, and
+// no pending write can. current is the version of the record's node.
 func unreferencedConfigs(names []string, r Record, current int64) (garbage []string) {
 	referenced := r.configReferences()
 	for _, name := range names {
 		number, _, _ := strings.Cut(name, "-")
 		replaces, err := strconv.ParseInt(number, 10, 64)
+
+		// A node with the current version may belong to a write that is still in flight.
 		if err == nil && replaces < current && !referenced[configsPath+"/"+name] {
 			garbage = append(garbage, name)
 		}

@@ -12,14 +12,14 @@ import (
 
 // This file finds the machines that are connected, but cannot do their work.
 
-// MachinesByHealth is like Machines, but marks the degraded ones and lists them last. The first machine of a list plans
-// changes and keeps versions, which it could not do with a hung disk.
+// MachinesByHealth is like Machines, but sets Degraded and Stalled, and lists the degraded machines last. The order
+// matters because the first machine plans all changes and archives versions, which it could not do with a hung disk.
 func MachinesByHealth(ctx context.Context, c coord.Coordinator) ([]Machine, error) {
 	machines, _, err := readHealth(ctx, c)
 	return machines, err
 }
 
-// readHealth is MachinesByHealth, and also returns the reports.
+// readHealth is like MachinesByHealth, but also returns the health reports that it has read.
 func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Reports, error) {
 	all, err := Machines(ctx, c)
 	if err != nil {
@@ -32,7 +32,7 @@ func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Rep
 	return ByHealth(all, reports), reports, nil
 }
 
-// ByHealth is MachinesByHealth for machines and reports that have been read.
+// ByHealth returns the machines in all with Degraded and Stalled set according to reports, and the degraded ones last.
 func ByHealth(all []Machine, reports health.Reports) []Machine {
 	// If most disks are slow, the cluster is overloaded, and changes have to wait for them.
 	stalls := func(m Machine) bool { return slices.ContainsFunc(reports.OfAgents(), m.Sent) }
@@ -51,28 +51,29 @@ func ByHealth(all []Machine, reports health.Reports) []Machine {
 	return append(healthy, degraded...)
 }
 
-// Sent reports whether a report is from a process of the machine.
+// Sent reports whether the health report r comes from a process on m.
 func (m Machine) Sent(r health.Report) bool { return m.isNamed(r.Machine) }
 
-// Runs reports whether a registered server is on the machine.
+// Runs reports whether the registered server s runs on m.
 func (m Machine) Runs(s manifest.Server) bool { return m.isNamed(s.Machine) }
 
-// Hosts reports whether an address is on the machine's host.
+// Hosts reports whether addr, a host:port, is on the host of m.
 func (m Machine) Hosts(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && m.isNamed(host)
 }
 
-// isNamed reports whether a process names the machine. Without a certificate, a server knows only its host.
+// isNamed reports whether name is the name or the host of m. A server without a certificate knows only its host.
 func (m Machine) isNamed(name string) bool {
 	host, _, err := net.SplitHostPort(m.Agent)
 	return name == m.Name || err == nil && name == host
 }
 
-// Excused returns how many of a model's servers cannot register because of a fault, by connected machine. No change
-// waits for these. registered and reports are those of the model.
+// Excused counts, for each of machines, the servers of m that cannot register because of a fault. Changes of the model
+// do not wait for excused servers. registered and reports must be those of m.
 func (m Model) Excused(machines []Machine, registered manifest.Servers, reports health.Reports) map[string]int {
-	withdrawn := slices.DeleteFunc(reports.Withdrawn(), func(r health.Report) bool { // a report can outlast the withdrawal
+	// A report can outlast the withdrawal, so ignore it if its server has registered again.
+	withdrawn := slices.DeleteFunc(reports.Withdrawn(), func(r health.Report) bool {
 		return slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.Identity == r.Server })
 	})
 

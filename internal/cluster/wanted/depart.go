@@ -13,32 +13,34 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
-// This file removes machines. Their servers move first (place.go), then their clients and members, and then their
-// certificates are revoked. A machine that is gone loses its certificate at once.
+// This file removes machines from the cluster. First their servers move (place.go), then their clients and their
+// members of the ensemble, and finally their certificates are revoked. A machine that is gone for good has nothing to
+// hand over, so its certificate is revoked at once.
 
-// Ensemble is what a machine has in the cluster besides servers.
+// Ensemble removes a machine from the coordination service, and revokes its access.
 type Ensemble interface {
-	// Release takes the next step to move the member of a leaving machine to one of those that stay, and
-	// reports whether that is complete.
+	// Release takes the next step to move the etcd member of the departing machine d to one of the machines in staying.
+	// It reports whether the move is complete.
 	Release(ctx context.Context, c coord.Coordinator, d Departure, staying []Machine) (done bool, err error)
-	// Revoke revokes the certificate of a machine.
+	// Revoke revokes the certificate of the named machine.
 	Revoke(ctx context.Context, c coord.Coordinator, machine string) error
 }
 
-// Gateway is where a machine receives its clients.
+// Gateway controls whether this machine accepts calls from clients.
 type Gateway interface {
-	// Ready returns why clients should call another machine, or nil.
+	// Ready returns nil if the machine accepts clients, and otherwise the reason why they should call another one.
 	Ready() error
-	// Vacate begins to send them there, and reports whether that is complete.
+	// Vacate starts sending clients to other machines, and reports whether all have left.
 	Vacate() (done bool)
-	// Stay undoes that.
+	// Stay cancels Vacate, so that the machine accepts clients again.
 	Stay()
 }
 
-// revocationDelay is longer than a removed machine can still read the record, which no longer lists it as leaving.
+// revocationDelay is longer than a removed machine can still read the record after its certificate was revoked. In that
+// time, the record no longer lists it as leaving, which it must not mistake for a canceled removal.
 const revocationDelay = time.Minute
 
-// updateGateway keeps clients away from a machine that is drained, and admits them if its removal is canceled.
+// updateGateway keeps clients away while this machine is drained, and admits them again if its removal is canceled.
 func (r *reconcileLoop) updateGateway(record Record) {
 	switch d, leaves := record.Leaving[r.Machine.Name]; {
 	case r.Gateway == nil:
@@ -50,7 +52,7 @@ func (r *reconcileLoop) updateGateway(record Record) {
 	}
 }
 
-// Uses returns the sorted clusters that have servers or their source on a machine.
+// Uses returns the sorted names of the clusters that have servers or a source file on machine.
 func (r Record) Uses(machine string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		if m := r.Models[name]; m.Machines[machine] > 0 || m.Source != nil && m.Source.Machine == machine {
@@ -69,20 +71,21 @@ func (r Record) Hosts(machine string) (names []string) {
 	return names
 }
 
-// isOnHost reports whether an address is on the machine.
+// isOnHost reports whether addr, a host:port, is on the departing machine.
 func (d Departure) isOnHost(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && host == d.Host
 }
 
-// Members returns the ids of the servers in a roster that were on the machine and are away, and whether
-// the roster has no others.
+// Members returns the ids of the servers in the roster of m that were on the departing machine and are not registered.
+// all is set if the roster has no other servers.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
 	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isOnHost(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
-// forgettableMembers returns the members on a machine that is gone, unless the model would begin empty without them.
+// forgettableMembers returns the result of Members, unless that is the whole roster. Forgetting the last member would
+// let the model start again empty.
 func (d Departure) forgettableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
@@ -90,14 +93,19 @@ func (d Departure) forgettableMembers(m manifest.Manifest, registered manifest.S
 	return nil
 }
 
-// reportDrained records that nothing is left on this machine, if it is leaving. It runs no server.
+// reportDrained marks this machine as drained if it is leaving, and holds no more data or clients. The caller has
+// checked that it runs no server.
 func (r *reconcileLoop) reportDrained(ctx context.Context, record Record) error {
 	name := r.Machine.Name
 	if d, leaves := record.Leaving[name]; !leaves || d.Drained || len(record.Uses(name)) > 0 {
 		return nil
 	}
-	for model, m := range record.Models { // without the cache, which may not know yet that a server has failed to leave
-		if m.Versions.ID != "" && r.History != nil && r.History.Holds(m.Versions.ID) { // until the model's machines have them
+
+	// Read the manifests without the cache, which may not know yet that a server has failed to leave.
+	for model, m := range record.Models {
+
+		// The machine keeps a model's versions until the model's own machines have copied them.
+		if m.Versions.ID != "" && r.History != nil && r.History.Holds(m.Versions.ID) {
 			return nil
 		}
 		now, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: model}.Read(ctx)
@@ -134,7 +142,8 @@ func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Ma
 	return err
 }
 
-// drainStalled is reportDrained for a machine whose agent cannot do that.
+// drainStalled marks the stalled machine name as drained once nothing depends on it. A healthy machine does that
+// itself, in reportDrained.
 func (p *planner) drainStalled(ctx context.Context, r Record, name string, machines []Machine) error {
 	if len(r.Uses(name)) > 0 {
 		return nil
@@ -148,7 +157,8 @@ func (p *planner) drainStalled(ctx context.Context, r Record, name string, machi
 	})
 }
 
-// markDrained records that nothing is left on a machine, unless it stays or is in use again. It reports whether it has.
+// markDrained marks machine as drained, and reports whether it did. It does nothing if the removal was canceled, or if
+// a model uses the machine again.
 func (r Record) markDrained(machine string) bool {
 	d, leaves := r.Leaving[machine]
 	if !leaves || len(r.Uses(machine)) > 0 {
@@ -159,8 +169,9 @@ func (r Record) markDrained(machine string) bool {
 	return true
 }
 
-// rostersHaveForgotten reports whether no roster has a server of a machine that is gone. Their sessions can outlast the
-// machine's, so a registered one counts too, unless another machine has the address now.
+// rostersHaveForgotten reports whether all rosters have dropped the servers of the departing machine d. A server's
+// session can outlast its machine's, so registered servers count too, unless a machine in staying has taken over the
+// address.
 func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
 	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isOnHost(m.Agent) })
 	for name, m := range r.Models {
@@ -177,7 +188,8 @@ func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departur
 	return true, nil
 }
 
-// advanceRemoval takes the next step for a machine that has nothing more to hand over.
+// advanceRemoval takes the next step to remove the machine name, which is drained or gone: it releases the machine's
+// member of the ensemble, revokes its certificate, and deletes its Departure.
 func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, machines []Machine) error {
 	d, staying := r.Leaving[name], r.Staying(machines)
 	if d.Gone && !p.Removed(name) {
@@ -191,7 +203,8 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 	if err != nil {
 		next.Obstacle = err.Error()
 	}
-	// A command on the machine itself can read that it is released before it loses its access.
+	// Released is stored one round before the revocation, so that a command on the machine itself can read it before it
+	// loses its access.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
 		if done, err = p.rostersHaveForgotten(ctx, r, d, staying); err != nil {
@@ -211,6 +224,7 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 		return nil
 	}
 	return Update(ctx, p.c, func(now *Record) error {
+		// Do not overwrite a removal that was canceled or changed meanwhile.
 		if now.Leaving[name] == d {
 			now.Leaving[name] = next
 			if done {

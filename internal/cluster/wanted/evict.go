@@ -11,27 +11,29 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
-// A server of a degraded machine cannot leave by itself. If the model no longer wants it, and the other servers have all its
-// data, the planner removes it in two steps. First the roster forgets it, after which it refuses updates. Then its
-// machine loses it, unless a later report shows an update from just before.
+// A server on a degraded machine cannot leave its cluster by itself. If the model no longer needs it, and the other
+// servers have all its data, the planner evicts it in two steps. First the roster forgets it, after which it refuses
+// updates. Then it is removed from the placement, unless a later report shows that it accepted an update just before.
 
-// evictionDelay is the time between these steps. It is longer than a server needs to report an update.
+// evictionDelay is the time between the two steps of an eviction. It is longer than a server needs to report an update.
 const evictionDelay = 3 * time.Second
 
-// Holdings say where the data of a model are.
+// Holdings describes which servers have the data of one model.
 type Holdings struct {
 	Manifest   manifest.Manifest
 	Registered manifest.Servers
-	Reports    health.Reports // of the model
+
+	// Reports are the health reports of the model's servers.
+	Reports health.Reports
 }
 
-// awayMembers returns the ids of the members on a machine that have no session.
+// awayMembers returns the ids of the members on machine that have no session.
 func (h Holdings) awayMembers(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countWithdrawn returns the number of members without a session on those of some machines that are degraded.
+// countWithdrawn counts the members without a session on the degraded ones among machines.
 func (h Holdings) countWithdrawn(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
@@ -41,7 +43,7 @@ func (h Holdings) countWithdrawn(machines []Machine) (n int) {
 	return n
 }
 
-// Dispensable reports whether other servers are known to have all data of those on a machine that have no session.
+// Dispensable reports whether other servers are known to have all data of the members on machine that have no session.
 func (h Holdings) Dispensable(machine Machine) bool {
 	if h.Manifest.Ring.Copies > 0 {
 		return h.Manifest.Covered(h.Registered.Has)
@@ -53,14 +55,14 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		case !machine.Sent(r):
 		case h.Reports.Shared(r):
 			unknown = slices.DeleteFunc(unknown, func(id string) bool { return id == r.ID })
-		case r.Acknowledged != nil: // even if it is no longer a member
+		case r.Acknowledged != nil: // it has unshared updates, even if it is no longer a member
 			return false
 		}
 	}
 	return len(unknown) == 0
 }
 
-// Immovable reports whether a model may have data that are only on a degraded machine, and cannot leave it.
+// Immovable reports whether m may have data that exist only on machine, which is degraded, and cannot be moved from it.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
 	placed := m.Machines[machine.Name]
 	if placed == 0 && len(h.awayMembers(machine)) == 0 {
@@ -72,7 +74,7 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 	return neverWithdraw || !h.Dispensable(machine)
 }
 
-// machineToEvict returns a degraded machine whose servers without a session a model should give up now.
+// machineToEvict returns a degraded machine from which the withdrawn servers of m should be evicted now.
 //
 // That is only necessary if the machine is leaving, or if another server is to leave and cannot hand its rows to them.
 // Otherwise, they stay until the fault has ended, because only their reports keep new servers off their machine.
@@ -91,8 +93,9 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 	return Machine{}, false
 }
 
-// shouldForgetAbsent reports whether the roster of a model should forget its members on absent machines now, because another server
-// is to leave and cannot hand its rows to them. Their machines keep these servers, which join again if they return.
+// shouldForgetAbsent reports whether the roster of m should forget its members on absent machines now, because another
+// server has to leave and cannot hand its rows to them. They stay in the placement, and join again if their machines
+// return.
 func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
@@ -104,13 +107,14 @@ func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 	return onlyAbsent && f.hasEnoughServers(m, c) && f.movesRows(m) && h.Manifest.Covered(h.Registered.Has)
 }
 
-// movesRows reports whether a working server of a model is to hand its rows to the others.
+// movesRows reports whether m has a surplus server that must hand its rows to the others.
 func (f fleet) movesRows(m Model) bool {
 	working, _ := f.countWorking(m)
 	return f.ownsRows && working > m.Servers
 }
 
-// advanceEviction takes the next step to give up the servers that spared and outwaited select. If done is set, m has changed or must not change.
+// advanceEviction takes the next step for the servers that machineToEvict and shouldForgetAbsent select. If done is
+// set, the planner must make no other change to m in this round.
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
@@ -119,6 +123,8 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 
 	if shouldForgetAbsent(*m, f, c, h) {
 		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+			// Check again with the latest manifest, because another owner may have failed since the cached one was
+			// read.
 			if latest.Covered(registered.Has) {
 				return latest.Away(registered)
 			}

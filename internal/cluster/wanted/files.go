@@ -13,18 +13,19 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// Files is the directory in which a machine keeps sources until they are loaded.
+// Files is the path of the directory in which a machine stores the files of sources until they are loaded.
 type Files string
 
-// abandonedFileAge is the age at which a file is deleted that no model has had as its source.
+// abandonedFileAge is the age at which a file is deleted if no model has ever named it as its source.
 const abandonedFileAge = time.Hour
 
-// Path returns the path of a source's file.
+// Path returns the path of the source file with the given name.
 func (f Files) Path(file string) string { return filepath.Join(string(f), filepath.Base(file)) }
 
 func (f Files) createDir() error { return files.MkdirAll(string(f)) }
 
-// Append adds a part to a file that has offset bytes. After the last one, the file survives a power failure.
+// Append appends part to the named file, which must have exactly offset bytes so far. If last is set, it syncs the
+// file, so that it survives a power failure.
 func (f Files) Append(file string, offset int64, part []byte, last bool) error {
 	if file == "" || len(file) > 64 || strings.Trim(file, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") != "" {
 		return fmt.Errorf("%.100q is not the name of a source", file)
@@ -45,12 +46,13 @@ func (f Files) Append(file string, offset int64, part []byte, last bool) error {
 		err = errors.Join(out.Sync(), files.SyncDir(string(f)), files.SyncDir(filepath.Dir(string(f))))
 	}
 	if err != nil {
-		_ = os.Remove(out.Name()) // the disk may be full
+		// Delete the incomplete file at once, because the disk may be full.
+		_ = os.Remove(out.Name())
 	}
 	return err
 }
 
-// Add writes a whole file.
+// Add atomically writes content to the named file.
 func (f Files) Add(file string, content io.Reader) error {
 	if err := f.createDir(); err != nil {
 		return err
@@ -66,7 +68,8 @@ func (f Files) Add(file string, content io.Reader) error {
 	return out.Commit()
 }
 
-// Link adds a file of this machine that never changes. That usually needs no space.
+// Link adds the local file at path under the name file. It uses a hard link if it can, so the original must never
+// change.
 func (f Files) Link(file, path string) error {
 	if err := f.createDir(); err != nil {
 		return err
@@ -74,16 +77,19 @@ func (f Files) Link(file, path string) error {
 	if err := files.LinkOrCopy(path, f.Path(file)); err != nil {
 		return err
 	}
-	return os.Chtimes(f.Path(file), time.Time{}, time.Now()) // so that it is not abandoned yet
+
+	// The link has the original's age, and deleteUnneeded would take an old file for abandoned.
+	return os.Chtimes(f.Path(file), time.Time{}, time.Now())
 }
 
-// deleteUnneeded deletes the files that are not needed, if they were before or are abandoned.
+// deleteUnneeded deletes the files that are not in needed. A file that was not in before either is deleted only when it
+// is abandoned, because it may be an upload whose source is not recorded yet.
 func (f Files) deleteUnneeded(needed, before []string) {
 	entries, _ := os.ReadDir(string(f)) // most machines have no directory
 	for _, e := range entries {
 		info, err := e.Info()
 		if err == nil && !slices.Contains(needed, e.Name()) && (slices.Contains(before, e.Name()) || time.Since(info.ModTime()) >= abandonedFileAge) {
-			_ = os.Remove(f.Path(e.Name())) // the next sweep does it
+			_ = os.Remove(f.Path(e.Name())) // the next call tries again
 		}
 	}
 }

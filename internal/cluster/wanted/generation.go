@@ -8,16 +8,24 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// generation is the last model that had a name. A machine can miss that one was deleted, restored or reconfigured, for
-// example while its disk hangs.
+// generation identifies which model, with which configuration, currently has a name. A machine can miss that a model
+// was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to find its outdated
+// servers.
 type generation struct {
-	id          string
+	// id changes when the name gets another model, or the model is restored.
+	id string
+
+	// hasFallback is set if the model had a Fallback when it was last read.
 	hasFallback bool
-	config      string    // the stored one; empty until it has been read for this generation
-	changedAt   time.Time // servers that were started earlier are outdated; zero if this process knows of no change
+
+	// config is the stored configuration. It is empty until it has been read for this generation.
+	config string
+
+	// changedAt is when this process noticed the last change, or zero. Servers that started earlier are outdated.
+	changedAt time.Time
 }
 
-// withModel returns the generation once the machine has read a model. g is zero for the first reading.
+// withModel returns the generation after the machine has read m from the record. g is zero at the first reading.
 func (g generation) withModel(m Model, now time.Time) generation {
 	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
 
@@ -29,7 +37,7 @@ func (g generation) withModel(m Model, now time.Time) generation {
 	return next
 }
 
-// withConfig returns the generation once the machine has read the model's stored configuration.
+// withConfig returns the generation after the machine has read config, the model's stored configuration.
 func (g generation) withConfig(config string, now time.Time) generation {
 	if g.config != "" && g.config != config {
 		g.changedAt = now

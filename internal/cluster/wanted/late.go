@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// The reports of a degraded machine end with its servers, so a restart of all servers hides the fault. This file remembers it.
+// A degraded machine's health reports disappear when its servers stop, so restarting all servers would hide the fault.
+// This file remembers such machines for a while, and makes them start their servers last.
 
 const (
-	// suspicionPeriod is how long a machine is suspected after it was degraded.
+	// suspicionPeriod is how long a machine stays suspected after it was last seen degraded.
 	suspicionPeriod = time.Minute
-	// headStart is how long such a machine waits for another one's server to become active.
+	// headStart is how long a suspected machine waits for a server on another machine to become active.
 	headStart = 15 * time.Second
 )
 
-// suspects has the machines that were degraded lately, with the last time at which they were.
+// suspects maps each recently degraded machine to the time at which it was last seen degraded.
 type suspects map[string]time.Time
 
+// observe records which of machines are degraded now, and forgets those whose suspicionPeriod has ended.
 func (s suspects) observe(machines []Machine, now time.Time) {
 	maps.DeleteFunc(s, func(_ string, degraded time.Time) bool { return now.Sub(degraded) >= suspicionPeriod })
 	for _, m := range machines {
@@ -27,7 +29,7 @@ func (s suspects) observe(machines []Machine, now time.Time) {
 	}
 }
 
-// names returns the set of their names.
+// names returns the set of the suspected machines.
 func (s suspects) names() map[string]bool {
 	names := map[string]bool{}
 	for name := range s {
@@ -36,13 +38,14 @@ func (s suspects) names() map[string]bool {
 	return names
 }
 
-// lateStarts has the models whose servers a suspected machine has not started yet, with the time since when, by their ids.
+// lateStarts maps the id of a model to the time since which this suspected machine has put off starting its servers.
 //
 // The first server of an empty model is the only one in its roster, so all later ones wait for it, even if they
 // cannot reach it.
 type lateStarts map[string]time.Time
 
-// shouldDelay reports whether a machine should let others start a model first, which has a number of active servers.
+// shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the
+// model's active servers on all machines.
 func (l lateStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
 	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {

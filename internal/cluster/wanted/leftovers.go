@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// forgetDeleted drops what this machine's servers of deleted models leave behind, once they have ended. If the machine was
-// absent during the deletion, they have started again and created their cluster's directories.
+// forgetDeleted deletes the coordination nodes that this machine's servers of deleted models leave behind, once those
+// servers have exited. If the machine was absent during the deletion, they have started again and recreated these
+// nodes.
 func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []Server) error {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
@@ -38,7 +39,7 @@ func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []
 	return nil
 }
 
-// deleteLeftovers deletes the directories of a cluster, unless its name is in use again.
+// deleteLeftovers deletes the coordination nodes of the cluster typ/name, unless that name is in use again.
 func deleteLeftovers(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	// The list comes first, so that it cannot have the manifest of a model that is created after the checks.
 	dir := coord.ClusterPath(typ, name)

@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
-// Traced returns the lineage of a current model, completed with the present epoch of its manifest. A replacement that
-// is under way does not count yet.
+// Traced returns the lineage of m, extended by the replacement that began e, the present epoch of its manifest. A
+// replacement that is still under way is left out.
 func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage
@@ -17,7 +17,7 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	r := versions.Replacement{Time: wallclock.Limit(e.Began(), now), Model: m.ID, Epoch: e.Number}
 	last := m.Lineage.Latest()
 	switch {
-	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0): // no version is from before it
+	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0): // no version is older than this epoch
 		r.Time = time.Time{}
 	case m.Restored != "" && m.Loaded == nil && e.Cause == manifest.Backup && e.Began().After(last.Time):
 		r.Cause = versions.Restore

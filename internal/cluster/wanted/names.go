@@ -16,9 +16,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// A name belongs to a current model and perhaps a challenger. Servers cannot change the name of their cluster, so
-// the clusters NAME and NAME@2 take these roles in turns. The record's keys are the clusters, while users and
-// backups call the models NAME and NAME@challenger. Names of new models have no @.
+// A name belongs to a current model, and perhaps also to a challenger. Servers cannot change the name of their cluster,
+// so a promotion swaps the roles of the two clusters NAME and NAME@2. The record's keys are these cluster names, while
+// users and backups call the models NAME and NAME@challenger. The name of a new model cannot contain @.
 
 const (
 	secondClusterSuffix = "@2"
@@ -29,22 +29,22 @@ const (
 // NameRule describes the names that ValidName accepts.
 const NameRule = "a name has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit"
 
-// ValidName reports whether a new model can have a name, which then needs no quoting in paths and commands.
+// ValidName reports whether name is allowed for a new model. Such a name needs no quoting in paths and commands.
 func ValidName(name string) bool {
 	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
 	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
 }
 
-// Base returns the name by which clients call the current model, given that of a wanted cluster or of a challenger.
+// Base strips the suffix @2 or @challenger from name. The result is the name by which clients call the current model.
 func Base(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, secondClusterSuffix), ChallengerSuffix)
 }
 
-// Clusters returns the two clusters that a name can have.
+// Clusters returns the two cluster names that belong to name: NAME and NAME@2.
 func Clusters(name string) [2]string { return [2]string{Base(name), Base(name) + secondClusterSuffix} }
 
-// Side returns the index of a cluster in Clusters.
+// Side returns the index of cluster in the result of Clusters: 0 for NAME, and 1 for NAME@2.
 func Side(cluster string) int {
 	if strings.HasSuffix(cluster, secondClusterSuffix) {
 		return 1
@@ -52,10 +52,10 @@ func Side(cluster string) int {
 	return 0
 }
 
-// TalliesPath returns the node under which proxies record what they have counted in the trial of a name's challenger.
+// TalliesPath returns the node under which proxies store their counts for the trial of the challenger of name.
 func TalliesPath(name string) string { return coord.Root + "/trials/" + Base(name) }
 
-// Rival returns the other cluster of a cluster's name.
+// Rival returns NAME@2 for the cluster NAME, and NAME for the cluster NAME@2.
 func Rival(cluster string) string {
 	if cluster == Base(cluster) {
 		return cluster + secondClusterSuffix
@@ -63,7 +63,8 @@ func Rival(cluster string) string {
 	return Base(cluster)
 }
 
-// Name returns what users call the model of a cluster.
+// Name returns the name by which users know the model in cluster: NAME or NAME@challenger. A cluster that is not a
+// wanted model keeps its own name.
 func (r Record) Name(typ, cluster string) string {
 	switch {
 	case !r.Has(typ, cluster):
@@ -74,7 +75,7 @@ func (r Record) Name(typ, cluster string) string {
 	return Base(cluster)
 }
 
-// Find returns the cluster of the wanted model that users call by a name.
+// Find returns the cluster of the wanted model that users know as name.
 func (r Record) Find(name string) (cluster string, ok bool) {
 	for _, cluster := range Clusters(name) {
 		if m, ok := r.Models[cluster]; ok && r.Name(m.Type, cluster) == name {
@@ -84,7 +85,7 @@ func (r Record) Find(name string) (cluster string, ok bool) {
 	return "", false
 }
 
-// Cluster reverses Name.
+// Cluster is the inverse of Name. It returns name itself if no wanted model of type typ has it.
 func (r Record) Cluster(typ, name string) string {
 	if cluster, ok := r.Find(name); ok && r.Has(typ, cluster) {
 		return cluster
@@ -92,17 +93,21 @@ func (r Record) Cluster(typ, name string) string {
 	return name
 }
 
-// Pair says where proxies send the calls for a name.
+// Pair tells proxies which clusters get the calls for a model's name.
 type Pair struct {
-	Type       string `json:"type"`
-	Name       string `json:"name"`
-	Current    string `json:"current"`              // the cluster that answers
-	Challenger string `json:"challenger,omitempty"` // the other cluster, if there is one
+	Type string `json:"type"`
+	Name string `json:"name"`
+
+	// Current is the cluster that answers clients.
+	Current string `json:"current"`
+
+	// Challenger is the challenger's cluster, or empty if there is none.
+	Challenger string `json:"challenger,omitempty"`
 	// Trial is set while the challenger gets copies of updates. It identifies the two models, whatever their roles.
 	Trial string `json:"trial,omitempty"`
 }
 
-// Pairs returns those of the names that have a challenger, or a cluster with another name.
+// Pairs returns the Pair of each model that needs one, because it has a challenger or runs in the cluster NAME@2.
 func (r Record) Pairs() (all []Pair) {
 	for _, cluster := range slices.Sorted(maps.Keys(r.Models)) {
 		if p, ok := r.Pair(cluster); ok && p.Current == cluster && (p.Challenger != "" || p.Name != cluster) {
@@ -112,7 +117,7 @@ func (r Record) Pairs() (all []Pair) {
 	return all
 }
 
-// Pair returns that of a name, which is false if it has no current model.
+// Pair returns the Pair of the model name. It returns false if that name has no current model.
 func (r Record) Pair(name string) (Pair, bool) {
 	current, ok := r.Find(Base(name))
 	other, _ := r.Find(Base(name) + ChallengerSuffix)
@@ -134,7 +139,8 @@ func (r Record) Promote(challenger string) {
 	r.Models[challenger], r.Models[Rival(challenger)] = next, earlier
 }
 
-// NotePromotion records when a cluster was promoted, and the trial with which the earlier model continues.
+// NotePromotion adds the promotion of the cluster promoted to its lineage, and starts the trial t for the former
+// current model, which is now the challenger.
 func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	next, earlier := r.Models[promoted], r.Models[Rival(promoted)]
 	earlier.Trial = t
@@ -144,10 +150,10 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	r.Models[promoted], r.Models[Rival(promoted)] = next, earlier
 }
 
-// FamilyID identifies the name of a model from its creation to its deletion, through all promotions.
+// FamilyID returns an id that stays the same from the creation of a name to its deletion, through all promotions.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
-// fillInFamilies gives each cluster NAME@2 without a family that of the cluster NAME.
+// fillInFamilies gives each cluster NAME@2 that lacks a Family the one of the cluster NAME.
 func (r Record) fillInFamilies() {
 	for cluster, m := range r.Models {
 		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {
@@ -160,7 +166,7 @@ func (r Record) fillInFamilies() {
 // Names translates between clusters and the names by which users know their models. It is the result of Record.Pairs.
 type Names []Pair
 
-// Model returns the name of a cluster's model.
+// Model returns the name by which users know the model in cluster.
 func (n Names) Model(typ, cluster string) string {
 	for _, p := range n {
 		switch {
@@ -173,7 +179,7 @@ func (n Names) Model(typ, cluster string) string {
 	return cluster
 }
 
-// Cluster reverses Model.
+// Cluster is the inverse of Model.
 func (n Names) Cluster(typ, name string) string {
 	for _, p := range n {
 		switch {
@@ -186,19 +192,19 @@ func (n Names) Cluster(typ, name string) string {
 	return name
 }
 
-// Challenges reports whether a cluster is a challenger.
+// Challenges reports whether cluster currently runs a challenger.
 func (n Names) Challenges(typ, cluster string) bool {
 	return slices.ContainsFunc(n, func(p Pair) bool { return p.Type == typ && p.Challenger == cluster })
 }
 
-// Resolve returns the cluster that a type and a name mean now.
+// Resolve returns the cluster that currently runs the model that users know as name.
 func Resolve(ctx context.Context, c coord.Coordinator, typ, name string) (cluster string, err error) {
 	names, err := ReadNames(ctx, c)
 	return names.Cluster(typ, name), err
 }
 
-// ReadNames returns those in the coordination service. A record that is damaged or has a later format has none, so
-// that it does not keep tools from repairing the cluster.
+// ReadNames reads the name mapping from the coordination service. If the record is damaged or has a later format, the
+// mapping is empty rather than an error, so that tools can still repair the cluster.
 func ReadNames(ctx context.Context, c coord.Coordinator) (Names, error) {
 	node, err := readNode(ctx, c)
 	if err != nil {

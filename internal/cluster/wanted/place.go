@@ -10,44 +10,62 @@ import (
 // This file decides on which machines the servers of a model run.
 
 const (
-	// reconnectGrace is how long a machine may be absent before a new one takes its place. Sessions end
-	// when the coordination service is away, and it takes a moment until all have new ones.
+	// reconnectGrace is how long a machine may be absent before a newly joined one takes over its servers. All sessions
+	// end when the coordination service is down, and it takes a moment until every machine has a new one.
 	reconnectGrace = 15 * time.Second
-	// newMachineAge is how long a machine counts as new.
+	// newMachineAge is how long a machine counts as newly joined.
 	newMachineAge = time.Hour
 )
 
-// fleet is what is known about the machines.
+// fleet is the planner's view of all machines. Its maps are keyed by the names of machines.
 type fleet struct {
-	connected    []Machine
-	load         map[string]int           // of the connected ones: servers of all models
-	maxServers   map[string]int           // of the connected ones, as in Machine
-	leaving      map[string]bool          // connected ones that are being removed
-	degraded     map[string]bool          // connected ones, as in Machine
-	newlyJoined  map[string]bool          // connected ones that have joined lately
-	absentFor    map[string]time.Duration // the others that have servers, and for how long
-	gone         map[string]bool          // absent ones that the operator has given up
+	// connected lists the machines that have a session.
+	connected []Machine
+
+	// load counts the servers of all models on each connected machine.
+	load map[string]int
+
+	// maxServers is Machine.MaxServers of each connected machine.
+	maxServers map[string]int
+
+	// leaving, degraded and newlyJoined are sets of connected machines.
+	leaving     map[string]bool
+	degraded    map[string]bool
+	newlyJoined map[string]bool
+
+	// absentFor says for how long each machine that has servers has been without a session.
+	absentFor map[string]time.Duration
+
+	// gone is the set of the absent machines that the operator has given up.
+	gone map[string]bool
+
+	// replaceAfter is how long a machine may be absent before others take over its servers.
 	replaceAfter time.Duration
 
-	// These concern the model that is being placed.
-	excused map[string]int // see Model.Excused
+	// The remaining fields describe the model that is being placed. excused is the result of Model.Excused.
+	excused map[string]int
 	// withdrawn counts the members on degraded machines that are away, even if they are no longer placed there.
 	withdrawn int
-	ownsRows  bool // whether its servers own rows, which they hand to all other members when they leave
+
+	// ownsRows is set if the model's servers own rows, which they hand to all other members when they leave.
+	ownsRows bool
 }
 
-// census is what is known about the servers of a model.
+// census counts the servers of one model.
 type census struct {
 	registered, active int
-	awayFor            map[string]time.Duration // members of the roster without a session by id, and for how long
+
+	// awayFor maps the id of each member of the roster that has no session to how long that has been so.
+	awayFor map[string]time.Duration
 }
 
-// isSteady reports whether the model has exactly n servers, which are all active.
+// isSteady reports whether the model has exactly n servers, all of them active, and no member is away.
 func (c census) isSteady(n int) bool {
 	return c.registered == n && c.active == n && len(c.awayFor) == 0
 }
 
-// countPlaced returns how many servers of a model belong on the connected machines, and on those that stay.
+// countPlaced returns how many servers of m are placed on connected machines, and how many of these are on machines
+// that are not leaving.
 func (f fleet) countPlaced(m Model) (connected, staying int) {
 	for name := range f.load {
 		connected += m.Machines[name]
@@ -58,7 +76,7 @@ func (f fleet) countPlaced(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// countWorking is like placed, but leaves out the servers that are excused.
+// countWorking is like countPlaced, but leaves out the excused servers.
 func (f fleet) countWorking(m Model) (connected, staying int) {
 	connected, staying = f.countPlaced(m)
 	for name, n := range f.excused {
@@ -70,15 +88,17 @@ func (f fleet) countWorking(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// hasEnoughServers reports whether the working servers of a model are all active, and enough of them stay, so that others may go.
+// hasEnoughServers reports whether m could do without its surplus servers: all working servers are active, and at least
+// m.Servers of them are on machines that stay.
 func (f fleet) hasEnoughServers(m Model, c census) bool {
 	working, staying := f.countWorking(m)
 	movable := !m.Fixed() && m.Source == nil
 	return movable && staying >= m.Servers && c.registered == working && c.active == working
 }
 
-// mayShrink reports whether a server of a model could hand over what it has now. expected is the number of those on absent
-// machines. These and those of degraded machines are not needed for that, unless they own rows.
+// mayShrink reports whether a server of m could hand over its data and leave now. expected is the number of servers on
+// absent machines that may still return. The handover does not need those, nor the servers of degraded machines, unless
+// they own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
 	tolerated := expected + max(totalServers(f.excused), f.withdrawn)
 	if f.ownsRows {
@@ -87,7 +107,8 @@ func (f fleet) mayShrink(m Model, c census, expected int) bool {
 	return f.hasEnoughServers(m, c) && len(c.awayFor) <= tolerated
 }
 
-// machineToShrink returns the machine that is to stop a server of a model next. ranked are those that stay, from the emptiest to the fullest.
+// machineToShrink returns the machine that should stop a server of m next. It prefers one that is leaving, then a
+// degraded one, and then the fullest. ranked lists the machines that stay, from the emptiest to the fullest.
 func (f fleet) machineToShrink(m Model, ranked []string) string {
 	var leaving, degraded, fullest string
 	for _, name := range slices.Concat(ranked, slices.Sorted(maps.Keys(f.leaving))) {
@@ -104,8 +125,9 @@ func (f fleet) machineToShrink(m Model, ranked []string) string {
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// chooseExporter returns the machine that is to move a fixed model off its surplus servers, or "". These are on machines
-// that are leaving, or remain from a cancelled removal. That begins when all servers are active.
+// chooseExporter returns the machine that should export the fixed model m to a file, so that its surplus servers can
+// stop. It returns "" if there is no surplus, or until all servers are active. Surplus servers are on machines that are
+// leaving, or remain from a canceled removal.
 func chooseExporter(m Model, f fleet, c census) (machine string) {
 	connected, staying := f.countPlaced(m)
 	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isSteady(connected) {
@@ -135,11 +157,14 @@ func (m *Model) dropSurplus(leaving map[string]Departure) {
 	}
 }
 
-// placeServers returns the next numbers of a model's servers on each machine.
+// placeServers returns how many servers of m each machine should run next.
 //
-// Missing servers are added at once. One is removed only while all others that can run are active, so that it can hand
-// over what it has, and a server moves by adding one first, as from a machine that is leaving. A machine that was replaced stays in the result
-// until the roster has forgotten its servers: if it returns, these may have the only copy of the model.
+// Missing servers are added at once. A server is removed only while all others that can run are active, so that it can
+// hand over its data. A server moves to another machine in two steps: one is added, and later the surplus one is
+// removed.
+//
+// A machine that was replaced stays in the result until the roster has forgotten its servers. If it returns before
+// that, they may have the only copy of the model.
 func placeServers(m Model, f fleet, c census) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
@@ -155,18 +180,23 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
 		case f.gone[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
-			// A removal does not wait for the servers of other machines. planner.forgotten waits for its own.
+			// A removal does not wait for the servers of other machines. planner.rostersHaveForgotten waits for those
+			// of this one.
 			delete(next, name)
 		}
 	}
-	// ranked returns the connected machines that stay, from the emptiest to the fullest.
+
 	load := func(name string) int { return f.load[name] + next[name] - m.Machines[name] }
+
+	// ranked lists the connected machines that stay, by their servers of this model and then by their total load.
 	ranked := func() []string {
 		all := slices.SortedFunc(maps.Keys(f.load), func(a, b string) int {
 			return cmp.Or(cmp.Compare(next[a], next[b]), cmp.Compare(load(a), load(b)), cmp.Compare(a, b))
 		})
 		return slices.DeleteFunc(all, func(name string) bool { return f.leaving[name] })
 	}
+
+	// emptiest picks the machine for a new server. It takes a degraded one only if no other has room.
 	emptiest := func() (string, bool) {
 		all := slices.DeleteFunc(ranked(), func(name string) bool { return load(name) >= cmp.Or(f.maxServers[name], DefaultMaxServers) })
 		if i := slices.IndexFunc(all, func(name string) bool { return !f.degraded[name] }); i >= 0 {
@@ -193,13 +223,15 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 	}
 
 	complete := expected == 0 && c.isSteady(connected)
+
+	// Rebalance by adding a server to the emptiest machine. A later round removes the surplus from the fullest.
 	if name, ok := emptiest(); ok && complete && next[all[len(all)-1]] > next[name]+1 {
 		next[name]++
 	}
 	return next
 }
 
-// awaitsAbsentMachine reports whether a model has servers on an absent machine that has not been given up.
+// awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not given up.
 func (f fleet) awaitsAbsentMachine(m Model) bool {
 	for name := range f.absentFor {
 		if m.Machines[name] > 0 && !f.gone[name] {
@@ -209,14 +241,15 @@ func (f fleet) awaitsAbsentMachine(m Model) bool {
 	return false
 }
 
-// absentForever is the absence of a machine that was removed from the cluster.
+// absentForever is the value in fleet.absentFor for a machine that will never return.
 const absentForever = time.Duration(1<<63 - 1)
 
-// shouldReplace reports whether the servers of a machine that has been absent for a time are started elsewhere.
-// A new machine without a server of the model is taken for the replacement.
+// shouldReplace reports whether the servers of m on a machine that has been away for the duration absent should start
+// elsewhere. That happens early if a newly joined machine has no server of m, because it is probably the replacement.
 func (f fleet) shouldReplace(m Model, c census, absent time.Duration) bool {
 	switch {
 	case m.Fixed():
+		// A new server cannot get a fixed model's data from the others, so only the absent one has them.
 		return absent == absentForever
 	case absent >= f.replaceAfter:
 		return true
@@ -231,8 +264,9 @@ func (f fleet) shouldReplace(m Model, c census, absent time.Duration) bool {
 	return false
 }
 
-// replacedMembers returns the members of a model's roster that have been replaced. uncovered is set if the running
-// servers may lack some of its data.
+// replacedMembers returns the ids of the members that the roster of m should forget, because they have been away for
+// the duration after and other servers have taken their place. It returns none if uncovered is set, which means that
+// the running servers may lack some of the model's data.
 func replacedMembers(m Model, c census, uncovered bool, after time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil

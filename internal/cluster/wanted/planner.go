@@ -18,28 +18,36 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// defaultReplaceAfter is longer than the restart of a machine.
+// defaultReplaceAfter is the default of Reconciler.ReplaceAfter. It leaves a machine enough time to reboot.
 const defaultReplaceAfter = 10 * time.Minute
 
 // batchTime is how long the planner collects changes of models before it stores them. Each write has the whole record,
 // so writing one change at a time would make a restore cost the square of its models.
 const batchTime = time.Second
 
-// planner changes the record, if its machine is the first of the connected ones that stay. On the others,
-// it only notes since when machines are absent.
+// planner decides where servers run, and writes that to the record. Every machine has one, but only that of the first
+// connected machine that is not leaving acts. The others only track since when machines are absent, so that they can
+// take over.
 type planner struct {
 	*Reconciler
 	c    coord.Coordinator
 	view *coord.View
 
-	rosters     *rosterCache
-	suspects    suspects
-	reports     health.Reports       // as read with the record
-	absentSince map[string]time.Time // by machine
-	forgottenAt map[string]time.Time // when spare has taken its first step, by the id of a model
+	rosters  *rosterCache
+	suspects suspects
+
+	// reports are the health reports that were read together with the record.
+	reports health.Reports
+
+	// absentSince maps each absent machine to the time at which it was first missed.
+	absentSince map[string]time.Time
+
+	// forgottenAt maps the id of a model to the time at which advanceEviction found its first step complete.
+	forgottenAt map[string]time.Time
 }
 
-// plan makes the next change of each model.
+// plan takes the next step for each model in r, and stores the changes. If no model changes, it advances the removal of
+// machines.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
 	// The session of a removed machine outlasts its certificate. It must neither get servers nor be expected to plan.
 	machines = slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return p.Removed(m.Name) })
@@ -57,23 +65,28 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 			changes[name] = next
 			f.reserveCapacity(m, next)
 		}
-		if failed != nil && failed != errModelChanged { // which begins another round
+
+		// errModelChanged is no failure: the change that caused it starts another round.
+		if failed != nil && failed != errModelChanged {
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 
-		foreign := r.Authority != p.Authority // then replace only adopts the record
+		// The record of another cluster must be adopted first, and storeChanges then does nothing else.
+		foreign := r.Authority != p.Authority
 		if len(changes) > 0 && (foreign || time.Since(began) >= batchTime) {
 			break
 		}
 	}
-	if len(changes) > 0 { // which begin another round, too
+
+	// Storing the changes starts another round, in which departures see the new record.
+	if len(changes) > 0 {
 		return errors.Join(err, p.storeChanges(ctx, r, changes))
 	}
 	return errors.Join(err, p.advanceDepartures(ctx, r, machines))
 }
 
-// reserveCapacity adds the servers that a model gains to the loads of the machines. Those that it loses still count, because
-// its change may not be stored.
+// reserveCapacity adds the servers that m gains in next to the loads of the machines. The servers that it loses still
+// count, because the change may not be stored.
 func (f fleet) reserveCapacity(m Model, next *Model) {
 	if next == nil {
 		return
@@ -83,14 +96,14 @@ func (f fleet) reserveCapacity(m Model, next *Model) {
 	}
 }
 
-// equal reports whether two models are stored alike.
+// equal reports whether m and other have the same contents. A nil and an empty Machines are equal.
 func (m Model) equal(other Model) bool {
 	same := maps.Equal(m.Machines, other.Machines)
 	m.Machines, other.Machines = nil, nil
 	return same && reflect.DeepEqual(m, other)
 }
 
-// observeFleet returns the state of the machines.
+// observeFleet returns the planner's view of the machines, and updates since when each is absent.
 func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		connected:    machines,
@@ -105,7 +118,9 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 	}
 	for _, m := range machines {
 		f.load[m.Name] = 0
-		if now.Sub(m.Joined).Abs() < newMachineAge { // it may have joined with a clock that was ahead
+
+		// The time can be in the future if the machine has joined with a clock that was ahead.
+		if now.Sub(m.Joined).Abs() < newMachineAge {
 			f.newlyJoined[m.Name] = true
 		}
 		f.maxServers[m.Name] = m.MaxServers
@@ -133,7 +148,8 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 	return f
 }
 
-// nextModelState returns the next state of a model, or nil if it has been deleted.
+// nextModelState takes the next step for the model name, and returns its new entry in the record. It returns nil once
+// the model's deletion is complete.
 func (p *planner) nextModelState(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
@@ -143,7 +159,8 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 		}
 	}
 
-	if m.Source != nil { // the load needs every server that is placed
+	// A load needs every server that is placed, so also avoid machines that were degraded recently.
+	if m.Source != nil {
 		f.degraded = p.suspects.names()
 	}
 
@@ -159,7 +176,9 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	case m.NextConfig != "":
 		err := p.ifUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
 		m.NextConfig = ""
-		if m.Source != nil { // no server has data, so none is worth waiting for
+
+		// The model starts from a file, so no server has data that would be worth waiting for.
+		if m.Source != nil {
 			m.Machines = maps.Clone(m.Machines)
 			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool {
 				return !connected(machine) || f.leaving[machine] || f.degraded[machine]
@@ -191,6 +210,8 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 			err = errors.Join(err, p.forgetMembers(ctx, store, d.forgettableMembers))
 		}
 	}
+
+	// Once all servers run with the new configuration, there is no reason left to revert it.
 	if placed, _ := f.countPlaced(m); c.active > 0 && c.active >= placed {
 		m.Fallback = nil
 	}
@@ -209,8 +230,10 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	return &m, err
 }
 
-// ensureStopped reports whether no server of a paused model is registered any more. A stalled agent cannot stop its servers,
-// and an idle one does not notice the hung disk. Once all others have ended, stopped deletes their nodes, which ends them.
+// ensureStopped reports whether all servers of the paused model m have stopped.
+//
+// A stalled agent cannot stop its servers, and an idle server does not notice the hung disk. So once only such servers
+// are left, ensureStopped deletes their coordination nodes, which makes them exit.
 func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
@@ -254,9 +277,11 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 	return nil
 }
 
+// errModelChanged means that a step was skipped, because it was planned from an outdated entry of the record.
 var errModelChanged = errors.New("the model has just changed")
 
-// ifUnchanged calls do unless the stored model differs from the cached one.
+// ifUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged otherwise. It
+// guards destructive steps against an outdated cache.
 func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func() error) error {
 	r, err := Read(ctx, p.c)
 	if err != nil {
@@ -268,7 +293,8 @@ func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func
 	return do()
 }
 
-// forgetMembers removes servers from a roster, unless they have returned.
+// forgetMembers removes the servers that ids selects from the roster in store, except for those that have registered
+// again.
 func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		for _, id := range ids(m, registered) {
@@ -282,13 +308,16 @@ func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids f
 	return err
 }
 
-// storeChanges stores the next states of some models, each unless what it was derived from has changed meanwhile.
+// storeChanges writes changes to the record, in which nil deletes a model. It skips each change whose model differs
+// from that in before, from which it was planned, so that it never overwrites a user's command.
 func (p *planner) storeChanges(ctx context.Context, before Record, changes map[string]*Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
 		if r.Authority != before.Authority || !maps.Equal(r.Leaving, before.Leaving) {
 			return nil
 		}
-		if r.Authority != p.Authority { // the machines are those of another cluster
+
+		// The record comes from a backup of another cluster, whose machines do not exist here.
+		if r.Authority != p.Authority {
 			r.Authority = p.Authority
 			for _, m := range r.Models {
 				clear(m.Machines)
@@ -309,8 +338,10 @@ func (p *planner) storeChanges(ctx context.Context, before Record, changes map[s
 	})
 }
 
-// storeNextConfig stores a model's next configuration. If there is none yet, or the model begins with a file,
-// it must not continue one that had its name. Its servers are then on hold until the file is loaded.
+// storeNextConfig makes m.NextConfig the stored configuration of the cluster.
+//
+// A new model, or one that starts from a file, must not continue an earlier model with the same name, so the cluster's
+// nodes are deleted first. With a file, its servers are on hold until that is loaded.
 func storeNextConfig(ctx context.Context, s manifest.Store, m Model) error {
 	c := s.Coordinator
 	config, err := ConfigText(ctx, c, m.NextConfig)
@@ -332,6 +363,8 @@ func storeNextConfig(ctx context.Context, s manifest.Store, m Model) error {
 		first := manifest.Manifest{Cluster: rand.Text(), Epoch: manifest.Epoch{Config: config}, Hold: m.Source.File}
 		_, err = s.Update(ctx, func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) { return first, nil })
 	}
+
+	// The configuration is written last, because servers can start as soon as it exists.
 	if err == nil {
 		err = coord.WriteConfig(ctx, c, s.Type, s.Name, []byte(config))
 	}

@@ -23,68 +23,93 @@ import (
 
 // Agent runs the servers of a machine.
 type Agent interface {
-	// Servers returns them in the order of their start.
+	// Servers returns the machine's servers in the order in which they were started.
 	Servers(ctx context.Context) ([]Server, error)
-	// Do executes a step other than Erase and Revert, and does not wait for processes.
+	// Do executes s, which is neither Erase nor Revert. It does not wait for processes to start or exit.
 	Do(ctx context.Context, s Step) error
 }
 
-// Saves are the files that the servers of a machine write for the method save.
+// Saves manages the files that a machine's servers write when a client calls save.
 type Saves interface {
-	// Dir returns the directory for those of a model, given its cluster. A challenger shares it.
+	// Dir returns the directory for the saves of the cluster name. A challenger shares it with its current model.
 	Dir(typ, name string) string
-	// Claim sets aside those of an earlier model with the name, which has another FamilyID. Reconciler.Erase then spares that model.
+	// Claim assigns that directory to the model whose FamilyID is id. It sets aside the saves of an earlier model with
+	// the same name, which Reconciler.Erase then leaves alone.
 	Claim(typ, name, id string) error
 }
 
-// SavesEraser is a Saves that can delete those of a name, given one of its clusters.
+// SavesEraser is implemented by a Saves that can delete the saves of a model. name is either of the model's clusters.
 type SavesEraser interface{ EraseSaves(typ, name string) error }
 
-// Reconciler is the part of a machine that keeps wanted servers running.
+// Reconciler makes the servers on one machine match the record. Set its fields, and then call Run.
 type Reconciler struct {
-	Machine      Machine
-	Authority    string                          // as in Record
-	Removed      func(machine string) bool       // reports whether a machine was removed from the cluster
-	Erase        func(typ, name string) error    // deletes the state directories of a model's servers
-	Disks        func(typ, name string) []string // returns the ids of the servers whose state directories are here
-	ReplaceAfter time.Duration                   // how long a machine is absent before others take over; ten minutes if zero
+	// Machine describes this machine to the others.
+	Machine Machine
+
+	// Authority names this cluster's certificate authority; see Record.Authority.
+	Authority string
+
+	// Removed reports whether machine was removed from the cluster.
+	Removed func(machine string) bool
+
+	// Erase deletes the state directories of a model's servers on this machine.
+	Erase func(typ, name string) error
+
+	// Disks returns the ids of the model's servers whose state directories are on this machine.
+	Disks func(typ, name string) []string
+
+	// ReplaceAfter is how long a machine may be absent before others take over its servers. Zero means ten minutes.
+	ReplaceAfter time.Duration
 	Log          *slog.Logger
 
-	Files    Files    // the sources that this machine has
-	Transfer Transfer // which loads and writes them
-	Ensemble Ensemble
-	History  History // may be nil
-	Gateway  Gateway // may be nil
+	// Files stores the source files that this machine has received.
+	Files Files
 
-	// Reachable, unless it is nil, is closed when the other machines reach this one. The agent starts no wanted or
-	// resumed server before.
+	// Transfer loads source files into servers, and exports servers' models to such files.
+	Transfer Transfer
+
+	// Ensemble removes departing machines from the coordination service.
+	Ensemble Ensemble
+
+	// History archives the versions of models. It may be nil.
+	History History
+
+	// Gateway is this machine's gateway for clients. It may be nil.
+	Gateway Gateway
+
+	// Reachable is closed once the other machines can connect to this one. No server is started before that. If it is
+	// nil, the machine counts as reachable.
 	Reachable <-chan struct{}
 
-	// Probes, unless it is nil, is shared with other parts of the machine.
+	// Probes lets other parts of the machine request a probe of the disk. It may be nil.
 	Probes DiskProbes
 
 	// DataDir and Options are for the command lines of the servers.
 	DataDir string
 	Options []string
 
-	Saves Saves // replaces DataDir, which only earlier releases use
+	// Saves manages the directories for saves. If it is set, it takes the place of DataDir.
+	Saves Saves
 
-	record   atomic.Pointer[Record]    // the last one that was read
-	machines atomic.Pointer[[]Machine] // likewise; set first
+	// record and machines are the state that was last read. machines is stored first, so it is not nil once record is
+	// set.
+	record   atomic.Pointer[Record]
+	machines atomic.Pointer[[]Machine]
 
-	claimedFamilies map[string]string // the FamilyID for which the saves of a cluster were last claimed; only Run uses it
+	// claimedFamilies maps each cluster to the FamilyID for which its saves were last claimed. Only Run uses it.
+	claimedFamilies map[string]string
 }
 
-// History keeps the versions of models on a machine.
+// History archives the versions of models on one machine.
 type History interface {
-	// Run keeps those that are due, and copies those of other machines, until ctx is done. cached returns a nil
-	// record until that has been read.
+	// Run archives versions when they are due, and copies those of other machines, until ctx is done. cached returns
+	// the latest record, which is nil until it has been read, and the connected machines.
 	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
-	// Keep returns when a version has the present model of a name.
+	// Keep archives the present state of the model name as a version, and returns that version.
 	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
-	// Holds reports whether the machine has versions of a history.
+	// Holds reports whether this machine has any version of the history id.
 	Holds(id string) bool
-	// Erase deletes them.
+	// Erase deletes this machine's versions of the history id.
 	Erase(id string) error
 }
 
@@ -104,7 +129,7 @@ func (rec *Reconciler) Has(typ, name string) bool {
 	return r != nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name)))
 }
 
-// Names returns those of the wanted models, as far as known. Any goroutine may call it.
+// Names returns the name mapping of the record that was last read. Any goroutine may call it.
 func (rec *Reconciler) Names() Names {
 	if rec == nil || rec.record.Load() == nil {
 		return nil
@@ -113,10 +138,10 @@ func (rec *Reconciler) Names() Names {
 }
 
 const (
-	// reconcilePeriod is the time between two comparisons of what is wanted with what runs. They use cached
-	// state, and make no request while both agree.
+	// reconcilePeriod is the time between two comparisons of the desired state with the running servers. A comparison
+	// uses cached state, and makes no request while both agree.
 	reconcilePeriod = 500 * time.Millisecond
-	// reconcileTimeout is how long the requests of one comparison may take.
+	// reconcileTimeout limits the total time of the requests of one comparison.
 	reconcileTimeout = 10 * time.Second
 )
 
@@ -128,10 +153,11 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 		defer cancel()
 		presence.Close(ctx)
 	}()
-	entry, _ := json.Marshal(rec.Machine) // it has only a string and a time
+	entry, _ := json.Marshal(rec.Machine) // strings, numbers and a time always encode
 	presence.Keep(machinesPath+"/"+rec.Machine.Name, entry)
 
-	var loading sync.WaitGroup // beside the rounds, because it can take minutes
+	// These tasks run in goroutines of their own, because a load can take minutes and must not delay reconciling.
+	var loading sync.WaitGroup
 	defer loading.Wait()
 	loading.Go(func() { rec.runConfigSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
@@ -164,6 +190,7 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 		case <-tick.C:
 		}
 
+		// A round that takes long may be waiting for a hung disk, which the other machines need to know.
 		late := time.AfterFunc(slowRound, probes.Begin)
 		err := r.reconcile(ctx)
 		late.Stop()
@@ -178,27 +205,43 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 	}
 }
 
-// reconcileLoop compares what is wanted with what runs.
+// reconcileLoop is the state that Reconciler.Run carries from one round of reconciling to the next.
 type reconcileLoop struct {
 	*Reconciler
-	c            coord.Coordinator
-	view         *coord.View
-	agent        Agent
-	planner      *planner
-	recordReread chan<- struct{} // reports that the record has been read again
+	c       coord.Coordinator
+	view    *coord.View
+	agent   Agent
+	planner *planner
 
-	drainedAt    time.Time             // when this machine was last known to have nothing left to hand over
-	cacheIsFresh bool                  // whether the record and the machines have been read since they have changed
-	generations  map[string]generation // by the name of a model
-	readSession  string                // in which they were last read
-	readVersion  int64                 // of the record's node then
-	lateStarts   lateStarts
+	// recordReread wakes runSources after the record has been read again.
+	recordReread chan<- struct{}
 
-	deletedModels map[activity.Cluster]bool // models that no longer exist, but have had servers here since
+	// drainedAt is when this machine was last known to have nothing left to hand over.
+	drainedAt time.Time
+
+	// cacheIsFresh is cleared when the record, the machines or their health change, and set when they have been read.
+	cacheIsFresh bool
+
+	// generations has the generation of each model, by cluster.
+	generations map[string]generation
+
+	// readSession and readVersion are the coordination session and the version of the record's node at the last read.
+	readSession string
+	readVersion int64
+
+	// lateStarts tracks the models that this machine lets other machines start first.
+	lateStarts lateStarts
+
+	// deletedModels has the deleted models whose servers have run here since, and may have left nodes behind.
+	deletedModels map[activity.Cluster]bool
 }
 
+// reconcile runs one round: it refreshes the cached state if necessary, starts and stops this machine's servers, and
+// lets the planner change the record.
 func (r *reconcileLoop) reconcile(ctx context.Context) error {
-	if !r.c.Session().Valid { // the others may only be absent for this machine
+	// Without a session, other machines and servers may only seem absent. Forget since when they are, or they would be
+	// replaced as soon as this machine reconnects.
+	if !r.c.Session().Valid {
 		r.cacheIsFresh = false
 		r.planner.absentSince, r.planner.rosters.known = nil, nil
 		clear(r.planner.forgottenAt)
@@ -236,7 +279,8 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 	return errors.Join(r.reconcileServers(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
-// claimSaves makes sure that no model finds the saves of another one.
+// claimSaves assigns each directory of saves to its present model, so that no model loads the saves of an earlier one
+// with the same name.
 func (rec *Reconciler) claimSaves(record Record) {
 	claimed := map[string]string{}
 	for name, m := range record.Models {
@@ -253,7 +297,8 @@ func (rec *Reconciler) claimSaves(record Record) {
 	rec.claimedFamilies = claimed
 }
 
-// claimModelSaves reports whether Saves.Claim has succeeded. It only logs a failure, so that a model can be deleted from a full disk.
+// claimModelSaves calls Saves.Claim for m, and reports whether that succeeded. It only logs a failure, so that a model
+// can still be deleted when the disk is full.
 func (rec *Reconciler) claimModelSaves(name string, m Model) bool {
 	if rec.Saves == nil {
 		return true
@@ -265,7 +310,7 @@ func (rec *Reconciler) claimModelSaves(name string, m Model) bool {
 	return err == nil
 }
 
-// reconcileServers starts and stops this machine's servers.
+// reconcileServers starts and stops this machine's servers so that they match record.
 func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) error {
 	if r.Reachable != nil && !wait.Closed(r.Reachable) {
 		return nil
@@ -306,8 +351,9 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	return err
 }
 
-// startServers starts servers, unless those of other machines should become active first.
+// startServers executes the Start step s for the model m, unless servers on other machines should become active first.
 func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error {
+	// A count above the placed one restarts a server that has not finished leaving.
 	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.lacksOwner(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
@@ -323,7 +369,8 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	return r.agent.Do(ctx, s)
 }
 
-// lacksOwner reports whether an owner of a model's rows is away on another machine. No other one can leave then.
+// lacksOwner reports whether a server on another machine that owns rows of m is away. No server can hand over its rows
+// and leave until that one is back.
 func (r *reconcileLoop) lacksOwner(name string, m Model) bool {
 	known := r.planner.rosters.known[m.ID]
 	disks := r.Disks(m.Type, name)
@@ -331,8 +378,9 @@ func (r *reconcileLoop) lacksOwner(name string, m Model) bool {
 	return known.manifest.Ring.Copies > 0 && slices.ContainsFunc(slices.Collect(maps.Keys(known.awaySince)), elsewhere)
 }
 
-// undoScaleDown places the servers of a step on this machine again, after one of them could not leave. Otherwise, it would
-// be started and retired until the fault has ended. The planner then decides anew, and knows of the fault.
+// undoScaleDown raises this machine's number of servers to s.Count again, after one of them could not leave. Otherwise,
+// that server would be started and retired over and over until the fault ends. The planner then decides again, knowing
+// of the fault.
 func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) error {
 	return Update(ctx, r.c, func(record *Record) error {
 		if now := record.Models[s.Name]; now.equal(m) && now.Machines != nil {
@@ -342,10 +390,12 @@ func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) erro
 	})
 }
 
-// eraseModel deletes a model's data on this machine, and records that.
+// eraseModel deletes a deleted model's data on this machine, and then removes the machine from the model's placement.
 func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) error {
 	m := record.Models[s.Name]
-	r.claimModelSaves(s.Name, m) // a machine that was absent may still have the files of an earlier model
+
+	// A machine that was absent may still have the saves of an earlier model with this name, which must survive.
+	r.claimModelSaves(s.Name, m)
 	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
 			return err
@@ -354,6 +404,8 @@ func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) e
 	if err := r.Erase(s.Type, s.Name); err != nil {
 		return err
 	}
+
+	// A challenger and its current model share their saves, so only the last of the two deletes them.
 	other, exists := record.Models[Rival(s.Name)]
 	if saves, ok := r.Saves.(SavesEraser); ok && (!exists || other.Deleted) {
 		if err := saves.EraseSaves(s.Type, s.Name); err != nil {
@@ -368,7 +420,7 @@ func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) e
 	})
 }
 
-// addClusterState adds to a server what its agent does not know.
+// addClusterState fills in the fields of s that the agent does not know: Registered, Active, Others and Outdated.
 func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
 	self := func(id coord.Identity) bool { return id.String() == s.ID }
 	registered, err := r.view.Nodes(ctx, coord.NodesPath(s.Type, s.Name))
@@ -386,7 +438,7 @@ func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
 	return err
 }
 
-// isForgotten reports whether a server has withdrawn, and was no member of its model at the last count.
+// isForgotten reports whether s has withdrawn, and was not in the roster of m when that was last read.
 func (r *reconcileLoop) isForgotten(s Server, m Model) bool {
 	known, counted := r.planner.rosters.known[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
@@ -394,7 +446,8 @@ func (r *reconcileLoop) isForgotten(s Server, m Model) bool {
 	})
 }
 
-// findStrandedModels returns the names of the models with a member that is away and has its disk on this machine.
+// findStrandedModels returns the models with a member that is away although its state directory is on this machine. own
+// are this machine's servers.
 func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, own []Server) (names map[string]bool, err error) {
 	names = map[string]bool{}
 	for name, m := range record.Models {
@@ -403,12 +456,16 @@ func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, o
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 		starting := func(s Server) bool { return s.Name == name && !s.Registered }
-		if len(c.awayFor) == 0 || slices.ContainsFunc(own, starting) { // which may be the absent member
+
+		// A server that is still starting may be the member that is away.
+		if len(c.awayFor) == 0 || slices.ContainsFunc(own, starting) {
 			continue
 		}
 		disks := r.Disks(m.Type, name)
 		here := func(id string) bool { return slices.Contains(disks, id) }
-		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) { // which may have been forgotten since
+
+		// The cached roster may be old, so confirm that the member has not been forgotten since.
+		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) {
 			away, failed := readStopped(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
 			names[name] = slices.ContainsFunc(away, here)
 			err = errors.Join(err, failed)
@@ -417,7 +474,7 @@ func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, o
 	return names, err
 }
 
-// revertConfig makes a model return to its earlier configuration, because a server has failed.
+// revertConfig makes m return to its fallback configuration, because the server s does not start with the new one.
 func (r *reconcileLoop) revertConfig(ctx context.Context, m Model, s Server) error {
 	r.Log.Warn(fmt.Sprintf("the model %s returns to its earlier configuration, because the server %s does not start", s.Name, s.ID))
 	return Update(ctx, r.c, func(record *Record) error {

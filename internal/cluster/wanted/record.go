@@ -1,9 +1,3 @@
-// Package wanted keeps the servers running that "jubatus model" has asked for.
-//
-// One record in the coordination service has all wanted models, and how many servers of each
-// belong on which machine. The first of the connected machines changes these numbers (place.go,
-// planner.go), and removes machines that are leaving (depart.go). Every machine starts and stops its own
-// servers to match them (steps.go, reconciler.go), and loads the files that it has for models (source.go).
 package wanted
 
 import (
@@ -25,52 +19,67 @@ import (
 )
 
 const (
-	// Path is the node of the record.
+	// Path is the coordination node that stores the Record.
 	Path = coord.Root + "/models"
-	// machinesPath has an ephemeral node with a Machine for each connected one.
+	// machinesPath has one ephemeral child for each connected machine, which contains its Machine as JSON.
 	machinesPath = coord.Root + "/machines"
 
-	// recordVersion is that of the record's format. Release 1.3.0 would drop sources, departures, versions and
-	// challengers when it changes the record, so only one without them is written in its version, which is 1.
+	// recordVersion is the version of the record's format. Release 1.3.0 reads version 1, and would drop sources,
+	// departures, versions and challengers when it changes the record. So only a record without these is written as
+	// version 1.
 	recordVersion = 2
-	// referencesVersion is that of a record that refers to configurations; see configs.go.
+	// referencesVersion is the format version of a record that refers to configurations; see configs.go.
 	referencesVersion = 3
 
 	// DefaultMaxServers is how many servers a machine can run without --max_servers.
 	DefaultMaxServers = 16
 )
 
-// Record has all wanted models.
+// Record is the desired state of the cluster: all wanted models, and the machines that are being removed.
 type Record struct {
 	Version uint64 `json:"version"`
-	// Authority is the name of the cluster that has the machines. After a backup was restored to a
-	// new cluster, it is another one.
-	Authority string           `json:"authority,omitempty"`
-	Models    map[string]Model `json:"models"` // by cluster; see names.go
+	// Authority names the certificate authority of the cluster to which the machines in Models belong. It differs from
+	// the present one after a backup was restored to a new cluster.
+	Authority string `json:"authority,omitempty"`
+
+	// Models is keyed by cluster name, which is NAME or NAME@2; see names.go.
+	Models map[string]Model `json:"models"`
 	// Leaving has the machines that are being removed, by name.
 	Leaving map[string]Departure `json:"leaving,omitempty"`
 }
 
-// Departure is the removal of a machine.
+// Departure is the progress of a machine's removal from the cluster.
 type Departure struct {
 	Host string `json:"host"`
-	Slot string `json:"slot,omitempty"` // in the ensemble; empty if it is not known
-	Gone bool   `json:"gone,omitempty"` // the machine will never return, so nothing can be moved
 
-	Drained  bool   `json:"drained,omitempty"`  // it has no server, and no disk of one in a roster
-	Released bool   `json:"released,omitempty"` // it has no member either, and only its certificate is left
-	Obstacle string `json:"obstacle,omitempty"` // why it still has a member
+	// Slot is the machine's slot in the ensemble, or empty if that is not known.
+	Slot string `json:"slot,omitempty"`
+
+	// Gone is set if the machine will never return, so that nothing can be moved from it.
+	Gone bool `json:"gone,omitempty"`
+
+	// Drained is set once the machine runs no server, and has no state directory that a roster still needs.
+	Drained bool `json:"drained,omitempty"`
+
+	// Released is set once it has no member of the ensemble either, so that only its certificate is left.
+	Released bool `json:"released,omitempty"`
+
+	// Obstacle says why its member of the ensemble cannot be moved yet.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
-// Model is a wanted model.
+// Model is the desired state of one model, and the progress of any change to it.
 type Model struct {
-	ID      string `json:"id"` // random, to tell it from others that had the name
-	Type    string `json:"type"`
-	Servers int    `json:"servers"`
-	// Restored is the file of the last restore. Servers from before that must start again.
+	// ID is random, and distinguishes the model from others that had the same name.
+	ID   string `json:"id"`
+	Type string `json:"type"`
+
+	// Servers is the number of servers that the user has asked for.
+	Servers int `json:"servers"`
+	// Restored is the Source.File of the last restore. Servers that started before that restore must restart.
 	Restored string `json:"restored,omitempty"`
 
-	// Machines has the number of servers on each machine, by the name in its certificate.
+	// Machines is the placement: the number of servers on each machine, by the name in the machine's certificate.
 	Machines map[string]int `json:"machines,omitempty"`
 
 	// NextConfig is a configuration that is to be stored. No server runs until then. Like those of Fallback and Source,
@@ -80,82 +89,103 @@ type Model struct {
 	Fallback *Fallback `json:"fallback,omitempty"`
 	// Rejected is why the last change of the configuration was undone.
 	Rejected string `json:"rejected,omitempty"`
-	// Source is set until a file has been loaded. With NextConfig, the model begins with that file.
+	// Source is set while a file waits to be loaded. If NextConfig is set too, the model starts over from that file.
 	Source *Source `json:"source,omitempty"`
-	// Loaded is the last source that was to replace the model. If it has an Error, it has changed nothing. Otherwise, its Epoch
-	// is the one that it has begun.
+	// Loaded is the result of the last source that was to replace the model. If its Error is set, the model is
+	// unchanged. Otherwise, its Epoch is the epoch that the load began.
 	Loaded *Source `json:"loaded,omitempty"`
-	// Deleted is set until the servers have ended and their data are deleted.
+	// Deleted is set from the user's command until all servers have exited and their data are erased.
 	Deleted bool `json:"deleted,omitempty"`
 
-	// Challenger is set if the other cluster of its name answers the clients. A challenger Receives copies of their
-	// updates from the time at which its servers were first active.
+	// Challenger is set if the other cluster with this name answers the clients.
 	Challenger bool `json:"challenger,omitempty"`
-	Receives   bool `json:"receives,omitempty"`
+
+	// Receives is set once a challenger gets copies of the clients' updates, which is when its servers are first
+	// active.
+	Receives bool `json:"receives,omitempty"`
 	// Trial is zero unless the model is a challenger.
 	Trial Trial `json:"trial,omitzero"`
 	// Family is the ID of the first model that had the name, if promotions have led from that to this one. Parse sets it for the
 	// records of release 1.4.0.
 	Family string `json:"family,omitempty"`
-	// Versions is zero for a challenger, and for a model that has never kept any.
+	// Versions describes the model's history. It is zero for a challenger, and for a model that has never kept a
+	// version.
 	Versions Versions `json:"versions,omitzero"`
-	// Lineage belongs to the Versions.
+	// Lineage lists the loads, rollbacks and other replacements of the model within that history.
 	Lineage versions.Lineage `json:"lineage,omitempty"`
 }
 
 // Trial records how a challenger relates to the current model.
 type Trial struct {
-	// Epochs are those of both models when the trial or the last promotion was, by Side. They are valid if Noted is set.
-	Noted  bool      `json:"noted,omitempty"`
+	// Noted is set once Epochs is valid.
+	Noted bool `json:"noted,omitempty"`
+
+	// Epochs has the epoch of each of the two clusters, indexed by Side, when the trial began or at the last promotion.
 	Epochs [2]uint64 `json:"epochs,omitzero"`
-	// Empty is set if the model had learned nothing when it became the challenger. The current one had EarlierRows then.
+	// Empty is set if the model had learned nothing when it became the challenger. EarlierRows is how many rows the
+	// current model had learned by then.
 	Empty       bool `json:"empty,omitempty"`
 	EarlierRows int  `json:"earlier_rows,omitempty"`
-	// Answered is set if the challenger has been the current model. It was then kept as a Version, unless that is 0.
+	// Answered is set if the challenger was the current model before. Version is the number of the version that was
+	// archived when it was demoted, or 0.
 	Answered bool   `json:"answered,omitempty"`
 	Version  uint64 `json:"version,omitempty"`
 }
 
-// Versions describes the history of a name. Each machine with a server of the model has all of it.
+// Versions describes the version history of a model's name. Each machine with a server of the model has a full copy.
 type Versions struct {
 	ID string `json:"id"`
 	versions.Policy
-	Last uint64 `json:"last,omitempty"` // the highest number that a version has had
+
+	// Last is the highest number that any version has had, so that no number is used twice.
+	Last uint64 `json:"last,omitempty"`
 }
 
 // Fallback is the configuration to which a model returns if its servers do not start.
 type Fallback struct {
 	Config string `json:"config"`
-	Keeps  bool   `json:"keeps,omitempty"` // whether the model fits both configurations
+
+	// Keeps is set if the learned model fits both configurations, so that reverting loses nothing.
+	Keeps bool `json:"keeps,omitempty"`
 }
 
 // Source is a model file or a backup on one machine. The model's servers are on hold until it is loaded.
 type Source struct {
-	File    string `json:"file"` // a random name, which is also the manifest's Hold
+	// File is the file's random name in Files. It is also the value of the manifest's Hold during the load.
+	File string `json:"file"`
+
+	// Machine names the machine that has the file, and therefore drives the load.
 	Machine string `json:"machine"`
-	// Export is set until the file has been written from the servers, whose data cannot move otherwise.
+	// Export is set while the file has yet to be written from the servers. That is how the data of a Fixed model move.
 	Export bool `json:"export,omitempty"`
-	// Replace is set if the servers have a model, which answers until the load has Begun in an Epoch.
-	Replace bool   `json:"replace,omitempty"`
-	Begun   bool   `json:"begun,omitempty"`
-	Epoch   uint64 `json:"epoch,omitempty"`
-	// Version is the number of the one to which a rollback goes.
+	// Replace is set if the servers already have a model, which keeps answering until the switch.
+	Replace bool `json:"replace,omitempty"`
+
+	// Begun is set once the servers are on hold for the switch. Epoch is the number of their epoch at that time.
+	Begun bool   `json:"begun,omitempty"`
+	Epoch uint64 `json:"epoch,omitempty"`
+	// Version is the number of the version that a rollback restores.
 	Version uint64 `json:"version,omitempty"`
-	// Import is set until the machine has tried to make a Version of the file, whose model has learned from Examples.
+	// Import is set until the machine has tried to archive the file as a version. Examples is how many examples the
+	// model in the file has learned.
 	Import   bool   `json:"import,omitempty"`
 	Examples uint64 `json:"examples,omitempty"`
 	// Rollback is set for a rollback to a file. It discards the replaced model, even if the file has not become a version.
 	Rollback bool `json:"rollback,omitempty"`
-	// Config is set if the servers must start again with it. That is also so if they are Broken, and cannot use the present model.
-	// The source is Restarted then, and no longer replaces anything.
-	Config    string `json:"config,omitempty"`
-	Broken    bool   `json:"broken,omitempty"`
-	Restarted bool   `json:"restarted,omitempty"`
-	// Undo is the version that has the replaced model, and NoUndo why there is none.
+	// Config is the configuration with which the servers must restart before the load, if they must.
+	Config string `json:"config,omitempty"`
+
+	// Broken is set if the servers must restart because they cannot use their present model.
+	Broken bool `json:"broken,omitempty"`
+
+	// Restarted is set after such a restart. The source then no longer replaces anything.
+	Restarted bool `json:"restarted,omitempty"`
+	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`
 	NoUndo string `json:"no_undo,omitempty"`
 
-	Error string `json:"error,omitempty"` // of the last attempt
+	// Error is why the last attempt failed.
+	Error string `json:"error,omitempty"`
 }
 
 // rollsBack reports whether the source is that of a rollback, or the first version of a new model.
@@ -167,18 +197,18 @@ func (m Model) Paused() bool { return m.Deleted || m.NextConfig != "" }
 // Fixed reports whether the model's servers cannot hand their data to others.
 func (m Model) Fixed() bool { return m.Type == "stat" }
 
-// Has reports whether a cluster is a wanted model.
+// Has reports whether the cluster typ/name is a wanted model.
 func (r Record) Has(typ, name string) bool {
 	m, ok := r.Models[name]
 	return ok && m.Type == typ
 }
 
-// Staying returns the machines that are not leaving.
+// Staying returns the machines in all that are not being removed.
 func (r Record) Staying(all []Machine) []Machine {
 	return slices.DeleteFunc(slices.Clone(all), func(m Machine) bool { _, leaves := r.Leaving[m.Name]; return leaves })
 }
 
-// Room returns the number of further servers that the machines can run. It is negative if they have too many.
+// Room returns how many more servers the machines in all can run. It is negative if the models already want too many.
 func (r Record) Room(all []Machine) int {
 	room := 0
 	for _, m := range r.Staying(all) {
@@ -190,8 +220,8 @@ func (r Record) Room(all []Machine) int {
 	return room
 }
 
-// Restore prepares the record of a backup. The models of which it gets the stored configuration, by cluster, begin
-// again with a source. It returns these.
+// Restore adapts r, the record in a backup, to being restored. Each model with an entry in configs, which is keyed by
+// cluster, starts over with that configuration and source. Restore returns these models.
 func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
 	clear(r.Leaving)
 	restored := map[string]Model{}
@@ -210,7 +240,8 @@ func (r Record) Restore(configs map[string]string, source Source) map[string]Mod
 	return restored
 }
 
-// KeepHistories gives the models of a backup's record the histories that the models with their names have in the present one.
+// KeepHistories copies the version histories from present to the models with the same names in r, the record in a
+// backup. So a restore does not discard the versions that were archived since.
 func (r Record) KeepHistories(present Record) {
 	for cluster, m := range r.Models {
 		key, _ := present.Find(r.Name(m.Type, cluster))
@@ -221,7 +252,7 @@ func (r Record) KeepHistories(present Record) {
 	}
 }
 
-// CheckSource returns an error if a source, which may be nil, is on a machine that is leaving.
+// CheckSource returns an error if s, which may be nil, is on a machine that is being removed.
 func (r Record) CheckSource(s *Source) error {
 	if s == nil {
 		return nil
@@ -232,7 +263,7 @@ func (r Record) CheckSource(s *Source) error {
 	return nil
 }
 
-// Refuse returns an error if a cluster is a wanted model, which other tools must not start, stop or configure.
+// Refuse returns an error if typ/name is a wanted model, which other tools must not start, stop or configure.
 func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	r, err := Read(ctx, c)
 	if err == nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name))) {
@@ -241,7 +272,7 @@ func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	return err
 }
 
-// Read returns the record.
+// Read reads the record from the coordination service. It is empty if none is stored.
 func Read(ctx context.Context, c coord.Coordinator) (Record, error) {
 	node, err := readNode(ctx, c)
 	if err != nil {
@@ -259,7 +290,7 @@ func readNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
 	return node, nil
 }
 
-// Parse reads what Text has written. An empty text has no models.
+// Parse decodes a record that Text or Encode has written. An empty text is a record without models.
 func Parse(text []byte) (Record, error) {
 	if last := lastParsed.Load(); last != nil && last.text == string(text) {
 		return last.record.clone(), nil
@@ -272,7 +303,7 @@ func Parse(text []byte) (Record, error) {
 	return r, err
 }
 
-// parseResult is a result of Parse, which never changes.
+// parseResult is an immutable pair of a text and the record that it encodes.
 type parseResult struct {
 	text   string
 	record Record
@@ -304,7 +335,7 @@ func decodeRecord(text []byte) (Record, error) {
 	return r, nil
 }
 
-// clone returns a record that shares nothing with this one but lineages, which never change.
+// clone returns a deep copy of r. Only the lineages are shared, because they are never modified.
 func (r Record) clone() Record {
 	r.Models = maps.Clone(r.Models)
 	r.Leaving = maps.Clone(r.Leaving)
@@ -325,7 +356,8 @@ func copyOf[T any](p *T) *T {
 	return new(*p)
 }
 
-// Text returns the record as JSON, in the earliest version that can express it. Unlike Encode, it obeys no limit.
+// Text returns the record as JSON, in the earliest format version that can express it. Unlike Encode, it has no size
+// limit.
 func (r Record) Text() []byte {
 	r.Version = 1
 	later := func(m Model) bool { return m.Source != nil || m.Versions.ID != "" }
@@ -339,7 +371,8 @@ func (r Record) Text() []byte {
 	return text
 }
 
-// Update changes the record, again after each conflict. change must recognize its own earlier result.
+// Update applies change to the stored record with compare-and-swap, and retries after each conflict. A write can
+// succeed although its reply is lost, so change must recognize its own earlier result.
 func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error) error {
 	for {
 		node, missing := c.Get(ctx, Path)
@@ -358,6 +391,8 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		if err != nil || bytes.Equal(text, node.Data) {
 			return err
 		}
+
+		// The nodes must exist before any reader can see a reference to them.
 		if err := createConfigs(ctx, c, configs, node.Data); err != nil {
 			return err
 		}
@@ -373,7 +408,7 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 	}
 }
 
-// Change is Update for a command. Its error says if the change may have been stored all the same.
+// Change is like Update, for a user's command. If the change may have been stored despite a failure, the error says so.
 func Change(ctx context.Context, c coord.Coordinator, change func(*Record) error) error {
 	sent := false
 	err := Update(ctx, c, func(r *Record) error {
@@ -387,25 +422,35 @@ func Change(ctx context.Context, c coord.Coordinator, change func(*Record) error
 	return err
 }
 
-// Machine is a machine that runs wanted servers.
+// Machine describes one process of "jubatus up", which runs wanted servers.
 type Machine struct {
-	Name   string    `json:"-"`
-	Agent  string    `json:"agent"`  // host:port
-	Joined time.Time `json:"joined"` // when it became a part of the cluster
+	Name string `json:"-"`
+
+	// Agent is the host:port of the machine's agent.
+	Agent string `json:"agent"`
+
+	// Joined is when the machine joined the cluster.
+	Joined time.Time `json:"joined"`
 	// Release is the version of its program. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
-	Slot    string `json:"slot,omitempty"` // that it offers to the ensemble
 
-	MaxServers int `json:"max_servers,omitempty"` // 0 for the default
+	// Slot is the slot that the machine offers to the ensemble.
+	Slot string `json:"slot,omitempty"`
 
-	Degraded bool `json:"-"` // whether it is Stalled, or one of its servers has withdrawn; see MachinesByHealth
-	Stalled  bool `json:"-"` // whether its agent waits for a disk that hangs, and so starts and stops no servers
+	// MaxServers limits the number of its servers. Zero means DefaultMaxServers.
+	MaxServers int `json:"max_servers,omitempty"`
+
+	// Degraded is set if the machine is stalled, or one of its servers has withdrawn. Only MachinesByHealth sets it.
+	Degraded bool `json:"-"`
+
+	// Stalled is set if its agent is blocked by a hung disk, and so cannot start or stop servers.
+	Stalled bool `json:"-"`
 }
 
 // Capacity returns how many servers the machine can run.
 func (m Machine) Capacity() int { return cmp.Or(m.MaxServers, DefaultMaxServers) }
 
-// DescribeCapacity tells users what limits the number of servers on some machines.
+// DescribeCapacity returns advice for a user who has asked for more servers than machines can run.
 func DescribeCapacity(machines []Machine) string {
 	most := 0
 	for _, m := range machines {
@@ -414,7 +459,7 @@ func DescribeCapacity(machines []Machine) string {
 	return fmt.Sprintf("a machine runs at most %d. Add a machine, or raise jubatus up --max_servers", cmp.Or(most, DefaultMaxServers))
 }
 
-// Machines returns those that are connected, sorted by name.
+// Machines returns the connected machines, sorted by name.
 func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err error) {
 	nodes, err := c.List(ctx, machinesPath, nil)
 	for _, n := range nodes {
@@ -425,7 +470,7 @@ func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err erro
 	return all, err
 }
 
-// CheckReleases returns an error if a machine would refuse a record of the present version.
+// CheckReleases returns an error if any of machines runs a release that cannot read version 2 of the record.
 func CheckReleases(machines []Machine) error {
 	for _, m := range machines {
 		if m.Release == "" {

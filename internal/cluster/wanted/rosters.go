@@ -19,23 +19,30 @@ const (
 	modelsPerAwayPeriod = 32
 )
 
-// rosterCache caches which members of the models are away.
+// rosterCache remembers the roster of each model, and since when its members are away.
 type rosterCache struct {
-	c     coord.Coordinator
-	view  *coord.View
-	known map[string]roster // by the id of a model
+	c    coord.Coordinator
+	view *coord.View
+
+	// known is keyed by Model.ID.
+	known map[string]roster
 }
 
 // roster is what was last read about the members of a model.
 type roster struct {
+	// readAt is when the roster was read, and registered and active are the servers that the view showed then.
 	readAt             time.Time
-	registered, active []coord.Identity     // at that time
-	awaySince          map[string]time.Time // since when, by id
-	servers            manifest.Servers     // the registered ones
-	manifest           manifest.Manifest
+	registered, active []coord.Identity
+
+	// awaySince maps the id of each member without a session to the time at which it was first missed.
+	awaySince map[string]time.Time
+
+	// servers are the registered servers with their details.
+	servers  manifest.Servers
+	manifest manifest.Manifest
 }
 
-// retainModels forgets the models that are not in a record.
+// retainModels drops the rosters of the models that are not in r.
 func (rs *rosterCache) retainModels(r Record) {
 	exists := map[string]bool{}
 	for _, m := range r.Models {
@@ -44,12 +51,12 @@ func (rs *rosterCache) retainModels(r Record) {
 	maps.DeleteFunc(rs.known, func(id string, _ roster) bool { return !exists[id] })
 }
 
-// maxAge returns how long a roster with an absent member is used.
+// maxAge returns how long a cached roster stays valid while one of its members is away.
 func (rs *rosterCache) maxAge() time.Duration {
 	return awayPeriod * time.Duration(max(len(rs.known)/modelsPerAwayPeriod, 1))
 }
 
-// takeCensus returns the census of a model. It reads the roster only if that may have changed.
+// takeCensus counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
 func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now time.Time) (census, error) {
 	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
 	if err != nil {
@@ -84,12 +91,13 @@ func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now
 	return c, nil
 }
 
-// awayRowsAreCovered reports whether the running servers have copies of all rows of those that are away.
+// awayRowsAreCovered reports whether the running servers have copies of all rows of the members that are away.
 func (r roster) awayRowsAreCovered() bool { return r.manifest.Dispensable(r.manifest.Away(r.servers)) }
 
 // readRoster returns the registered servers and the manifest.
 func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {
-	servers, err := s.Registered(ctx) // first, so that a server which has just left does not seem to be away
+	// Read the servers before the roster. In the other order, a server that leaves in between would seem to be away.
+	servers, err := s.Registered(ctx)
 	if err != nil {
 		return nil, manifest.Manifest{}, err
 	}
@@ -97,8 +105,9 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 	return servers, record.Manifest, err
 }
 
-// readStopped returns the ids of the members that have no session. It returns none while one of this machine's servers
-// has no session either, because that may be such a member. A view may not show yet that the server has withdrawn.
+// readStopped returns the ids of the members that have no session. It returns none while one of this machine's servers,
+// own, has no session, because that running server may be such a member. It bypasses the view, which may not show yet
+// that the server has withdrawn.
 func readStopped(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {

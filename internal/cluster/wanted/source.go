@@ -17,46 +17,58 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file loads the sources that a machine has. While the manifest has a hold, no update is
-// acknowledged, so a load can be repeated after any failure. Clearing the hold completes it.
+// This file loads the source files that this machine has. While the manifest has a hold, servers acknowledge no update,
+// so a load can be repeated after any failure. Clearing the hold commits the load.
 //
-// A source that replaces a model is staged first, while that answers. The hold covers only the switch, in which the servers
-// set the old model aside. That becomes a version afterwards, if it can.
+// A source that replaces a model is staged first, while the old model still answers. The hold covers only the switch,
+// in which the servers set the old model aside. Afterwards, the old model is archived as a version if possible.
 
 // Transfer moves data between a file and the servers of a cluster.
 type Transfer interface {
-	// Hold returns the hold under which a server executes no call, or "".
+	// Hold returns the hold that the server at addr currently obeys for the cluster name, or "" if it has none.
 	Hold(ctx context.Context, addr, name string) (string, error)
-	// Save and Load fail unless the manifest has the hold.
+	// Save writes the cluster's model to the file at path, and Load replaces the model by that file. Both fail unless
+	// the manifest's Hold equals hold.
 	Save(ctx context.Context, s manifest.Store, hold, path string) error
 	Load(ctx context.Context, s manifest.Store, hold, path string) error
-	// Close releases what Load keeps for the next model with the same file.
+	// Close releases the file that Load keeps open in case the next model is in the same backup.
 	Close()
 }
 
-// Stager is a Transfer that can prepare the next Load of a cluster without a hold.
+// Stager is implemented by a Transfer that can send a file to the servers before they are on hold, which shortens Load.
 type Stager interface {
 	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 }
 
-// Importer is a History that can make a version of a source.
+// Importer is implemented by a History that can archive a source file as a version.
 type Importer interface {
-	// Import adds the model file of one of this machine's sources to a history.
+	// Import adds the file of s, which is on this machine, to the history id.
 	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
 }
 
 const (
-	sourcePeriod     = 100 * time.Millisecond // between looks at the cached record
-	sourceRetryDelay = 5 * time.Second        // after a failed attempt
-	holdTimeout      = 15 * time.Second       // for servers to confirm a hold; longer than a session
+	// sourcePeriod is how often runSources checks the cached record while this machine has a source.
+	sourcePeriod = 100 * time.Millisecond
+
+	// sourceRetryDelay is how long it waits after a failed attempt.
+	sourceRetryDelay = 5 * time.Second
+
+	// holdTimeout is how long servers have to confirm a hold. It is longer than a session's timeout.
+	holdTimeout = 15 * time.Second
 )
 
-// runSources follows the sources of this machine until ctx is done. Without any, it rests until reread reports a new record.
+// runSources loads the sources on this machine until ctx is done. While there are none, it sleeps until reread signals
+// a new record.
 func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
-	failed := map[string]time.Time{} // by the id of a model
-	waiting := map[string]Model{}    // likewise; the models as they were when they last waited for their servers
-	var used []string                // files
+
+	// failed has the time of each model's last failure, and waiting its entry when it last lacked servers. Both are
+	// keyed by Model.ID.
+	failed := map[string]time.Time{}
+	waiting := map[string]Model{}
+
+	// used lists the source files of the previous pass.
+	var used []string
 	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
 		r := rec.record.Load()
 		if r == nil || !c.Session().Valid {
@@ -106,8 +118,8 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 // errUnregistered means that a source waits for the servers of its model.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// lacksServers reports whether allRegistered is known to be false. While servers are starting, the cached state shows
-// that without a request.
+// lacksServers reports whether the source of m certainly has to wait for servers. While these are starting, the cached
+// view shows that without a request.
 func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
 	expected := 0
@@ -124,9 +136,11 @@ func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s man
 	return err == nil && !complete
 }
 
-// advanceSource takes the next step for the source of a model, if its servers are ready for that.
+// advanceSource takes the next step to load the source of a model, if its servers are ready. cached is the model's
+// entry in the cached record.
 func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cached Model) error {
-	r, err := Read(ctx, s.Coordinator) // a step that was taken must not be repeated
+	// The cache can lag behind this goroutine's own last write, and a step must not be taken twice.
+	r, err := Read(ctx, s.Coordinator)
 	m := r.Models[s.Name]
 	if err != nil || !m.equal(cached) {
 		return err
@@ -168,7 +182,8 @@ func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cach
 	return rec.finishSource(ctx, s, m, failed)
 }
 
-// importSource makes a version of a source before the servers load it. A full disk must not prevent that load.
+// importSource archives the source file of m as a version before the servers load it. It only logs a failure, because a
+// full disk must not prevent the load.
 func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
 	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
@@ -185,10 +200,13 @@ func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Mod
 	})
 }
 
-// beginReplacement stages a source that replaces a model, puts the servers on hold, and continues. hold is the present one.
+// beginReplacement stages a source that replaces a model, puts the servers on hold, and continues with the load. hold
+// is the manifest's present Hold.
 func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
-	if err := rec.awaitHold(ctx, s, hold); err != nil { // calls must not wait for the session of a server that has failed
+
+	// Check first that all servers answer. Otherwise, clients would be on hold until a failed server's session expires.
+	if err := rec.awaitHold(ctx, s, hold); err != nil {
 		return err
 	}
 	if stager, ok := rec.Transfer.(Stager); ok && m.Source.Config == "" {
@@ -218,13 +236,16 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 	if err != nil {
 		return err
 	}
-	if begun.Source == nil { // a restore has replaced the record
+
+	// A restore has replaced the record meanwhile, so nothing else would clear the hold.
+	if begun.Source == nil {
 		return setHold(ctx, s, file, "", false)
 	}
 	return rec.advanceSource(ctx, s, begun)
 }
 
-// rejectSource ends a source that could not be staged, unless that is due to a server which has stopped.
+// rejectSource gives up a source whose staging has failed with the error failed. If the cause is a server that has
+// stopped, it keeps the source for another attempt.
 func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
 	if ctx.Err() != nil || errors.Is(failed, rpc.ErrConnect) || errors.Is(failed, rpc.ErrClosed) {
 		return failed
@@ -235,12 +256,13 @@ func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Mod
 	return rec.finishSource(ctx, s, m, failed)
 }
 
-// loadSource loads a source into servers that are on hold, and clears that. If it fails, pending reports whether the hold remains.
+// loadSource loads the source of m into its servers, which are on hold, and then clears the hold. After a failure,
+// pending reports whether the hold is still set.
 func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
-	// The old model then has every acknowledged update. And no server that cannot be reached becomes an owner of rows,
-	// after which it could not withdraw.
+	// Wait until all servers have confirmed the hold, so that the old model contains every acknowledged update. This
+	// also keeps an unreachable server from becoming an owner of rows, after which it could not withdraw.
 	if failed = rec.awaitHold(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
@@ -255,9 +277,11 @@ func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model
 	return !undone, errors.Join(failed, err)
 }
 
-// finishSource removes a source whose hold is cleared. failed is why it has not been loaded, or nil.
+// finishSource removes the source of m from the record after its hold was cleared, and stores the result for the user's
+// command. failed is why the load did not happen, or nil.
 func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
-	_ = rec.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
+	// A failure is harmless: a server that does not answer now reads the manifest before it serves again.
+	_ = rec.awaitHold(ctx, s, "")
 	now, err := s.Read(ctx)
 	if err != nil {
 		return err
@@ -273,7 +297,8 @@ func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Mod
 	})
 }
 
-// restartWithSource makes a model begin again with its source, and with the configuration of that.
+// restartWithSource makes m start over with the configuration and the file of its source. undo is the version that
+// contains the replaced model.
 func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
@@ -285,11 +310,11 @@ func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo vers
 	})
 }
 
-// setAsideHint ends the reason why a replaced model is not a version.
+// setAsideHint completes a message that says why a replaced model was not archived as a version.
 const setAsideHint = "Its servers have set it aside in their state directories; see their logs"
 
-// keepReplaced keeps a version of the model that a source replaces. A failure does not prevent the replacement, which
-// may be the repair of a model that cannot be saved.
+// keepReplaced archives the model that the source of m replaces as a version. A failure does not prevent the
+// replacement, which may be the repair of a model that cannot be saved.
 func (rec *Reconciler) keepReplaced(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
 	if rec.History == nil || !m.Versions.Keeps() {
 		return versions.Undo{Lacking: "the model keeps none. " + setAsideHint}
@@ -310,7 +335,7 @@ func (rec *Reconciler) keepReplaced(ctx context.Context, s manifest.Store, m Mod
 	return versions.Undo{Version: kept}
 }
 
-// endSource removes a model's source. failed is why it has not been loaded, or nil.
+// endSource clears m.Source, and records its result in m.Loaded. failed is why the load did not happen, or nil.
 func (m *Model) endSource(failed error) {
 	if s := m.Source; s.Replace || s.Restarted || s.Version != 0 {
 		m.Loaded = &Source{File: s.File, Version: s.Version, Rollback: s.Rollback, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
@@ -321,7 +346,8 @@ func (m *Model) endSource(failed error) {
 	m.Source = nil
 }
 
-// abandonSource clears the hold of a source, and reports whether it has, if the servers still have their whole model.
+// abandonSource clears the hold of source if the servers still have their whole old model, and reports whether they do.
+// Once a load has begun a new epoch, it can only be completed.
 func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
@@ -333,8 +359,8 @@ func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undon
 	return undone && err == nil, err
 }
 
-// allRegistered reports whether a model has the servers that the connected machines are to run, and no others.
-// Those that are excused get the new model when they return, like those of an absent machine.
+// allRegistered reports whether exactly the servers of m that are placed on connected machines have registered. It does
+// not wait for excused servers, which get the new model when they rejoin, like those of an absent machine.
 func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
 	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
@@ -353,7 +379,7 @@ func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error)
 	return placed > 0 && len(registered) == placed, nil
 }
 
-// exportModel writes a fixed model to its source, and lets its surplus servers stop.
+// exportModel saves the fixed model m to its source file, and then removes its surplus servers from the placement.
 func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
 	err := rec.Files.createDir()
@@ -366,7 +392,9 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	if err == nil {
 		err = rec.Transfer.Save(ctx, s, file, rec.Files.Path(file))
 	}
-	if err != nil { // the model answers until the next attempt
+
+	// Clear the hold, so that the model answers until the next attempt.
+	if err != nil {
 		return errors.Join(err, setHold(ctx, s, file, "", false))
 	}
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
@@ -375,7 +403,7 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	})
 }
 
-// setHold replaces the manifest's hold, if it is the expected one.
+// setHold changes the manifest's Hold to the value to, and sets Replacing, if Hold currently equals from.
 func setHold(ctx context.Context, s manifest.Store, from, to string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == from {
@@ -386,7 +414,7 @@ func setHold(ctx context.Context, s manifest.Store, from, to string, replacing b
 	return err
 }
 
-// awaitHold returns nil when all registered servers report a hold.
+// awaitHold waits until every registered server obeys hold, for at most holdTimeout. An empty hold means none.
 func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
@@ -402,9 +430,10 @@ func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold str
 	return err
 }
 
-// changeSource changes a model, unless it no longer has the source that it had.
+// changeSource applies change to the model name in the record, unless it no longer has the ID and the source of before.
 func changeSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
-	if err := ctx.Err(); err != nil { // the step may have been cut short
+	// The step may have been cut short, so its result must not be recorded.
+	if err := ctx.Err(); err != nil {
 		return err
 	}
 	return Update(ctx, c, func(r *Record) error {

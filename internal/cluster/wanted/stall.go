@@ -12,18 +12,18 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// An agent records each change of its servers on its disk. If that hangs, the agent keeps its session, but executes
-// no step. It then publishes a report, so that no other machine and no command waits for it.
+// An agent records each change of its servers on its disk. If the disk hangs, the agent keeps its session, but executes
+// no step. It then publishes a health report, so that other machines and commands do not wait for it.
 
 const (
 	// slowRound is how long a round may take before the reconciler probes its disk.
 	slowRound = time.Second
-	// HungProbe is how long that probe may take. Servers have the same limit.
+	// HungProbe is how long a probe may take before the disk counts as hung. Servers have the same limit.
 	HungProbe = 3 * time.Second
 )
 
-// DiskProbes passes requests for a probe of the disk to a machine's Reconciler. Each is closed when its probe has ended.
-// The channel must have no buffer.
+// DiskProbes carries requests to probe the disk to a machine's Reconciler. Each request is a channel, which is closed
+// when its probe has ended. DiskProbes must be unbuffered.
 type DiskProbes chan chan struct{}
 
 // Begin begins a probe, unless one is in progress.
@@ -44,7 +44,7 @@ func (p DiskProbes) Await(ctx context.Context) {
 	}
 }
 
-// watchDisk makes the probes that are requested, until ctx is done.
+// watchDisk probes the disk once for each request, until ctx is done.
 func (rec *Reconciler) watchDisk(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
 	for {
 		select {
@@ -57,9 +57,10 @@ func (rec *Reconciler) watchDisk(ctx context.Context, presence *coord.Presence, 
 	}
 }
 
-// probeDisk writes to the disk, and keeps a report while that hangs.
+// probeDisk writes a file to the disk, and publishes a health report for as long as that write hangs.
 func (rec *Reconciler) probeDisk(presence *coord.Presence) {
-	host, port, _ := net.SplitHostPort(rec.Machine.Agent) // readers ignore a report with an invalid name
+	// The report is named like that of a server, because readers ignore other names.
+	host, port, _ := net.SplitHostPort(rec.Machine.Agent)
 	path := health.Path + "/" + host + "_" + port
 	report := health.Report{Machine: rec.Machine.Name, Disk: health.Hung}
 

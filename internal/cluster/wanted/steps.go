@@ -12,24 +12,38 @@ import (
 
 // This file decides which servers a machine starts and stops.
 
-// Server is a server of this machine's agent.
+// Server describes a server process that this machine's agent supervises.
 type Server struct {
 	Type, Name string
-	ID         string // ip_port
-	Wanted     bool   // it was started for a wanted model
+
+	// ID is the server's address as ip_port.
+	ID string
+
+	// Wanted is set if the server was started for a wanted model, and not by jubactl.
+	Wanted bool
 
 	Stopping, Failed bool
-	Reason           string        // why it has last ended by itself
-	Age              time.Duration // since its last start
 
-	// The reconciler sets these.
+	// Reason says why the process last exited by itself.
+	Reason string
+
+	// Age is the time since the process was last started.
+	Age time.Duration
+
+	// The Reconciler sets the remaining fields from the coordination service.
 	Registered, Active bool
-	Outdated           bool // it was started for another model with the name, or with another configuration
-	Forgotten          bool // it has withdrawn, and is not in the roster
-	Others             int  // active servers of its cluster on any machine
+
+	// Outdated is set if the server was started for an earlier model with this name, or with another configuration.
+	Outdated bool
+
+	// Forgotten is set if the server has withdrawn, and is not in the roster.
+	Forgotten bool
+
+	// Others counts the other active servers of its cluster, on all machines.
+	Others int
 }
 
-// Verb is what an agent is to do.
+// Verb is the kind of a Step.
 type Verb uint8
 
 // The verbs.
@@ -41,21 +55,26 @@ const (
 	Revert             // return to a model's earlier configuration, because a server does not start
 )
 
-// Step is something that an agent is to do.
+// Step is one action that brings a machine's servers closer to the record.
 type Step struct {
 	Verb       Verb
 	Type, Name string
-	Count      int    // of Start
-	ID         string // of the server to pause or retire, or that does not start
+
+	// Count is the number of servers that a Start step should result in.
+	Count int
+
+	// ID is the server to pause or retire. For Revert, it is the server that does not start.
+	ID string
 }
 
-// startupPatience is how long a server has to become active before it is retired anyway, and the time
-// after which a failed one is started again.
+// startupPatience is how long a surplus server has to become active before it is retired anyway. It is also the time
+// after which a failed server is started again.
 const startupPatience = time.Minute
 
-// planSteps returns what a machine with some servers does next. stranded has the names of the models with
-// a member that is away and has its disk here. Such a server has not finished leaving, so it is
-// started again, and then retired like any other that is not needed.
+// planSteps returns what machine must do next so that its servers, own, match r.
+//
+// stranded has the models with a member that is away although its state directory is on this machine. Such a server has
+// not finished leaving, so it is started again, and then retired like any other surplus server.
 func planSteps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
 	byCluster := map[activity.Cluster][]Server{}
 	for _, s := range own {
@@ -77,7 +96,9 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping || s.Outdated }):
 			continue
 		case failed >= 0 && m.Fallback != nil && (m.Fallback.Keeps || servers[failed].Others == 0):
-			step.Verb, step.ID = Revert, servers[failed].ID // otherwise, others have replaced the model already
+			// If the new configuration empties the model and other servers already run with it, reverting would not
+			// restore it.
+			step.Verb, step.ID = Revert, servers[failed].ID
 		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
 		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
@@ -102,10 +123,11 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 	return all
 }
 
-// logDecoration matches what a server logs around the cause of its end.
+// logDecoration matches the text that a server's log puts around the cause of a fatal error.
 var logDecoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
 
-// Reason returns in one line why a process has ended, given how it did and its last output.
+// Reason returns one line that says why a process has exited: the last error in its output, or else how, its exit
+// status.
 func Reason(how, output string) string {
 	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
 		return logDecoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
