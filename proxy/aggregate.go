@@ -19,11 +19,11 @@ var errNoResult = errors.New("no result")
 func aggregate(out []byte, how service.Aggregation, results [][]byte) ([]byte, error) {
 	switch how {
 	case service.AllAnd:
-		return fold(out, results, func(a, b bool) bool { return a && b })
+		return foldBools(out, results, func(a, b bool) bool { return a && b })
 	case service.AllOr:
-		return fold(out, results, func(a, b bool) bool { return a || b })
+		return foldBools(out, results, func(a, b bool) bool { return a || b })
 	case service.Merge:
-		return merge(out, results)
+		return mergeMaps(out, results)
 	case service.Evaluate:
 		return evaluation.Merge(out, results)
 	default:
@@ -31,7 +31,7 @@ func aggregate(out []byte, how service.Aggregation, results [][]byte) ([]byte, e
 	}
 }
 
-func fold(out []byte, results [][]byte, op func(a, b bool) bool) ([]byte, error) {
+func foldBools(out []byte, results [][]byte, op func(a, b bool) bool) ([]byte, error) {
 	var all bool
 	for i, result := range results {
 		r := mpack.NewReader(result)
@@ -48,9 +48,9 @@ func fold(out []byte, results [][]byte, op func(a, b bool) bool) ([]byte, error)
 	return mpack.AppendBool(out, all), nil
 }
 
-// merge merges maps with strings as keys. If several maps have a key, the last
+// mergeMaps merges maps with strings as keys. If several maps have a key, the last
 // value is used. Entries are sorted by key.
-func merge(out []byte, results [][]byte) ([]byte, error) {
+func mergeMaps(out []byte, results [][]byte) ([]byte, error) {
 	type entry struct{ key, value []byte }
 	var all []entry
 	for _, result := range results {

@@ -22,12 +22,12 @@ const (
 	unreachable           // a connection failed or was refused
 )
 
-// afterFailure returns a server's condition after a call failed.
-func afterFailure(c condition, err error) condition {
+// conditionAfterFailure returns a server's condition after a call failed.
+func conditionAfterFailure(c condition, err error) condition {
 	switch {
 	case errors.Is(err, rpc.ErrConnect):
 		return unreachable
-	case errors.Is(err, rpc.ErrTimeout), connectionFailed(err):
+	case errors.Is(err, rpc.ErrTimeout), isConnectionError(err):
 		return max(c, suspect)
 	default:
 		return c
@@ -54,11 +54,11 @@ type backend struct {
 	id   coord.Identity
 	addr string
 
-	flight  flight
-	resumed atomic.Int64 // when it last became healthy, by the proxy's clock
+	flight      inFlight
+	recoveredAt atomic.Int64 // when it last became healthy, by the proxy's clock
 
-	readOnlyUntil atomic.Int64 // see readOnly; as in package monotonic, or 0
-	vouchedUntil  atomic.Int64 // see probeInactive; as in package monotonic, or 0
+	readOnlyUntil   atomic.Int64 // see isReadOnly; as in package monotonic, or 0
+	probeValidUntil atomic.Int64 // see probeInactive; as in package monotonic, or 0
 
 	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them
@@ -66,13 +66,13 @@ type backend struct {
 	withdrawn atomic.Bool // it counts as unreachable, whatever its condition is
 	crowded   atomic.Bool // it has reported that it is near its limit of waiting predictions
 
-	condition atomic.Uint32
-	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; as in package monotonic
-	mu        sync.Mutex
-	probing   bool
-	quiet     bool      // it is probed because it has answered no call for a while
-	timeouts  int       // consecutive
-	holdUntil time.Time // no probes before
+	condition     atomic.Uint32
+	lastNeeded    atomic.Int64 // the last time that a call used it or would have if it were healthy; as in package monotonic
+	mu            sync.Mutex
+	probing       bool
+	needsProbe    bool      // it is probed because it has answered no call for a while
+	timeouts      int       // consecutive
+	noProbeBefore time.Time // no probes before
 }
 
 // state returns the server's condition, for a call that may use it. If it is not
@@ -84,19 +84,19 @@ func (b *backend) state() condition {
 
 	c := condition(b.condition.Load())
 	if c != healthy {
-		b.wanted.Store(monotonic.Now())
+		b.lastNeeded.Store(monotonic.Now())
 	}
 	return c
 }
 
-// behind reports whether the server has missed updates without knowing.
-func (b *backend) behind() bool { return b.missed.Load() != b.reported.Load() }
+// hasUnreportedMisses reports whether the server has missed updates without knowing.
+func (b *backend) hasUnreportedMisses() bool { return b.missed.Load() != b.reported.Load() }
 
 // readOnlyPause is how long random updates avoid a server that could not record one.
 const readOnlyPause = time.Second
 
-// readOnly reports whether the server has failed to record an update within readOnlyPause.
-func (b *backend) readOnly() bool {
+// isReadOnly reports whether the server has failed to record an update within readOnlyPause.
+func (b *backend) isReadOnly() bool {
 	until := b.readOnlyUntil.Load()
 	if until == 0 {
 		return false
@@ -108,12 +108,12 @@ func (b *backend) readOnly() bool {
 	return false
 }
 
-// backends are the servers that the proxy has called or may call.
-type backends struct {
-	methods int // number of methods that are forwarded
-	probe   func(ctx context.Context, addr string) error
-	changed func(b *backend, healthy bool) // called when a server fails or recovers
-	clock   *clock
+// backendSet are the servers that the proxy has called or may call.
+type backendSet struct {
+	methods        int // number of methods that are forwarded
+	probe          func(ctx context.Context, addr string) error
+	onHealthChange func(b *backend, healthy bool) // called when a server fails or recovers
+	clock          *clock
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -123,14 +123,14 @@ type backends struct {
 	byID map[coord.Identity]*backend
 }
 
-func newBackends(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backends {
-	s := &backends{methods: methods, probe: probe, changed: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
+func newBackends(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backendSet {
+	s := &backendSet{methods: methods, probe: probe, onHealthChange: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
 
 // get returns the server with an identity.
-func (s *backends) get(id coord.Identity) *backend {
+func (s *backendSet) get(id coord.Identity) *backend {
 	s.mu.RLock()
 	b := s.byID[id]
 	s.mu.RUnlock()
@@ -141,14 +141,14 @@ func (s *backends) get(id coord.Identity) *backend {
 	defer s.mu.Unlock()
 	if b = s.byID[id]; b == nil {
 		b = &backend{id: id, addr: id.Addr()}
-		b.flight.usual = make([]atomic.Int64, s.methods)
+		b.flight.latencies = make([]atomic.Int64, s.methods)
 		s.byID[id] = b
 	}
 	return b
 }
 
 // retain removes the servers that are healthy and not wanted.
-func (s *backends) retain(wanted func(coord.Identity) bool) {
+func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, b := range s.byID {
@@ -158,8 +158,8 @@ func (s *backends) retain(wanted func(coord.Identity) bool) {
 	}
 }
 
-// loaded appends the servers that have calls to answer.
-func (s *backends) loaded(dst []*backend) []*backend {
+// appendBusy appends the servers that have calls to answer.
+func (s *backendSet) appendBusy(dst []*backend) []*backend {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, b := range s.byID {
@@ -170,9 +170,9 @@ func (s *backends) loaded(dst []*backend) []*backend {
 	return dst
 }
 
-// failedHosts returns the number of hosts, besides the proxy's own, that have a server which is not healthy.
+// countFailedHosts returns the number of hosts, besides the proxy's own, that have a server which is not healthy.
 // Their probes continue, even if clients avoid the proxy for that reason.
-func (s *backends) failedHosts(own string) int {
+func (s *backendSet) countFailedHosts(own string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
@@ -185,40 +185,40 @@ func (s *backends) failedHosts(own string) int {
 	return len(hosts)
 }
 
-func (s *backends) len() int {
+func (s *backendSet) len() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return len(s.byID)
 }
 
-// failed records a failed call.
-func (s *backends) failed(b *backend, err error) {
+// recordFailure records a failed call.
+func (s *backendSet) recordFailure(b *backend, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := afterFailure(condition(b.condition.Load()), err)
+	now := conditionAfterFailure(condition(b.condition.Load()), err)
 	if now == healthy || s.ctx.Err() != nil {
 		return
 	}
 	// Calls often time out together, which counts once.
-	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.holdUntil) {
+	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
 		b.timeouts++
-		b.holdUntil = time.Now().Add(timeoutPause(b.timeouts))
+		b.noProbeBefore = time.Now().Add(timeoutPause(b.timeouts))
 	}
-	b.wanted.Store(monotonic.Now())
-	s.worsen(b, now)
+	b.lastNeeded.Store(monotonic.Now())
+	s.markUnhealthy(b, now)
 	s.startProbes(b)
 }
 
-// worsen changes a server's condition to one that is not healthy. It is called with the
+// markUnhealthy changes a server's condition to one that is not healthy. It is called with the
 // server's lock.
-func (s *backends) worsen(b *backend, c condition) {
+func (s *backendSet) markUnhealthy(b *backend, c condition) {
 	if condition(b.condition.Swap(uint32(c))) == healthy {
-		s.changed(b, false)
+		s.onHealthChange(b, false)
 	}
 }
 
 // startProbes makes sure that a server is probed. It is called with the server's lock.
-func (s *backends) startProbes(b *backend) {
+func (s *backendSet) startProbes(b *backend) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if !b.probing && s.ctx.Err() == nil {
@@ -227,75 +227,75 @@ func (s *backends) startProbes(b *backend) {
 	}
 }
 
-// examine probes a server if it has been quiet for a while, and considers it failed if
+// checkSilence probes a server if it has been quiet for a while, and considers it failed if
 // it does not answer.
-func (s *backends) examine(b *backend, now time.Duration) {
+func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	calls, probe := b.flight.silence(now)
-	if max(calls, probe) < patience(0) {
+	if max(calls, probe) < silenceBeforeProbe(0) {
 		return
 	}
-	limit := patience(b.flight.fastest())
+	limit := silenceBeforeProbe(b.flight.lowestLatency())
 	if max(calls, probe) < limit {
 		return
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	old := condition(b.condition.Load())
-	if c := afterSilence(old, probe, limit); c != old {
-		s.worsen(b, c)
+	if c := conditionAfterSilence(old, probe, limit); c != old {
+		s.markUnhealthy(b, c)
 	}
-	b.wanted.Store(monotonic.Now())
-	b.quiet = true
+	b.lastNeeded.Store(monotonic.Now())
+	b.needsProbe = true
 	s.startProbes(b)
 }
 
-// doubt probes a server, which counts as unreachable if it does not answer.
-func (s *backends) doubt(b *backend) {
+// probeSoon probes a server, which counts as unreachable if it does not answer.
+func (s *backendSet) probeSoon(b *backend) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.wanted.Store(monotonic.Now())
-	b.quiet = true
+	b.lastNeeded.Store(monotonic.Now())
+	b.needsProbe = true
 	s.startProbes(b)
 }
 
-// ended records that a call has ended, with an error or nil.
-func (s *backends) ended(c *call, a *attempt, err error) {
+// recordEnd records that a call has ended, with an error or nil.
+func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	b := a.server
 	now := s.clock.now()
 	b.flight.end(c.class, now)
 	if err != nil && !isRemote(err) {
 		return
 	}
-	if err != nil && notLearning(err) {
+	if err != nil && isNotLearningError(err) {
 		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyPause)))
 	}
 	if err == nil && condition(b.condition.Load()) != healthy {
-		s.recovered(b, true)
+		s.markHealthy(b, true)
 	}
-	b.flight.hear(now)
-	if int64(a.began) >= b.resumed.Load() { // otherwise the server hung meanwhile
-		b.flight.learn(c.method, now-a.began)
+	b.flight.recordAnswer(now)
+	if int64(a.began) >= b.recoveredAt.Load() { // otherwise the server hung meanwhile
+		b.flight.recordLatency(c.method, now-a.began)
 	}
 }
 
-// recovered marks a server as healthy. The number of its timeouts is reset if
+// markHealthy marks a server as healthy. The number of its timeouts is reset if
 // it answered a call or registered again, but not if it only answered a probe.
-func (s *backends) recovered(b *backend, answers bool) {
+func (s *backendSet) markHealthy(b *backend, answers bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.quiet = false
+	b.needsProbe = false
 	if answers {
-		b.timeouts, b.holdUntil = 0, time.Time{}
+		b.timeouts, b.noProbeBefore = 0, time.Time{}
 	}
 	if condition(b.condition.Swap(uint32(healthy))) != healthy {
-		b.resumed.Store(int64(s.clock.now()))
-		s.changed(b, true)
+		b.recoveredAt.Store(int64(s.clock.now()))
+		s.onHealthChange(b, true)
 	}
 }
 
 // probeUntilHealthy probes a server until it answers, a call shows that it is
 // healthy, or no call would use it.
-func (s *backends) probeUntilHealthy(b *backend) {
+func (s *backendSet) probeUntilHealthy(b *backend) {
 	for n := 0; ; n++ {
 		pause, over := s.nextProbe(b)
 		if over {
@@ -309,13 +309,13 @@ func (s *backends) probeUntilHealthy(b *backend) {
 		b.flight.beginProbe(s.clock.now())
 		err := s.probe(s.ctx, b.addr)
 		if b.flight.endProbe(s.clock.now(), err == nil) {
-			s.recovered(b, false)
+			s.markHealthy(b, false)
 			n = -1
 			continue
 		}
 		b.mu.Lock()
 		if s.ctx.Err() == nil {
-			s.worsen(b, unreachable)
+			s.markUnhealthy(b, unreachable)
 		}
 		b.mu.Unlock()
 		wait.Sleep(s.ctx, probePause(n))
@@ -324,23 +324,23 @@ func (s *backends) probeUntilHealthy(b *backend) {
 
 // nextProbe returns the time to wait before the next probe of a server. over is
 // true if there is none.
-func (s *backends) nextProbe(b *backend) (wait time.Duration, over bool) {
+func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := condition(b.condition.Load())
-	if c != healthy && time.Duration(monotonic.Now()-b.wanted.Load()) > probeLimit {
+	if c != healthy && time.Duration(monotonic.Now()-b.lastNeeded.Load()) > probeLimit {
 		b.condition.Store(uint32(healthy))
-		b.quiet, c = false, healthy
+		b.needsProbe, c = false, healthy
 	}
-	if c == healthy && !b.quiet || s.ctx.Err() != nil {
+	if c == healthy && !b.needsProbe || s.ctx.Err() != nil {
 		b.probing = false
 		return 0, true
 	}
-	return min(time.Until(b.holdUntil), probePause(10)), false
+	return min(time.Until(b.noProbeBefore), probePause(10)), false
 }
 
 // close stops all probes.
-func (s *backends) close() {
+func (s *backendSet) close() {
 	s.mu.Lock() // no probe starts after this
 	s.stop()
 	s.mu.Unlock()
@@ -350,9 +350,9 @@ func (s *backends) close() {
 // pingMethod is a method that no server has.
 const pingMethod = "__ping__"
 
-// ping returns a probe, which succeeds if the server answers that it has no such
+// newPingProbe returns a probe, which succeeds if the server answers that it has no such
 // method.
-func ping(p *rpc.Pool) func(ctx context.Context, addr string) error {
+func newPingProbe(p *rpc.Pool) func(ctx context.Context, addr string) error {
 	return func(ctx context.Context, addr string) error {
 		_, err := p.Call(ctx, addr, 0, pingMethod, nil)
 		if isRemote(err) {

@@ -15,7 +15,7 @@ func TestClosedProxyBlamesNoServer(t *testing.T) {
 	b := all.get(coord.Identity{Host: "10.0.0.1", Port: 1})
 
 	all.close()
-	all.failed(b, rpc.ErrClosed)
+	all.recordFailure(b, rpc.ErrClosed)
 }
 
 // The proxy forgets a server only if no cluster has it, and nothing is known against it.

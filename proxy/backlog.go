@@ -7,23 +7,23 @@ import (
 
 // backlog describes the unanswered calls of one class on one server. Times are those of the proxy's clock.
 type backlog struct {
-	sent  atomic.Int32 // calls that have been sent and have not ended
-	held  atomic.Int32 // calls that wait in the proxy until the server answers one of those
-	since atomic.Int64 // when a call last ended, or was sent while there was none
-	time  atomic.Int64 // the sum of the times that calls were sent or held, since takeTime
+	sent         atomic.Int32 // calls that have been sent and have not ended
+	held         atomic.Int32 // calls that wait in the proxy until the server answers one of those
+	lastProgress atomic.Int64 // when a call last ended, or was sent while there was none
+	totalWait    atomic.Int64 // the sum of the times that calls were sent or held, since takeTotalWait
 }
 
 // begin counts a call. Like end, it stores the time first, so that age never sees the new count with an old time.
 func (l *backlog) begin(now time.Duration) {
 	if l.sent.Load() == 0 {
-		l.since.Store(int64(now))
+		l.lastProgress.Store(int64(now))
 	}
 	l.sent.Add(1)
 }
 
 // end counts the end of a call.
 func (l *backlog) end(now time.Duration) {
-	l.since.Store(int64(now))
+	l.lastProgress.Store(int64(now))
 	l.sent.Add(-1)
 }
 
@@ -33,15 +33,15 @@ func (l *backlog) age(now time.Duration) time.Duration {
 	if l.sent.Load() == 0 {
 		return 0
 	}
-	return max(now-time.Duration(l.since.Load()), 0)
+	return max(now-time.Duration(l.lastProgress.Load()), 0)
 }
 
-// elapse records that the present calls have been unanswered for the further time d.
-func (l *backlog) elapse(d time.Duration) {
+// addWait records that the present calls have been unanswered for the further time d.
+func (l *backlog) addWait(d time.Duration) {
 	// Without a limit, a short burst of pipelined calls would have the same mean as a lasting overload.
 	calls := min(l.sent.Load()+l.held.Load(), 2*manyCalls)
-	l.time.Add(int64(d) * int64(calls))
+	l.totalWait.Add(int64(d) * int64(calls))
 }
 
-// takeTime returns the sum of the times that elapse has recorded since the last call of takeTime.
-func (l *backlog) takeTime() time.Duration { return time.Duration(l.time.Swap(0)) }
+// takeTotalWait returns the sum of the times that elapse has recorded since the last call of takeTotalWait.
+func (l *backlog) takeTotalWait() time.Duration { return time.Duration(l.totalWait.Swap(0)) }

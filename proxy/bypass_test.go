@@ -55,8 +55,8 @@ func setupManagedOn(t *testing.T, c coord.Coordinator) (*rpc.Client, []*server) 
 		t.Fatal(err)
 	}
 	cluster := p.cluster([]byte("c"), nil)
-	cluster.adopt(nil, m.Placement())
-	cluster.keep()
+	cluster.adoptPlacement(nil, m.Placement())
+	cluster.cache()
 
 	for i, id := range m.Placement().Successors(nil, []byte(managedKey), len(servers)) {
 		servers[i] = byID[id]
@@ -169,8 +169,8 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 
 		owner.withdrawn.Store(false)
 		time.Sleep(reportLimit)
-		if n := servers[0].called(); n != 1 || owner.behind() {
-			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.behind())
+		if n := servers[0].called(); n != 1 || owner.hasUnreportedMisses() {
+			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.hasUnreportedMisses())
 		}
 	})
 }
@@ -230,8 +230,8 @@ func TestReportToAnotherModel(t *testing.T) {
 		owner.missed.Add(1)
 		x.fail(manifest.MissedMethod+"0", 1, outcome.Misrouted)
 
-		if err := x.p.reportMissed(x.Context(), owner); err != nil || owner.behind() {
-			x.Errorf("it is behind: %t: %v", owner.behind(), err)
+		if err := x.p.reportMissed(x.Context(), owner); err != nil || owner.hasUnreportedMisses() {
+			x.Errorf("it is behind: %t: %v", owner.hasUnreportedMisses(), err)
 		}
 	})
 }

@@ -27,10 +27,10 @@ func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
 		want := bytes.Clone(positions.Affinity(params))
 
 		c := &contest{p: &Proxy{}}
-		challenger := &mirror{contest: c, queue: make(chan *duplicate, 1)}
+		challenger := &mirror{contest: c, queue: make(chan *copiedCall, 1)}
 		c.mirrors[1] = challenger
-		call := outgoing{m: served{Method: train}, params: params, key: want}
-		o := original{outgoing: call, client: discardedReply{}, contest: c, answers: "ads", reported: true}
+		call := outgoing{m: forwardedMethod{Method: train}, params: params, key: want}
+		o := originalCall{outgoing: call, client: discardedReply{}, contest: c, executor: "ads", wantsReport: true}
 		o.Send(nil, mpack.AppendNil(trial.Report{Scores: make([]trial.Score, scores)}.Begin(nil)))
 
 		if got, err := (<-challenger.queue).key(); err != nil || !bytes.Equal(got, want) {

@@ -46,7 +46,7 @@ func chooseFor(key []byte, actives []*backend) *backend {
 
 // chooseWritable returns a healthy server that records updates, or else fallback.
 func chooseWritable(actives []*backend, fallback *backend) *backend {
-	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.readOnly() })
+	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.isReadOnly() })
 	if b := chooseRandom(actives, readOnly); b != nil && b.state() == healthy {
 		return b
 	}

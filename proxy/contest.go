@@ -35,12 +35,12 @@ type contest struct {
 	changed bool // since the tally was recorded
 }
 
-// count adds the outcome of a copy to the tally.
-func (t *contest) count(c *duplicate, result []byte, err error) {
+// countCopy adds the outcome of a copy to the tally.
+func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	side := wanted.Side(c.to.cluster)
 	var reports [2]trial.Report
-	if len(c.first.Scores) > 0 && err == nil {
-		reports[1-side] = c.first
+	if len(c.originalReport.Scores) > 0 && err == nil {
+		reports[1-side] = c.originalReport
 		reports[side], _ = trial.Split(result)
 	}
 	t.mu.Lock()
@@ -48,12 +48,12 @@ func (t *contest) count(c *duplicate, result []byte, err error) {
 	t.changed = true
 	t.tally.Add(reports)
 	calls := &t.tally.Calls[side]
-	if err != nil && refusal(err) {
+	if err != nil && isModelRefusal(err) {
 		calls.Refused++
 		calls.Refusal = activity.Visible(strings.TrimPrefix(err.Error(), outcome.ProxyPrefix), 500)
 	}
 	switch {
-	case !c.update():
+	case !c.isUpdate():
 	case err == nil:
 		calls.Copied++
 	default:
@@ -67,8 +67,8 @@ func (t *contest) count(c *duplicate, result []byte, err error) {
 // recordPeriod is the time between two writes of a tally that changes.
 const recordPeriod = 5 * time.Second
 
-// record stores the tally if it has changed, so that it outlasts the proxy.
-func (t *contest) record(ctx context.Context) {
+// storeTally stores the tally if it has changed, so that it outlasts the proxy.
+func (t *contest) storeTally(ctx context.Context) {
 	t.recording.Lock()
 	defer t.recording.Unlock()
 	c := t.p.opt.Coordinator
@@ -91,8 +91,8 @@ func (t *contest) record(ctx context.Context) {
 
 func (t *contest) pending() int64 { return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load() }
 
-// contests has those of a proxy.
-type contests struct {
+// contestSet has those of a proxy.
+type contestSet struct {
 	p *Proxy
 
 	mu  sync.RWMutex
@@ -100,14 +100,14 @@ type contests struct {
 }
 
 // find returns the contest of a trial, or nil if the proxy has copied no call yet.
-func (s *contests) find(trial string) *contest {
+func (s *contestSet) find(trial string) *contest {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.all[trial]
 }
 
-// of returns the contest of a pair that has a trial.
-func (s *contests) of(pair *wanted.Pair) *contest {
+// getOrStart returns the contest of a pair that has a trial.
+func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	if t := s.find(pair.Trial); t != nil {
 		return t
 	}
@@ -117,13 +117,13 @@ func (s *contests) of(pair *wanted.Pair) *contest {
 		return t
 	}
 	s.dropEnded()
-	t := s.begin(*pair)
+	t := s.startContest(*pair)
 	s.all[pair.Trial] = t
 	return t
 }
 
-// begin starts the goroutines of a new contest.
-func (s *contests) begin(pair wanted.Pair) *contest {
+// startContest starts the goroutines of a new contest.
+func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	p := s.p
 	ctx, stop := context.WithCancel(p.ctx)
 	t := &contest{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Run: rand.Text()}}
@@ -132,36 +132,36 @@ func (s *contests) begin(pair wanted.Pair) *contest {
 		maxBytes = min(maxBytes, limit/8)
 	}
 	for side, cluster := range wanted.Clusters(pair.Name) {
-		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *duplicate, maxQueued), window: make(chan struct{}, maxInFlight)}
+		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueued), window: make(chan struct{}, maxInFlight)}
 		t.mirrors[side] = m
 		p.spawn(func() { m.run(ctx) })
 	}
 	p.spawn(func() {
 		for wait.Sleep(ctx, recordPeriod) {
-			if s.running(pair.Trial) {
-				t.record(ctx)
+			if s.isRunning(pair.Trial) {
+				t.storeTally(ctx)
 			}
 		}
 	})
 	return t
 }
 
-// running reports whether a trial has not been stopped.
-func (s *contests) running(trial string) bool {
+// isRunning reports whether a trial has not been stopped.
+func (s *contestSet) isRunning(trial string) bool {
 	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
 }
 
 // sweep ends the contests of challengers that were stopped.
-func (s *contests) sweep() {
+func (s *contestSet) sweep() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dropEnded()
 }
 
 // dropEnded is sweep for a caller that holds the lock.
-func (s *contests) dropEnded() {
+func (s *contestSet) dropEnded() {
 	maps.DeleteFunc(s.all, func(trial string, t *contest) bool {
-		ended := !s.running(trial) && t.pending() == 0
+		ended := !s.isRunning(trial) && t.pending() == 0
 		if ended {
 			t.stop()
 		}
@@ -170,21 +170,21 @@ func (s *contests) dropEnded() {
 }
 
 // flush waits until no copy is pending and the tallies are recorded, or ctx is done.
-func (s *contests) flush(ctx context.Context) {
+func (s *contestSet) flush(ctx context.Context) {
 	s.mu.RLock()
 	all := maps.Clone(s.all)
 	s.mu.RUnlock()
 	for trial, t := range all {
 		for t.pending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // it only waits
 		}
-		if s.running(trial) {
-			t.record(ctx)
+		if s.isRunning(trial) {
+			t.storeTally(ctx)
 		}
 	}
 }
 
 // handleTally handles paired.Method.
-func (s *contests) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var trial string
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
@@ -202,7 +202,7 @@ func (s *contests) handleTally(_ context.Context, req *rpc.Request, out []byte) 
 }
 
 // copies returns what the challenger of a pair has received.
-func (s *contests) copies(pair wanted.Pair) routes.Copies {
+func (s *contestSet) copies(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
@@ -215,7 +215,7 @@ func (s *contests) copies(pair wanted.Pair) routes.Copies {
 }
 
 // status reports the keys of get_proxy_status.
-func (s *contests) status(set func(key, value string)) {
+func (s *contestSet) status(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
 		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copies(pair)}.String())
 	}
@@ -225,7 +225,7 @@ var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 	"Updates that the proxy has copied to a challenger, by outcome: executed or missed.", "model", "outcome")
 
 // metrics reports the figures for Prometheus.
-func (s *contests) metrics(set metrics.Set) {
+func (s *contestSet) metrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {
 			c := s.copies(pair)

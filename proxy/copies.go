@@ -19,13 +19,13 @@ import (
 // Other keys go to the same two servers in both implementations. One of these may have joined without the key's
 // data, so an answer with data is preferred to an empty one.
 
-// neighbors finds the keys that have a primary.
-type neighbors struct {
+// primaryIndex finds the keys that have a primary.
+type primaryIndex struct {
 	ring *coord.Ring
 	next *coord.Ring // has the same points, each with the server of the following point
 }
 
-func newNeighbors(ring *coord.Ring) *neighbors {
+func newNeighbors(ring *coord.Ring) *primaryIndex {
 	servers := map[string]coord.Identity{}
 	var points []string
 	for _, id := range ring.Successors(nil, nil, ring.Len()) {
@@ -40,15 +40,15 @@ func newNeighbors(ring *coord.Ring) *neighbors {
 	for i, point := range points {
 		next[point] = servers[points[(i+1)%len(points)]]
 	}
-	return &neighbors{ring: ring, next: coord.NewRing(next)}
+	return &primaryIndex{ring: ring, next: coord.NewRing(next)}
 }
 
 // isPrimary reports whether a key's first server also has the next point of the ring.
 func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
-	n := c.neighbors.Load()
+	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
 		n = newNeighbors(ring)
-		c.neighbors.Store(n)
+		c.primaries.Store(n)
 	}
 
 	var memory [1]coord.Identity
@@ -61,8 +61,8 @@ func (c *call) copiesMayDiffer() bool {
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
 }
 
-// believed returns the attempt whose outcome is that of the whole call, if there is one. The caller holds the lock.
-func (c *call) believed() (i int, ok bool) {
+// decisiveAttempt returns the attempt whose outcome is that of the whole call, if there is one. The caller holds the lock.
+func (c *call) decisiveAttempt() (i int, ok bool) {
 	if !c.copiesMayDiffer() {
 		return 0, false
 	}
@@ -70,18 +70,18 @@ func (c *call) believed() (i int, ok bool) {
 	if i, ok := c.findDone(c.isOfPrimary); ok {
 		err := c.attempts[i].err
 		switch {
-		case !c.reads():
+		case !c.isRead():
 			// The second server may reject the update because it lacks the key, but it must have received it.
-			_, missed := c.findDone(func(a *attempt) bool { return !answered(a.err) })
+			_, missed := c.findDone(func(a *attempt) bool { return !wasAnswered(a.err) })
 			return i, err == nil && !missed
-		case answered(err):
+		case wasAnswered(err):
 			return i, true
 		case errors.Is(err, rpc.ErrTimeout) && !c.hasData(): // an empty answer of the second server may be wrong
 			return i, true
 		}
 	}
 
-	if c.reads() {
+	if c.isRead() {
 		return c.findDone(holdsData)
 	}
 	return 0, false
@@ -89,7 +89,7 @@ func (c *call) believed() (i int, ok bool) {
 
 // awaitsBetterCopy reports whether a read that one server has answered must wait for a late one. The caller holds the lock.
 func (c *call) awaitsBetterCopy(late *backend) bool {
-	hasManifest := slices.ContainsFunc(c.failures, outdated) // so another round follows
+	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError) // so another round follows
 	if !c.copiesMayDiffer() || hasManifest {
 		return false
 	}

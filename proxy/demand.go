@@ -52,8 +52,8 @@ type demand struct {
 	learning, all float64
 }
 
-// after returns the demand at the time now, given the concurrency since d.at.
-func (d demand) after(now time.Time, learning, querying concurrency) demand {
+// afterSurvey returns the demand at the time now, given the concurrency since d.at.
+func (d demand) afterSurvey(now time.Time, learning, querying concurrency) demand {
 	approach := func(share float64, l concurrency, memory time.Duration) float64 {
 		kept := math.Exp(-float64(now.Sub(d.at)) / float64(memory))
 		if l.overloads() {

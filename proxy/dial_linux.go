@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// control returns a function that sets options of new sockets.
-func control(silence time.Duration) func(network, address string, c syscall.RawConn) error {
+// socketOptions returns a function that sets options of new sockets.
+func socketOptions(silence time.Duration) func(network, address string, c syscall.RawConn) error {
 	return func(_, _ string, c syscall.RawConn) error {
 		var failed error
 		err := c.Control(func(fd uintptr) {

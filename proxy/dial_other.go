@@ -7,6 +7,6 @@ import (
 	"time"
 )
 
-// control does not change new sockets, because only Linux supports a limit for
+// socketOptions does not change new sockets, because only Linux supports a limit for
 // acknowledgments.
-func control(time.Duration) func(network, address string, c syscall.RawConn) error { return nil }
+func socketOptions(time.Duration) func(network, address string, c syscall.RawConn) error { return nil }

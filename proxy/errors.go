@@ -69,8 +69,8 @@ func mayHaveExecuted(err error) bool {
 	return !rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect)
 }
 
-// uncertain returns the error for the client of a call that may have been executed, whose text says so.
-func uncertain(err error) error {
+// markUncertain returns the error for the client of a call that may have been executed, whose text says so.
+func markUncertain(err error) error {
 	// Clients of earlier releases take ResultBusy for a refusal.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
 		return err
@@ -101,24 +101,26 @@ func serverError(remote *rpc.RemoteError) error {
 	}
 }
 
-// notExecuted reports whether a server has refused a call without any effect, because it is
+// isNotExecutedError reports whether a server has refused a call without any effect, because it is
 // not ready, leaves its cluster or cannot record updates.
-func notExecuted(err error) bool { return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere }
+func isNotExecutedError(err error) bool {
+	return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere
+}
 
-// outdated reports whether a server has refused a call because it has a later manifest.
-func outdated(err error) bool { return outcome.Has(err, outcome.Outdated) }
+// isOutdatedError reports whether a server has refused a call because it has a later manifest.
+func isOutdatedError(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
-// misrouted reports whether a call has reached a server of another model, which may also have another type.
-func misrouted(err error) bool { return outcome.Has(err, outcome.Misrouted, outcome.NoMethod) }
+// isMisroutedError reports whether a call has reached a server of another model, which may also have another type.
+func isMisroutedError(err error) bool { return outcome.Has(err, outcome.Misrouted, outcome.NoMethod) }
 
-// replacing reports whether a server has refused a call because a load or a rollback is in progress.
-func replacing(err error) bool { return outcome.Has(err, outcome.Replacing) }
+// isReplacingError reports whether a server has refused a call because a load or a rollback is in progress.
+func isReplacingError(err error) bool { return outcome.Has(err, outcome.Replacing) }
 
-// notLearning reports whether a call has failed because its server cannot record updates.
-func notLearning(err error) bool { return outcome.Has(err, outcome.NotLearning) }
+// isNotLearningError reports whether a call has failed because its server cannot record updates.
+func isNotLearningError(err error) bool { return outcome.Has(err, outcome.NotLearning) }
 
-// answered reports whether a server has executed a call that ended with err, which may be nil.
-func answered(err error) bool { return err == nil || isRemote(err) && !notExecuted(err) }
+// wasAnswered reports whether a server has executed a call that ended with err, which may be nil.
+func wasAnswered(err error) bool { return err == nil || isRemote(err) && !isNotExecutedError(err) }
 
 // isRemote reports whether a server returned an error.
 func isRemote(err error) bool {
@@ -126,9 +128,9 @@ func isRemote(err error) bool {
 	return errors.As(err, &remote)
 }
 
-// connectionFailed reports whether there was no connection to a server, or it
+// isConnectionError reports whether there was no connection to a server, or it
 // was lost before the response.
-func connectionFailed(err error) bool {
+func isConnectionError(err error) bool {
 	var system *rpc.SystemError
 	return errors.Is(err, rpc.ErrConnect) || errors.Is(err, rpc.ErrClosed) || errors.As(err, &system)
 }

@@ -176,7 +176,7 @@ func TestAnalysisSurvivesLostConnectionOfOnlyServer(t *testing.T) {
 		if n := p.retries.Load(); n != 1 {
 			t.Errorf("%d retries are counted, want 1", n)
 		}
-		if got, want := p.backends.conditions(), [...]int{healthy: 1, unreachable: 0}; got != want {
+		if got, want := p.backends.countConditions(), [...]int{healthy: 1, unreachable: 0}; got != want {
 			t.Errorf("servers by condition: %v, want %v", got, want)
 		}
 	})
@@ -355,15 +355,15 @@ func TestTimeouts(t *testing.T) {
 				t.Errorf("%s took %v", method, took)
 			}
 		}
-		timed("clear", interconnect+interval, "request timed out", "c")
-		timed("update_row", interconnect+interval, "request timed out", "c", key, 0)
+		timed("clear", interconnect+clockTick, "request timed out", "c")
+		timed("update_row", interconnect+clockTick, "request timed out", "c", key, 0)
 		timed("decode_row", hedging, "", "c", key)
 		// The frozen server is avoided if there is a choice.
 		for range 20 {
 			timed("get_all_rows", 0, "", "c")
 		}
 		order[1].refuses(errors.New("no"))
-		timed("clear", interconnect+interval, "request timed out", "c") // takes precedence
+		timed("clear", interconnect+clockTick, "request timed out", "c") // takes precedence
 		close(release)
 		order[0].returns(0xc3)
 		order[1].returns(0xc3)

@@ -55,7 +55,7 @@ func answers(t *testing.T, c *rpc.Client, limit time.Duration, method string, ar
 }
 
 // hedging is the longest time after which a call goes to another server, too.
-const hedging = minHedge + 2*interval
+const hedging = minHedge + 2*clockTick
 
 // Two of five servers stop answering. Analyses get their answers from others, updates go to
 // others, and the servers are used again when they answer.
@@ -76,7 +76,7 @@ func TestFrozenServers(t *testing.T) {
 		if hedged, calls := p.hedged.Load(), p.requests.Load(); hedged+p.retries.Load() == 0 || hedged > calls/20 {
 			t.Errorf("%d of %d calls were hedged", hedged, calls)
 		}
-		poll.Until(t, "two servers are unreachable", func() bool { return p.backends.conditions()[unreachable] == 2 })
+		poll.Until(t, "two servers are unreachable", func() bool { return p.backends.countConditions()[unreachable] == 2 })
 		for range 50 {
 			answers(t, c, 0, "train", "c", []any{})
 		}
@@ -100,14 +100,14 @@ func TestLongCallIsNoFailure(t *testing.T) {
 		p, c, servers, _ := setup(t, "classifier", 1)
 		b := p.backends.get(servers[0].id)
 		servers[0].does(func(string, []byte) ([]byte, error) {
-			before := b.flight.heard.Load()
-			time.Sleep(20 * patience(0))
-			if b.state() == unreachable || b.flight.heard.Load() == before {
+			before := b.flight.lastAnswer.Load()
+			time.Sleep(20 * silenceBeforeProbe(0))
+			if b.state() == unreachable || b.flight.lastAnswer.Load() == before {
 				t.Errorf("the server is %v and was last heard at %v", b.state(), before)
 			}
 			return []byte{0xc3}, nil
 		})
-		answers(t, c, 20*patience(0), "train", "c", []any{})
+		answers(t, c, 20*silenceBeforeProbe(0), "train", "c", []any{})
 	})
 }
 
@@ -136,7 +136,7 @@ func TestFrozenReplica(t *testing.T) {
 		for _, s := range order[:2] {
 			defer s.accept.freeze()()
 		}
-		answers(t, c, 10*patience(0)+2*hedging, "decode_row", "c", "key")
+		answers(t, c, 10*silenceBeforeProbe(0)+2*hedging, "decode_row", "c", "key")
 	})
 }
 

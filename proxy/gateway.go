@@ -20,16 +20,16 @@ import (
 // This file has what only a gateway does: a proxy that serves all types, and finds the type of a
 // call by the name of its cluster.
 
-// served is a method that a proxy forwards, with its number among all of these.
-type served struct {
+// forwardedMethod is a method that a proxy forwards, with its number among all of these.
+type forwardedMethod struct {
 	*service.Method
-	of     *service.Service
+	table  *service.Service
 	number int
 	class  workload.Class
 }
 
 // methodsOf returns the methods of a service, or of all if it is nil.
-func methodsOf(only *service.Service) (all []served) {
+func methodsOf(only *service.Service) (all []forwardedMethod) {
 	services := service.Services()
 	if only != nil {
 		services = []*service.Service{only}
@@ -37,7 +37,7 @@ func methodsOf(only *service.Service) (all []served) {
 	for _, s := range services {
 		for _, m := range slices.Concat(service.Common(), s.Methods, positions.Methods(s), attemptid.Methods(s)) {
 			if m.Routing != service.Internal {
-				all = append(all, served{&m, s, len(all), workload.ClassOf(s, &m)})
+				all = append(all, forwardedMethod{&m, s, len(all), workload.ClassOf(s, &m)})
 			}
 		}
 	}
@@ -46,15 +46,15 @@ func methodsOf(only *service.Service) (all []served) {
 
 // roleOf returns the role that a method requires. All services agree on that.
 func (p *Proxy) roleOf(method string) service.Role {
-	if i := slices.IndexFunc(p.methods, func(m served) bool { return m.Name == method }); i >= 0 {
+	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Role
 	}
-	return p.methods[0].of.RoleOf(method)
+	return p.methods[0].table.RoleOf(method)
 }
 
 // openToQuery reports whether the role query may call a method. All services agree on that.
 func (p *Proxy) openToQuery(method string) bool {
-	if i := slices.IndexFunc(p.methods, func(m served) bool { return m.Name == method }); i >= 0 {
+	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Query
 	}
 	return slices.ContainsFunc(service.Unnamed(), func(m service.Method) bool { return m.Name == method && m.Query })
@@ -75,7 +75,7 @@ func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
 	d := mpack.Decode(&r)
 	n, name := d.Array(), d.Raw()
 	switch {
-	case n < 1 || d.Err() != nil || !slices.ContainsFunc(p.methods, func(m served) bool { return m.Name == method }):
+	case n < 1 || d.Err() != nil || !slices.ContainsFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }):
 		return activity.Cluster{}
 	case p.models != nil:
 		return p.models.Resolve(string(name))
@@ -85,18 +85,18 @@ func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
 
 // handleByName registers the methods of a gateway.
 func (p *Proxy) handleByName() {
-	byName := map[string]map[*service.Service]served{}
+	byName := map[string]map[*service.Service]forwardedMethod{}
 	for _, m := range p.methods {
 		if byName[m.Name] == nil {
-			byName[m.Name] = map[*service.Service]served{}
-			p.server.HandleAsync(m.Name, p.choosing(byName[m.Name]))
+			byName[m.Name] = map[*service.Service]forwardedMethod{}
+			p.server.HandleAsync(m.Name, p.handlerForTypes(byName[m.Name]))
 		}
-		byName[m.Name][m.of] = m
+		byName[m.Name][m.table] = m
 	}
 }
 
-// choosing returns the handler of the methods that have one name in several services.
-func (p *Proxy) choosing(methods map[*service.Service]served) rpc.AsyncHandler {
+// handlerForTypes returns the handler of the methods that have one name in several services.
+func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
 	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
@@ -140,7 +140,7 @@ func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
 	p.contests.sweep()
 	for _, one := range changed {
 		if m, err := p.routes.Clusters.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
-			p.spawn(func() { p.cluster(nil, m).refresh(p.ctx, nil, nil) })
+			p.spawn(func() { p.cluster(nil, m).refreshPlacement(p.ctx, nil, nil) })
 		}
 	}
 }

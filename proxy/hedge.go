@@ -17,27 +17,27 @@ const (
 	announceAfter = 250 * time.Millisecond
 )
 
-// hedges reports whether to call another server because one has not answered for some
+// shouldHedge reports whether to call another server because one has not answered for some
 // time, given its condition and the time that the method usually takes there.
-func hedges(waited, usual time.Duration, c condition) bool {
+func shouldHedge(waited, usual time.Duration, c condition) bool {
 	return waited >= minHedge && (c != healthy || waited >= 2*usual)
 }
 
-// refill returns the budget for hedging after further calls.
-func refill(budget float64, calls uint64) float64 {
+// refillHedgeBudget returns the budget for hedging after further calls.
+func refillHedgeBudget(budget float64, calls uint64) float64 {
 	return min(budget+hedgeShare*float64(calls), hedgeBurst)
 }
 
-// patience returns how long a server with calls in flight may answer none of them before it
+// silenceBeforeProbe returns how long a server with calls in flight may answer none of them before it
 // is probed, given the time that its fastest method usually takes.
-func patience(usual time.Duration) time.Duration {
+func silenceBeforeProbe(usual time.Duration) time.Duration {
 	return min(max(50*time.Millisecond, 2*usual), 500*time.Millisecond)
 }
 
-// afterSilence returns the condition of a server that has answered neither a probe nor any
+// conditionAfterSilence returns the condition of a server that has answered neither a probe nor any
 // call for some time. When a server becomes unreachable, others take over its keys, so that
 // takes longer.
-func afterSilence(c condition, silent, patience time.Duration) condition {
+func conditionAfterSilence(c condition, silent, patience time.Duration) condition {
 	switch {
 	case silent >= 10*patience:
 		return unreachable
@@ -48,19 +48,19 @@ func afterSilence(c condition, silent, patience time.Duration) condition {
 	}
 }
 
-// usualTime estimates the time that 99 of 100 calls do not exceed. It follows changes
+// latencyEstimate estimates the time that 99 of 100 calls do not exceed. It follows changes
 // within some hundred calls. It is 0 before the first call.
-type usualTime time.Duration
+type latencyEstimate time.Duration
 
 // after returns the estimate after a further call.
-func (u usualTime) after(took time.Duration) usualTime {
+func (u latencyEstimate) after(took time.Duration) latencyEstimate {
 	// In balance, 99 small steps down make up for a step up.
-	step := max(u, usualTime(time.Millisecond)) / 16
+	step := max(u, latencyEstimate(time.Millisecond)) / 16
 	switch {
 	case u == 0:
-		return max(usualTime(took), 1)
+		return max(latencyEstimate(took), 1)
 	case took > time.Duration(u):
-		return min(u+step, usualTime(took))
+		return min(u+step, latencyEstimate(took))
 	default:
 		return max(u-step/99, 1)
 	}

@@ -23,7 +23,7 @@ func TestHedges(t *testing.T) {
 		{"a server that has stopped answering, at once", 0, 0, unreachable, false},
 	}
 	for _, tt := range tests {
-		if got := hedges(tt.waited, tt.usual, tt.c); got != tt.want {
+		if got := shouldHedge(tt.waited, tt.usual, tt.c); got != tt.want {
 			t.Errorf("%s: %v", tt.what, got)
 		}
 	}
@@ -48,7 +48,7 @@ func TestAfterSilence(t *testing.T) {
 		{time.Hour, healthy, 1000 * ms, suspect},
 	}
 	for _, tt := range tests {
-		if got := afterSilence(tt.c, tt.silent, patience(tt.usual)); got != tt.want {
+		if got := conditionAfterSilence(tt.c, tt.silent, silenceBeforeProbe(tt.usual)); got != tt.want {
 			t.Errorf("%v after %v, usually %v: %v, want %v", tt.c, tt.silent, tt.usual, got, tt.want)
 		}
 	}
@@ -60,14 +60,14 @@ func TestBudget(t *testing.T) {
 	for range 1000 {
 		n := rand.IntN(50)
 		calls += n
-		for budget = refill(budget, uint64(n)); budget >= 1; budget-- {
+		for budget = refillHedgeBudget(budget, uint64(n)); budget >= 1; budget-- {
 			hedged++
 		}
 	}
 	if hedged > calls/20 || hedged < calls/20-1 {
 		t.Errorf("%d of %d calls are hedged", hedged, calls)
 	}
-	if got := refill(budget, 1e9); got != hedgeBurst {
+	if got := refillHedgeBudget(budget, 1e9); got != hedgeBurst {
 		t.Errorf("after many calls, %v can be hedged at once", got)
 	}
 }
@@ -76,7 +76,7 @@ func TestBudget(t *testing.T) {
 // after it has changed.
 func TestUsualTime(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var u usualTime
+	var u latencyEstimate
 	for _, mean := range []time.Duration{10 * ms, 100 * ms, 5 * ms} {
 		want := time.Duration(4.6 * float64(mean)) // of an exponential distribution
 		sum := time.Duration(0)

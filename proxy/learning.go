@@ -27,9 +27,9 @@ const (
 	holdPause = time.Millisecond
 )
 
-// ranked returns the servers of the cluster with the given name in the order in which they become its learning server.
+// rankServers returns the servers of the cluster with the given name in the order in which they become its learning server.
 // The order differs between clusters, and that of two servers does not depend on the others (rendezvous hashing).
-func ranked(name string, servers []*backend) []*backend {
+func rankServers(name string, servers []*backend) []*backend {
 	rank := func(server *backend) []byte {
 		sum := sha256.Sum256([]byte(name + "\x00" + server.addr))
 		return sum[:]
@@ -80,18 +80,18 @@ func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *ba
 // learningServer returns the first active server that suits a call of a class and is not in tried, or nil.
 func (c *cluster) learningServer(class workload.Class, tried []*backend) *backend {
 	now := c.p.backends.clock.now()
-	for _, server := range c.last.Load().ranked {
-		if server.suits(class, now) && !slices.Contains(tried, server) {
+	for _, server := range c.lastActives.Load().ranked {
+		if server.canBeLearningServer(class, now) && !slices.Contains(tried, server) {
 			return server
 		}
 	}
 	return nil
 }
 
-// suits reports whether the server can be the learning server for a call of a class. now is the time of the proxy's clock.
-func (b *backend) suits(class workload.Class, now time.Duration) bool {
+// canBeLearningServer reports whether the server can be the learning server for a call of a class. now is the time of the proxy's clock.
+func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
 	// Queries also avoid a server that cannot record updates, because they should follow the updates.
-	if b.state() != healthy || b.readOnly() {
+	if b.state() != healthy || b.isReadOnly() {
 		return false
 	}
 

@@ -47,7 +47,7 @@ func withRecommended(t *testing.T, f func(t *testing.T, m *recommended)) {
 		for _, s := range servers {
 			backends = append(backends, p.backends.get(s.id))
 		}
-		for _, b := range ranked("c", backends) {
+		for _, b := range rankServers("c", backends) {
 			m.servers = append(m.servers, report(t, servers[slices.Index(backends, b)]))
 		}
 		f(t, m)
@@ -165,7 +165,7 @@ func TestModelsHaveDifferentLearningServers(t *testing.T) {
 
 	models := map[*backend]int{}
 	for i := range 90 {
-		models[ranked(fmt.Sprint("m", i), servers)[0]]++
+		models[rankServers(fmt.Sprint("m", i), servers)[0]]++
 	}
 	for _, s := range servers {
 		if models[s] < 20 {
@@ -216,12 +216,12 @@ func TestConsumersKeepTheirServers(t *testing.T) {
 // The copies of predictions and labels have ids. If these spread them, a challenger would learn worse than its model.
 func TestAChallengerHasALearningServer(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
-		train := m.proxy.methods[slices.IndexFunc(m.proxy.methods, func(m served) bool { return m.Name == "train" })]
+		train := m.proxy.methods[slices.IndexFunc(m.proxy.methods, func(m forwardedMethod) bool { return m.Name == "train" })]
 		copies := &mirror{contest: &contest{p: m.proxy}, cluster: "c", window: make(chan struct{}, 20)}
 		for i := range cap(copies.window) {
 			id := fmt.Appendf(nil, "prediction %d of the model", i)
 			copies.window <- struct{}{}
-			copies.send(t.Context(), &duplicate{m: train, params: []byte("\x92\xa1c\x90"), id: id, to: copies, deadline: time.Now().Add(time.Second)})
+			copies.send(t.Context(), &copiedCall{m: train, params: []byte("\x92\xa1c\x90"), id: id, to: copies, deadline: time.Now().Add(time.Second)})
 		}
 
 		time.Sleep(time.Second)
@@ -380,7 +380,7 @@ func TestQueriesOfAFrozenLearningServerAreHedged(t *testing.T) {
 		thaw := m.servers[0].accept.freeze()
 		for range 20 {
 			answers(t, m.client, hedging, "classify", "c", []any{})
-			time.Sleep(interval)
+			time.Sleep(clockTick)
 		}
 		m.expect("classify", 1)
 

@@ -18,7 +18,7 @@ var (
 		"Calls that the proxy has made to another server because the first one took unusually long; at most 5 % of the calls that it gets.")
 	retriedCalls = metrics.Counter("jubatus_proxy_retries_total",
 		"Calls that the proxy has retried because a server did not execute or answer them.")
-	servers = metrics.Gauge("jubatus_proxy_backends",
+	backendsByCondition = metrics.Gauge("jubatus_proxy_backends",
 		"Servers that the proxy uses, by condition: healthy, suspect (it did not answer a call) or unreachable.", "condition")
 )
 
@@ -32,16 +32,16 @@ func (p *Proxy) metrics() metrics.Collector {
 		set(forwardedCalls, float64(p.forwarded.Load()))
 		set(hedgedCalls, float64(p.hedged.Load()))
 		set(retriedCalls, float64(p.retries.Load()))
-		for c, n := range p.backends.conditions() {
-			set(servers, float64(n), condition(c).String())
+		for c, n := range p.backends.countConditions() {
+			set(backendsByCondition, float64(n), condition(c).String())
 		}
 		p.contests.metrics(set)
 		session(set)
 	}
 }
 
-// conditions returns the number of servers in each condition.
-func (s *backends) conditions() (n [unreachable + 1]int) {
+// countConditions returns the number of servers in each condition.
+func (s *backendSet) countConditions() (n [unreachable + 1]int) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, b := range s.byID {

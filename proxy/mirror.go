@@ -23,11 +23,11 @@ type mirror struct {
 	cluster  string
 	maxBytes int64
 
-	queue  chan *duplicate
+	queue  chan *copiedCall
 	window chan struct{} // has an element for each copy in flight
 
-	pending, bytes atomic.Int64 // of the copies that are queued or in flight
-	unanswered     atomic.Int64 // since when no copy has succeeded, as in package monotonic; 0 if none has been queued since
+	pending, bytes  atomic.Int64 // of the copies that are queued or in flight
+	unansweredSince atomic.Int64 // since when no copy has succeeded, as in package monotonic; 0 if none has been queued since
 }
 
 const (
@@ -37,12 +37,12 @@ const (
 	scoreBytes     = 96 // the memory of a trial.Score, roughly
 )
 
-// duplicate is the copy of a call. It implements replier.
-type duplicate struct {
-	m      served
-	params []byte       // nil if they are unknown
-	id     []byte       // of the prediction that it makes or labels
-	first  trial.Report // of the model that has executed the original
+// copiedCall is the copy of a call. It implements replier.
+type copiedCall struct {
+	m              forwardedMethod
+	params         []byte       // nil if they are unknown
+	id             []byte       // of the prediction that it makes or labels
+	originalReport trial.Report // of the model that has executed the original
 
 	// affinity is that of a consumer's call, or nil. A trial.Request at the end of the params hides it there. Until the
 	// next MIX, only the server that has learned a record can recognize its repetition.
@@ -52,45 +52,45 @@ type duplicate struct {
 	deadline time.Time
 }
 
-func (c *duplicate) size() int64 {
-	return int64(len(c.params) + len(c.first.Datum) + scoreBytes*len(c.first.Scores))
+func (c *copiedCall) size() int64 {
+	return int64(len(c.params) + len(c.originalReport.Datum) + scoreBytes*len(c.originalReport.Scores))
 }
 
 // key returns the bytes that choose the copy's server, or nil if any will do.
-func (c *duplicate) key() ([]byte, error) {
+func (c *copiedCall) key() ([]byte, error) {
 	if c.affinity != nil {
 		return c.affinity, nil
 	}
-	_, key, err := address(c.m.Method, c.params)
+	_, key, err := parseRoutingKey(c.m.Method, c.params)
 	return key, err
 }
 
-// update reports whether the model lacks something without the copy.
-func (c *duplicate) update() bool { return c.m.Role != service.Read }
+// isUpdate reports whether the model lacks something without the copy.
+func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 
-// behind reports whether the queue is more than half full. The rest is reserved for what the model must learn.
-func (m *mirror) behind() bool {
+// isBacklogged reports whether the queue is more than half full. The rest is reserved for what the model must learn.
+func (m *mirror) isBacklogged() bool {
 	return m.pending.Load() > maxQueued/2 || m.bytes.Load() > m.maxBytes/2
 }
 
 // stallLimit is how long a cluster may leave copies unanswered before the models are no longer compared.
 const stallLimit = time.Second
 
-// stalled reports whether a copy that is queued now would probably not succeed.
-func (m *mirror) stalled(now time.Time) bool {
-	since := m.unanswered.Load()
-	return m.behind() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(stallLimit)
+// isStalled reports whether a copy that is queued now would probably not succeed.
+func (m *mirror) isStalled(now time.Time) bool {
+	since := m.unansweredSince.Load()
+	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(stallLimit)
 }
 
-// add queues a copy.
-func (m *mirror) add(c *duplicate) {
-	if !c.update() && m.behind() {
+// enqueue queues a copy.
+func (m *mirror) enqueue(c *copiedCall) {
+	if !c.isUpdate() && m.isBacklogged() {
 		return
 	}
 	now := time.Now()
 	c.to = m
 	c.deadline = now.Add(m.contest.p.opt.InterconnectTimeout)
-	m.unanswered.CompareAndSwap(0, monotonic.Nanos(now))
+	m.unansweredSince.CompareAndSwap(0, monotonic.Nanos(now))
 	m.pending.Add(1)
 	size := c.size()
 	if before := m.bytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {
@@ -100,17 +100,17 @@ func (m *mirror) add(c *duplicate) {
 		default:
 		}
 	}
-	m.end(c, nil, errMissed)
+	m.recordEnd(c, nil, errMissed)
 }
 
 var errMissed = errors.New("the copy was not sent")
 
-// end counts a copy that is no longer pending.
-func (m *mirror) end(c *duplicate, result []byte, err error) {
+// recordEnd counts a copy that is no longer pending.
+func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
 	if err == nil {
-		m.unanswered.Store(0)
+		m.unansweredSince.Store(0)
 	}
-	m.contest.count(c, result, err)
+	m.contest.countCopy(c, result, err)
 	m.bytes.Add(-c.size())
 	m.pending.Add(-1)
 }
@@ -118,7 +118,7 @@ func (m *mirror) end(c *duplicate, result []byte, err error) {
 // run sends the copies in their order until ctx is done.
 func (m *mirror) run(ctx context.Context) {
 	for {
-		var c *duplicate
+		var c *copiedCall
 		select {
 		case c = <-m.queue:
 		case <-ctx.Done():
@@ -135,11 +135,11 @@ func (m *mirror) run(ctx context.Context) {
 
 // send starts a copy that has its place in the window. It waits while the cluster has no healthy server, so that
 // a restart misses nothing.
-func (m *mirror) send(ctx context.Context, c *duplicate) {
+func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	p := m.contest.p
 	key, err := c.key()
 	for err == nil && time.Now().Before(c.deadline) {
-		to := p.named(c.m.of.Type, m.cluster)
+		to := p.clusterNamed(c.m.table.Type, m.cluster)
 		if server := healthyFor(c.id, to.actives(ctx, nil)); server != nil {
 			r := outgoing{m: c.m, params: c.params, key: key, deadline: c.deadline}
 			if c.id != nil {
@@ -170,16 +170,16 @@ func healthyFor(id []byte, servers []*backend) (best *backend) {
 	return best
 }
 
-func (c *duplicate) end(result []byte, err error) {
+func (c *copiedCall) end(result []byte, err error) {
 	<-c.to.window
-	c.to.end(c, result, err)
+	c.to.recordEnd(c, result, err)
 }
 
 // Send implements replier.
-func (c *duplicate) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
+func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
 // Fail sends a copy again that has not reached a server, unless its order matters.
-func (c *duplicate) Fail(_ *rpc.Batch, err error) {
+func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	p := c.to.contest.p
 	again := func() {
 		wait.Sleep(p.ctx, replacePause)
@@ -190,8 +190,8 @@ func (c *duplicate) Fail(_ *rpc.Batch, err error) {
 	}
 }
 
-// refusal reports whether a copy has failed because of its data or the model, so that a client's call would fail, too.
-func refusal(err error) bool {
+// isModelRefusal reports whether a copy has failed because of its data or the model, so that a client's call would fail, too.
+func isModelRefusal(err error) bool {
 	kind := outcome.OfText(err.Error())
 	return !errors.Is(err, errMissed) && !kind.Transient() && kind.Effect != outcome.UnknownEffect
 }

@@ -195,25 +195,25 @@ func TestShutdownSendsPendingCopies(t *testing.T) {
 
 // A mirror reserves half of its memory for updates, and counts those as missed that do not fit.
 func TestMirrorPrefersUpdates(t *testing.T) {
-	update := served{Method: &service.Method{Role: service.Write}}
-	prediction := served{Method: &service.Method{Role: service.Read}}
+	update := forwardedMethod{Method: &service.Method{Role: service.Write}}
+	prediction := forwardedMethod{Method: &service.Method{Role: service.Read}}
 	c := &contest{p: &Proxy{log: slog.New(slog.DiscardHandler)}}
-	m := &mirror{contest: c, maxBytes: 100, queue: make(chan *duplicate, 10)}
+	m := &mirror{contest: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
 
 	for i, step := range []struct {
-		method         served
+		method         forwardedMethod
 		size           int
 		queued, missed int // in total
 	}{{prediction, 60, 1, 0}, {prediction, 10, 1, 0}, {update, 40, 2, 0}, {update, 1, 2, 1}} {
-		m.add(&duplicate{m: step.method, params: make([]byte, step.size)})
+		m.enqueue(&copiedCall{m: step.method, params: make([]byte, step.size)})
 		if missed := int(c.tally.Calls[0].Missed); len(m.queue) != step.queued || missed != step.missed {
 			t.Errorf("after copy %d, %d are queued and %d missed", i, len(m.queue), missed)
 		}
 	}
 
-	empty := &mirror{contest: c, maxBytes: 100, queue: make(chan *duplicate, 10)}
-	empty.add(&duplicate{m: update})
-	empty.add(&duplicate{m: update, params: make([]byte, 1000)})
+	empty := &mirror{contest: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
+	empty.enqueue(&copiedCall{m: update})
+	empty.enqueue(&copiedCall{m: update, params: make([]byte, 1000)})
 	if len(empty.queue) != 1 || (<-empty.queue).params == nil {
 		t.Error("an empty queue must accept a copy of any size, but none without params")
 	}

@@ -46,7 +46,7 @@ func TestGatewayWithoutCoordination(t *testing.T) {
 		check := func(when string, p *Proxy, c *rpc.Client, want bool) {
 			t.Helper()
 			_, err := c.CallArgs(t.Context(), "decode_row", "rows", "r")
-			if ready := p.ready(); (err == nil) != want || (ready == nil) != want {
+			if ready := p.checkReady(); (err == nil) != want || (ready == nil) != want {
 				t.Errorf("%s: the call's error is %v, and that of readiness %v", when, err, ready)
 			}
 		}

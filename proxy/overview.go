@@ -19,7 +19,7 @@ func (p *Proxy) newOverview() *overview.Node {
 		Addr:     func() string { return p.id.Load().Addr() },
 		Cluster:  activity.Cluster{Type: p.typ},
 		Counted: func(method string) bool {
-			return method == "get_proxy_status" || slices.ContainsFunc(p.methods, func(m served) bool { return m.Name == method })
+			return method == "get_proxy_status" || slices.ContainsFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method })
 		},
 		Figures: func(_ context.Context, f *activity.Figures) { f.Active = true },
 	}

@@ -8,10 +8,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// address returns the parts of a call's params that routing needs: the name of
+// parseRoutingKey returns the parts of a call's params that routing needs: the name of
 // the cluster and, for a hashed method or one with an id, the first argument. For a
 // consumer's call, the key is its affinity. Both alias params. Errors are argument errors.
-func address(m *service.Method, params []byte) (name, key []byte, err error) {
+func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err error) {
 	r := mpack.NewReader(params)
 	n, err := r.ArrayHeader()
 	if err != nil {
@@ -34,9 +34,9 @@ func address(m *service.Method, params []byte) (name, key []byte, err error) {
 	return name, key, nil
 }
 
-// stamped appends valid params with another stamp after the cluster's name, or without one if that
+// appendStamped appends valid params with another stamp after the cluster's name, or without one if that
 // is zero.
-func stamped(out, params []byte, stamp manifest.Stamp) []byte {
+func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
 	n, name := d.Array(), manifest.Unstamped(d.Raw())
@@ -47,8 +47,8 @@ func stamped(out, params []byte, stamp manifest.Stamp) []byte {
 	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, n), name), r.Rest()...)
 }
 
-// renamed returns a copy of valid params with the name of another cluster.
-func renamed(params []byte, name string) []byte {
+// withClusterName returns a copy of valid params with the name of another cluster.
+func withClusterName(params []byte, name string) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
 	n := d.Array()

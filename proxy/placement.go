@@ -26,40 +26,40 @@ func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 // askPause is the least time between questions for the manifest that no refusal has caused.
 const askPause = 100 * time.Millisecond
 
-// refresh gets the manifest from a server that has refused a call routed by used, unless another
+// refreshPlacement gets the manifest from a server that has refused a call routed by used, unless another
 // call has done that. Without such a server, it asks an active one whether there is a later manifest.
-func (c *cluster) refresh(ctx context.Context, used *manifest.Placement, refuser *backend) {
-	if c.asking.LockContext(ctx) != nil {
+func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement, refuser *backend) {
+	if c.manifestLock.LockContext(ctx) != nil {
 		return
 	}
-	defer c.asking.Unlock()
+	defer c.manifestLock.Unlock()
 	known, from := c.placement.Load(), refuser
 	if known != used && known != nil && !known.Legacy && (used != nil || known.Ring.Copies > 0) {
 		return
 	}
 	if from == nil {
 		actives := c.actives(ctx, nil)
-		if time.Since(c.asked) < askPause || len(actives) == 0 {
+		if time.Since(c.manifestAskedAt) < askPause || len(actives) == 0 {
 			return
 		}
 		if from = chooseRandom(actives, nil); from.state() != healthy {
 			return
 		}
-		c.asked = time.Now()
+		c.manifestAskedAt = time.Now()
 	}
 	next, err := c.p.askManifest(ctx, from)
 	switch {
 	case err != nil:
 		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
 	case refuser != nil || known == nil || supersedes(next, known):
-		c.adopt(known, next)
+		c.adoptPlacement(known, next)
 	case known.Stamp == next.Stamp:
-		c.ahead = time.Time{}
-	case c.ahead.IsZero():
-		c.ahead = time.Now()
-	case time.Since(c.ahead) > aheadLimit:
+		c.aheadSince = time.Time{}
+	case c.aheadSince.IsZero():
+		c.aheadSince = time.Now()
+	case time.Since(c.aheadSince) > aheadLimit:
 		c.p.log.Warn("the servers have an earlier manifest than this proxy, as after a restore; it follows them", "server", from.addr)
-		c.adopt(known, next)
+		c.adoptPlacement(known, next)
 	}
 }
 
@@ -85,17 +85,17 @@ func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Pla
 	return m.Placement(), err
 }
 
-// adopt routes calls by the next placement. Owners that have returned since the one before get all
+// adoptPlacement routes calls by the next placement. Owners that have returned since the one before get all
 // updates from now on: they collect only those from before their return.
-func (c *cluster) adopt(before, next *manifest.Placement) {
+func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
 			b.reported.Store(b.missed.Load())
-			c.p.backends.recovered(b, true)
+			c.p.backends.markHealthy(b, true)
 		}
 	}
-	c.ahead = time.Time{}
+	c.aheadSince = time.Time{}
 	c.placement.Store(next)
 }
 

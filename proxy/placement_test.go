@@ -49,17 +49,17 @@ func TestProxyFollowsARestoredManifest(t *testing.T) {
 	ahead := func(x *testRing) (*cluster, manifest.Manifest) {
 		c := x.learn()
 		later := x.first.Renew()
-		c.adopt(c.placement.Load(), later.Placement())
+		c.adoptPlacement(c.placement.Load(), later.Placement())
 		return c, later
 	}
 	ask := func(x *testRing, c *cluster, after time.Duration) {
 		time.Sleep(after)
-		c.refresh(x.Context(), c.placement.Load(), nil)
+		c.refreshPlacement(x.Context(), c.placement.Load(), nil)
 	}
 
 	onRing(t, "a server demands it", "recommender", 2, func(x *testRing) {
 		c, _ := ahead(x)
-		c.refresh(x.Context(), c.placement.Load(), x.backend(0))
+		c.refreshPlacement(x.Context(), c.placement.Load(), x.backend(0))
 		x.expectVersion("after a refusal", c, x.first)
 	})
 
@@ -93,7 +93,7 @@ func TestRefresh(t *testing.T) {
 	}{
 		"a server has it":   {func(*testRing, *cluster) {}, true},
 		"it has none yet":   {func(_ *testRing, c *cluster) { c.placement.Store(nil) }, true},
-		"it has just asked": {func(_ *testRing, c *cluster) { c.asked = time.Now() }, false},
+		"it has just asked": {func(_ *testRing, c *cluster) { c.manifestAskedAt = time.Now() }, false},
 		"none is active":    {func(x *testRing, _ *cluster) { x.activate() }, false},
 		"the servers fail":  {func(x *testRing, _ *cluster) { x.failAll(manifest.GetMethod, 1, outcome.NotReady) }, false},
 		"the only active one has withdrawn": {func(x *testRing, _ *cluster) {
@@ -106,7 +106,7 @@ func TestRefresh(t *testing.T) {
 			later := x.first.Renew()
 			x.publish(later, 0, 1, 2)
 			test.arrange(x, c)
-			c.refresh(x.Context(), c.placement.Load(), nil)
+			c.refreshPlacement(x.Context(), c.placement.Load(), nil)
 
 			want := x.first
 			if test.adopts {
@@ -134,7 +134,7 @@ func TestLateRefusal(t *testing.T) {
 		onRing(t, name, "recommender", 2, func(x *testRing) {
 			c := x.learn()
 			c.placement.Store(test.known.Placement())
-			c.refresh(x.Context(), test.used, x.backend(0))
+			c.refreshPlacement(x.Context(), test.used, x.backend(0))
 
 			want := test.known
 			if test.adopts {
@@ -164,12 +164,12 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			x.kill(0)
 			owner := x.backend(0)
 			owner.missed.Add(1)
-			x.p.backends.failed(owner, rpc.ErrConnect)
+			x.p.backends.recordFailure(owner, rpc.ErrConnect)
 			time.Sleep(time.Millisecond) // until its first probe has failed
 
-			c.adopt(c.placement.Load(), test.next(x).Placement())
-			if got := owner.state() == healthy; got != test.returned || owner.behind() == test.returned {
-				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.behind())
+			c.adoptPlacement(c.placement.Load(), test.next(x).Placement())
+			if got := owner.state() == healthy; got != test.returned || owner.hasUnreportedMisses() == test.returned {
+				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.hasUnreportedMisses())
 			}
 		})
 	}
@@ -183,7 +183,7 @@ func TestRefuserIsAsked(t *testing.T) {
 		x.publish(later, 0)
 		x.activate(1, 2)
 
-		c.refresh(x.Context(), c.placement.Load(), x.backend(0))
+		c.refreshPlacement(x.Context(), c.placement.Load(), x.backend(0))
 		x.expectVersion("afterwards", c, later)
 	})
 }

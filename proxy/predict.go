@@ -20,7 +20,7 @@ type prediction struct {
 
 // identifyPrediction gives a call of predict an id, unless its client has done that.
 func (c *call) identifyPrediction() {
-	_, isCopy := c.reply.(*duplicate) // a challenger keeps it once, and learns no default label from it
+	_, isCopy := c.reply.(*copiedCall) // a challenger keeps it once, and learns no default label from it
 	if c.m.Name != attemptid.Predict || isCopy {
 		return
 	}
@@ -62,8 +62,8 @@ func (c *call) paramsOf(a *attempt) []byte {
 	return params
 }
 
-// discard tells the server of an attempt that no client has its answer. It does nothing for other methods than predict.
-func (c *call) discard(a *attempt) {
+// discardPrediction tells the server of an attempt that no client has its answer. It does nothing for other methods than predict.
+func (c *call) discardPrediction(a *attempt) {
 	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber) // which further attempts share
 	if a.id != 0 && !lastNumber {
 		c.p.discards.Add(attemptid.Destination{Addr: a.server.addr, Model: c.cluster.name}, a.id)

@@ -48,7 +48,7 @@ func TestAddress(t *testing.T) {
 		{hashed, "\x91\xa1c", "", "", false},
 	}
 	for _, tt := range tests {
-		name, key, err := address(tt.m, []byte(tt.params))
+		name, key, err := parseRoutingKey(tt.m, []byte(tt.params))
 		if (err == nil) != tt.ok || err == nil && (string(name) != tt.name || string(key) != tt.key) {
 			t.Errorf("% x: %q, %q, %v", tt.params, name, key, err)
 		}
@@ -282,7 +282,7 @@ func TestAfterFailure(t *testing.T) {
 		{healthy, &rpc.CallError{Kind: rpc.ErrTooManySessions}, healthy},
 	}
 	for _, tt := range tests {
-		if got := afterFailure(tt.c, tt.err); got != tt.want {
+		if got := conditionAfterFailure(tt.c, tt.err); got != tt.want {
 			t.Errorf("%d after %v: %d, want %d", tt.c, tt.err, got, tt.want)
 		}
 	}

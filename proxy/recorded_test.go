@@ -10,18 +10,18 @@ func TestRecordedOutcomes(t *testing.T) {
 	outcometest.Check(t, "proxy", func(err error) string {
 		var treatment string
 		switch {
-		case outdated(err):
+		case isOutdatedError(err):
 			treatment = "refresh"
-		case replacing(err):
+		case isReplacingError(err):
 			treatment = "wait"
-		case notExecuted(err):
+		case isNotExecutedError(err):
 			treatment = "reroute"
-		case connectionFailed(err):
+		case isConnectionError(err):
 			treatment = "failover"
 		default:
 			treatment = "pass"
 		}
-		if notLearning(err) {
+		if isNotLearningError(err) {
 			treatment += ",read-only"
 		}
 		if mayHaveExecuted(err) {

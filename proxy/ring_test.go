@@ -183,8 +183,8 @@ func (x *testRing) activate(servers ...int) {
 // learn gives the proxy the first manifest, and returns its cluster.
 func (x *testRing) learn() *cluster {
 	c := x.p.cluster([]byte("c"), nil)
-	c.adopt(nil, x.first.Placement())
-	c.keep()
+	c.adoptPlacement(nil, x.first.Placement())
+	c.cache()
 	return c
 }
 

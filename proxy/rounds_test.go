@@ -42,7 +42,7 @@ func TestUpdateReachesBothOwnersOnce(t *testing.T) {
 		"a server has the addresses of both owners": {
 			func(x *testRing) {
 				moved := x.first.Admit(manifest.Server{Identity: x.servers[1].id, ID: x.member(0), Disk: true}, nil)
-				x.learn().adopt(nil, moved.Placement())
+				x.learn().adoptPlacement(nil, moved.Placement())
 			},
 			succeeds, "clear_row1",
 		},
@@ -208,8 +208,8 @@ func TestSilentOwnerIsBehind(t *testing.T) {
 		x.Cleanup(x.servers[0].accept.freeze())
 		x.expectCall("clear_row", isUnsure, "clear_row1")
 
-		if !x.backend(0).behind() || x.backend(1).behind() {
-			x.Errorf("the owners are behind: %t and %t", x.backend(0).behind(), x.backend(1).behind())
+		if !x.backend(0).hasUnreportedMisses() || x.backend(1).hasUnreportedMisses() {
+			x.Errorf("the owners are behind: %t and %t", x.backend(0).hasUnreportedMisses(), x.backend(1).hasUnreportedMisses())
 		}
 	})
 }

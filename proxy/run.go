@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// grace is the maximum time to wait for pending calls when the proxy stops.
-const grace = 2 * time.Second
+// shutdownGrace is the maximum time to wait for pending calls when the proxy stops.
+const shutdownGrace = 2 * time.Second
 
 // Run opens the port, registers the proxy in the coordination tree, which must
 // have been prepared, and answers calls until ctx is done. Then it returns nil;
@@ -37,7 +37,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 	go func() { served <- p.Serve(l) }()
 	stop := func() {
 		p.log.Info("stopping RPC server")
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 		defer cancel()
 		p.Shutdown(ctx)
 		<-served
@@ -47,7 +47,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 	if c := p.opt.Coordinator; c != nil {
 		presence := coord.NewPresence(c, p.log)
 		leave = sync.OnceFunc(func() {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 			defer cancel()
 			presence.Close(ctx)
 		})

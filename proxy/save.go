@@ -30,7 +30,7 @@ func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *clu
 		return r
 	}
 	if len(actives) > 1 {
-		p.share(ctx, chooseRandom(actives, nil))
+		p.requestMix(ctx, chooseRandom(actives, nil))
 	}
 
 	r.params = optional.SaveParams(name, id, number)
@@ -38,9 +38,9 @@ func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *clu
 	return r
 }
 
-// share asks a server for a MIX, and waits a moment for it.
-func (p *Proxy) share(ctx context.Context, server *backend) {
+// requestMix asks a server for a MIX, and waits a moment for it.
+func (p *Proxy) requestMix(ctx context.Context, server *backend) {
 	ctx, cancel := context.WithTimeout(ctx, optional.ShareLimit)
 	defer cancel()
-	_, _ = p.commits.Call(ctx, server.addr, p.committed.Add(1), optional.MethodShare, mpack.AppendArrayHeader(nil, 0))
+	_, _ = p.commits.Call(ctx, server.addr, p.commitCounter.Add(1), optional.MethodShare, mpack.AppendArrayHeader(nil, 0))
 }

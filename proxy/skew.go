@@ -38,15 +38,15 @@ func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cl
 		return false
 	}
 
-	g := &gathering{client: reply, pending: len(servers), skew: map[string]string{}}
+	g := &skewMerger{client: reply, pending: len(servers), skew: map[string]string{}}
 	for _, r.server = range servers {
 		p.start(ctx, b, r, to, g)
 	}
 	return true
 }
 
-// gathering is the replier that merges the answers.
-type gathering struct {
+// skewMerger is the replier that merges the answers.
+type skewMerger struct {
 	mu      sync.Mutex
 	client  replier // nil once it has its reply
 	pending int
@@ -57,7 +57,7 @@ type gathering struct {
 }
 
 // Send implements replier.
-func (g *gathering) Send(b *rpc.Batch, result []byte) {
+func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	skew, err := optional.ReadSkew(result)
 	if err != nil {
 		g.Fail(b, errNoResult)
@@ -87,7 +87,7 @@ func (g *gathering) Send(b *rpc.Batch, result []byte) {
 }
 
 // Fail implements replier.
-func (g *gathering) Fail(b *rpc.Batch, err error) {
+func (g *skewMerger) Fail(b *rpc.Batch, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -101,14 +101,14 @@ func (g *gathering) Fail(b *rpc.Batch, err error) {
 	}
 }
 
-func (g *gathering) expire() {
+func (g *skewMerger) expire() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reply(nil)
 }
 
 // reply sends the fullest result with the skew of all, unless that has been done. The caller holds the lock.
-func (g *gathering) reply(b *rpc.Batch) {
+func (g *skewMerger) reply(b *rpc.Batch) {
 	if g.client == nil {
 		return
 	}

@@ -26,48 +26,48 @@ const (
 
 // handleStanding registers the method with which clients ping the proxy.
 func (p *Proxy) handleStanding() {
-	var q *quorum
+	var q *quorumChecker
 	if p.opt.Coordinator != nil {
 		q = newQuorum(p.opt.Coordinator)
-		p.watching.Go(func() { q.run(p.ctx) })
+		p.goroutines.Go(func() { q.run(p.ctx) })
 	}
 
 	p.server.HandleProbe(standing.Method, func(ctx context.Context) uint64 {
 		level := standing.Good
-		if p.ready() != nil || p.degraded() {
+		if p.checkReady() != nil || p.isDegraded() {
 			level = standing.Unready
 		}
-		if p.cutOff() {
+		if p.isCutOff() {
 			level = standing.Isolated
 		}
 		if q != nil {
 			level = max(level, q.check(ctx))
 		}
-		if level == standing.Isolated && p.backends.failedHosts(p.opt.Addr) > 1 {
+		if level == standing.Isolated && p.backends.countFailedHosts(p.opt.Addr) > 1 {
 			level = standing.Alone
 		}
 		return uint64(level)
 	})
 }
 
-// quorum finds out whether a majority of the coordination service can be reached. It only reads while it is asked.
-type quorum struct {
+// quorumChecker finds out whether a majority of the coordination service can be reached. It only reads while it is asked.
+type quorumChecker struct {
 	coordinator coord.Coordinator
 	wake        chan struct{} // asks for a read
 
-	mu        sync.Mutex
-	asked     time.Time     // the first check since a read has ended, or zero
-	confirmed time.Time     // the end of the last read, or zero if that has failed
-	troubled  time.Time     // the end of the last read that has failed or was slow
-	ended     chan struct{} // closed and replaced whenever a read ends
+	mu          sync.Mutex
+	askedAt     time.Time     // the first check since a read has ended, or zero
+	confirmedAt time.Time     // the end of the last read, or zero if that has failed
+	troubledAt  time.Time     // the end of the last read that has failed or was slow
+	ended       chan struct{} // closed and replaced whenever a read ends
 }
 
-func newQuorum(c coord.Coordinator) *quorum {
-	return &quorum{coordinator: c, wake: make(chan struct{}, 1), ended: make(chan struct{})}
+func newQuorum(c coord.Coordinator) *quorumChecker {
+	return &quorumChecker{coordinator: c, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
 // run reads on demand until ctx is done.
-func (q *quorum) run(ctx context.Context) {
+func (q *quorumChecker) run(ctx context.Context) {
 	wait.Each(ctx, q.wake, func() {
 		next := time.Now().Add(quorumInterval)
 		q.read(ctx)
@@ -76,7 +76,7 @@ func (q *quorum) run(ctx context.Context) {
 }
 
 // read records the result of one read. In etcd, that is linearizable, so it needs a majority.
-func (q *quorum) read(ctx context.Context) {
+func (q *quorumChecker) read(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
 	defer cancel()
 	began := time.Now()
@@ -86,28 +86,28 @@ func (q *quorum) read(ctx context.Context) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	now := time.Now()
-	q.confirmed = now
+	q.confirmedAt = now
 	if failed {
-		q.confirmed = time.Time{}
+		q.confirmedAt = time.Time{}
 	}
 	if failed || now.Sub(began) >= quorumPatience {
-		q.troubled = now
+		q.troubledAt = now
 	}
 
-	q.asked = time.Time{}
+	q.askedAt = time.Time{}
 	close(q.ended)
 	q.ended = make(chan struct{})
 }
 
 // check asks for a read, and returns what the earlier ones say. It only waits if none of them is recent.
-func (q *quorum) check(ctx context.Context) standing.Level {
+func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	q.mu.Lock()
-	if q.asked.IsZero() {
-		q.asked = time.Now()
+	if q.askedAt.IsZero() {
+		q.askedAt = time.Now()
 	}
-	deadline := q.asked.Add(quorumWait)
+	deadline := q.askedAt.Add(quorumWait)
 	ended := q.ended
-	justFailed := q.confirmed.IsZero() && time.Since(q.troubled) < catchUpTime
+	justFailed := q.confirmedAt.IsZero() && time.Since(q.troubledAt) < catchUpTime
 	q.mu.Unlock()
 
 	wait.Wake(q.wake)
@@ -124,13 +124,13 @@ func (q *quorum) check(ctx context.Context) standing.Level {
 	return q.level()
 }
 
-func (q *quorum) level() standing.Level {
+func (q *quorumChecker) level() standing.Level {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
-	case time.Since(q.confirmed) >= quorumInterval+quorumPatience:
+	case time.Since(q.confirmedAt) >= quorumInterval+quorumPatience:
 		return standing.Isolated
-	case time.Since(q.troubled) < catchUpTime:
+	case time.Since(q.troubledAt) < catchUpTime:
 		return standing.Unready
 	}
 	return standing.Good

@@ -69,7 +69,7 @@ func (d *demand) isOutdated() bool {
 func (c *cluster) surveyServers() {
 	s := &c.survey
 	defer s.running.Store(false)
-	reports := c.p.askWorkloads(c.last.Load().backends)
+	reports := c.p.askWorkloads(c.lastActives.Load().backends)
 
 	var previous demand
 	if d := s.result.Load(); d != nil {
@@ -86,16 +86,16 @@ func (c *cluster) surveyServers() {
 
 		backlogs := &server.flight.backlogs
 		for _, class := range []workload.Class{workload.Prediction, workload.Choice, workload.Update} {
-			learning.unanswered += meanCalls(backlogs[class].takeTime(), elapsed)
+			learning.unanswered += meanCalls(backlogs[class].takeTotalWait(), elapsed)
 		}
-		querying.unanswered += meanCalls(backlogs[workload.Query].takeTime(), elapsed)
+		querying.unanswered += meanCalls(backlogs[workload.Query].takeTotalWait(), elapsed)
 		if before, ok := s.reports[server]; ok {
 			learning.executing += meanCalls(report.Learning-before.Learning, elapsed)
 			querying.executing += meanCalls(report.Querying-before.Querying, elapsed)
 		}
 	}
 
-	next := previous.after(now, learning, querying)
+	next := previous.afterSurvey(now, learning, querying)
 	next.alwaysSpread = alwaysSpread
 	s.result.Store(&next)
 	if s.reports == nil {
@@ -141,7 +141,7 @@ func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:
 		// A server that does not learn may get no other call. It must not seem healthy when the learning server fails.
-		p.backends.doubt(server)
+		p.backends.probeSoon(server)
 		return workload.Report{}, false
 	}
 

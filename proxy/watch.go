@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// interval is the precision of a clock, and how often calls in flight are examined.
-const interval = 10 * time.Millisecond
+// clockTick is the precision of a clock, and how often calls in flight are examined.
+const clockTick = 10 * time.Millisecond
 
 // clock measures the time in which the proxy has been running. It stands still while the
 // proxy gets no processor time, so that servers are not blamed for that, and while there are
@@ -24,32 +24,32 @@ type clock struct {
 
 func newClock() *clock {
 	c := &clock{start: make(chan struct{}, 1)}
-	c.time.Store(int64(interval))
+	c.time.Store(int64(clockTick))
 	return c
 }
 
 // now returns the clock's time, which is never 0.
 func (c *clock) now() time.Duration { return time.Duration(c.time.Load()) }
 
-// use starts the clock if it has stopped. It is called after a call has been counted.
-func (c *clock) use() {
+// ensureRunning starts the clock if it has stopped. It is called after a call has been counted.
+func (c *clock) ensureRunning() {
 	if c.stopped.Load() {
 		wait.Wake(c.start)
 	}
 }
 
-// watch examines all servers with calls in flight, and calls others if they do not answer
+// watchCalls examines all servers with calls in flight, and calls others if they do not answer
 // in time, until the proxy is closed.
-func (p *Proxy) watch() {
+func (p *Proxy) watchCalls() {
 	const restAfter = 100 // times without calls
 	clock := p.backends.clock
-	w := watcher{p: p}
-	tick := time.NewTicker(interval)
+	w := callWatcher{p: p}
+	tick := time.NewTicker(clockTick)
 	defer tick.Stop()
 	last := time.Now()
 	for idle := 0; wait.For(p.ctx, tick.C); {
 		now := time.Now()
-		elapsed := min(now.Sub(last), 2*interval)
+		elapsed := min(now.Sub(last), 2*clockTick)
 		clock.time.Add(int64(elapsed))
 		last = now
 		idle++
@@ -61,26 +61,26 @@ func (p *Proxy) watch() {
 		}
 		tick.Stop()
 		clock.stopped.Store(true)
-		if len(p.backends.loaded(nil)) == 0 { // otherwise a call may not have noticed it
+		if len(p.backends.appendBusy(nil)) == 0 { // otherwise a call may not have noticed it
 			if !wait.For(p.ctx, clock.start) {
 				return
 			}
 		}
 		clock.stopped.Store(false)
-		tick.Reset(interval)
+		tick.Reset(clockTick)
 		last, idle = time.Now(), 0
 	}
 }
 
-// watcher is the state of watch.
-type watcher struct {
-	p        *Proxy
-	batch    rpc.Batch
-	budget   float64 // for hedging
-	requests uint64  // for which the budget has been refilled
-	servers  []*backend
-	late     []lateCall
-	wasted   bool // a server has a query whose answer is not needed, and does not know that yet
+// callWatcher is the state of watch.
+type callWatcher struct {
+	p           *Proxy
+	batch       rpc.Batch
+	hedgeBudget float64 // for hedging
+	requests    uint64  // for which the budget has been refilled
+	servers     []*backend
+	late        []lateCall
+	hasUnwanted bool // a server has a query whose answer is not needed, and does not know that yet
 }
 
 // lateCall is a call that one server has not answered in time, and what to do.
@@ -91,20 +91,20 @@ type lateCall struct {
 
 // examine looks at all calls in flight and their servers. It reports whether there were any.
 // elapsed is how far the clock has advanced since the previous examination.
-func (w *watcher) examine(elapsed time.Duration) (busy bool) {
-	w.servers = w.p.backends.loaded(w.servers[:0])
+func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
+	w.servers = w.p.backends.appendBusy(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
 	}
 	now := w.p.backends.clock.now()
 	for _, b := range w.servers {
-		w.p.backends.examine(b, now)
+		w.p.backends.checkSilence(b, now)
 		for i := range b.flight.backlogs {
-			b.flight.backlogs[i].elapse(elapsed)
+			b.flight.backlogs[i].addWait(elapsed)
 		}
 	}
 	requests := w.p.requests.Load()
-	w.budget = refill(w.budget, requests-w.requests)
+	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requests)
 	w.requests = requests
 	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) {
 		if c, ok := h.(*call); ok { // the search for a prediction's server waits for its calls itself
@@ -112,8 +112,8 @@ func (w *watcher) examine(elapsed time.Duration) (busy bool) {
 		}
 	})
 	for i, l := range w.late {
-		if l.next == settled {
-			l.c.settle(&w.batch)
+		if l.next == hedgeSettled {
+			l.c.respondNow(&w.batch)
 		} else {
 			l.c.send(l.next, &w.batch)
 		}
@@ -122,27 +122,27 @@ func (w *watcher) examine(elapsed time.Duration) (busy bool) {
 	w.late = w.late[:0]
 	w.batch.Flush()
 
-	if w.wasted {
+	if w.hasUnwanted {
 		w.p.pool.Cancel(w.p.probes, func(h rpc.ResponseHandler, i int) bool {
 			c, ok := h.(*call)
 			return ok && c.attempts[i].unwanted
 		})
-		w.wasted = false
+		w.hasUnwanted = false
 	}
 	return true
 }
 
 // examineCall appends a call to w.late if the i-th attempt takes too long and another server can
 // answer it, or marks that attempt as unwanted. The call cannot end meanwhile.
-func (w *watcher) examineCall(c *call, i int, now time.Duration) {
+func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
-	waited := now - a.began - interval // at least
-	if waited < minHedge || a.unwanted || !c.reads() {
+	waited := now - a.began - clockTick // at least
+	if waited < minHedge || a.unwanted || !c.isRead() {
 		return
 	}
 	if c.isUnwanted() {
 		a.unwanted = true
-		w.wasted = true
+		w.hasUnwanted = true
 		return
 	}
 	if a.late {
@@ -150,41 +150,41 @@ func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 	}
 
 	health := condition(a.server.condition.Load())
-	if rival := c.rival(i); rival != nil && health == healthy {
+	if rival := c.findRival(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
 		bothAnswer := a.server.heardAfter(a.began) && rival.heardAfter(a.began)
 		if bothAnswer && waited >= announceAfter {
-			c.announce(&w.batch)
+			c.announceReply(&w.batch)
 		}
 		return
 	}
 
 	// Hashed calls already go to all servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
-	usual := time.Duration(a.server.flight.usual[c.method].Load()) + rpc.TransferTime(len(c.params))
-	if limited && w.budget < 1 || !hedges(waited, usual, health) {
+	usual := time.Duration(a.server.flight.latencies[c.method].Load()) + rpc.TransferTime(len(c.params))
+	if limited && w.hedgeBudget < 1 || !shouldHedge(waited, usual, health) {
 		return
 	}
-	next := c.hedge(a.server)
-	if next == impossible {
+	next := c.prepareHedge(a.server)
+	if next == hedgeImpossible {
 		return
 	}
 	a.late = true
-	if next == settled || next >= 0 {
+	if next == hedgeSettled || next >= 0 {
 		w.late = append(w.late, lateCall{c, next})
 	}
 	switch {
 	case next < 0:
 	case limited:
-		w.budget--
+		w.hedgeBudget--
 		w.p.hedged.Add(1)
 	default:
 		w.p.retries.Add(1)
 	}
 }
 
-// rival returns a healthy server that is working on the same query as the i-th attempt, or nil.
-func (c *call) rival(i int) *backend {
+// findRival returns a healthy server that is working on the same query as the i-th attempt, or nil.
+func (c *call) findRival(i int) *backend {
 	if c.m.Routing == service.Broadcast { // each server has its own part
 		return nil
 	}
@@ -194,7 +194,7 @@ func (c *call) rival(i int) *backend {
 	if c.hasAnswer() {
 		return nil
 	}
-	for other := range c.used {
+	for other := range c.attemptsMade {
 		server := c.attempts[other].server
 		running := other != i && !slices.Contains(c.done, other)
 		if running && condition(server.condition.Load()) == healthy {
@@ -206,14 +206,16 @@ func (c *call) rival(i int) *backend {
 
 // hasAnswer reports whether any server has answered. The caller holds the lock.
 func (c *call) hasAnswer() bool {
-	return slices.ContainsFunc(c.done, func(i int) bool { return answered(c.attempts[i].err) })
+	return slices.ContainsFunc(c.done, func(i int) bool { return wasAnswered(c.attempts[i].err) })
 }
 
 // heardAfter reports whether the server has answered a call or probe after a time of the proxy's clock.
-func (b *backend) heardAfter(t time.Duration) bool { return time.Duration(b.flight.heard.Load()) > t }
+func (b *backend) heardAfter(t time.Duration) bool {
+	return time.Duration(b.flight.lastAnswer.Load()) > t
+}
 
-// announce keeps the client from hedging through another gateway.
-func (c *call) announce(b *rpc.Batch) {
+// announceReply keeps the client from hedging through another gateway.
+func (c *call) announceReply(b *rpc.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if reply, ok := c.reply.(*rpc.Reply); ok && !c.answered {
@@ -236,38 +238,38 @@ func (c *call) isAbandoned() bool {
 
 // What hedge returns besides the number of an attempt.
 const (
-	settled    = -1 - iota // the results of other servers are enough
-	unneeded               // the client has its response
-	impossible             // no other server can answer it
+	hedgeSettled    = -1 - iota // the results of other servers are enough
+	hedgeUnneeded               // the client has its response
+	hedgeImpossible             // no other server can answer it
 )
 
-// hedge prepares another attempt because a server has not answered in time. The call cannot end
+// prepareHedge prepares another attempt because a server has not answered in time. The call cannot end
 // before the attempt that it returns or, if that is settled, before settle.
-func (c *call) hedge(late *backend) (next int) {
+func (c *call) prepareHedge(late *backend) (next int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.answered {
-		return unneeded
+		return hedgeUnneeded
 	}
 	if c.m.Routing == service.Hashed && c.hasAnswer() {
 		if c.awaitsBetterCopy(late) {
-			return impossible
+			return hedgeImpossible
 		}
 		c.pending++
-		return settled
+		return hedgeSettled
 	}
 	if c.prefersRefuser(late) {
 		c.pending++
-		return settled
+		return hedgeSettled
 	}
-	server := c.another()
+	server := c.hedgeServer()
 	if server == nil {
-		return impossible
+		return hedgeImpossible
 	}
-	next = c.used
+	next = c.attemptsMade
 	c.attempts[next].server = server
 	c.tried = append(c.tried, server)
-	c.used++
+	c.attemptsMade++
 	c.pending++
 	c.racing++
 	c.firstWins = true
@@ -277,34 +279,34 @@ func (c *call) hedge(late *backend) (next int) {
 	return next
 }
 
-// another returns a further server for a call that no server has answered yet, or nil. The
+// hedgeServer returns a further server for a call that no server has answered yet, or nil. The
 // caller holds the lock.
-func (c *call) another() *backend {
-	if c.used == len(c.attempts) || c.placement != nil {
+func (c *call) hedgeServer() *backend {
+	if c.attemptsMade == len(c.attempts) || c.placement != nil {
 		return nil
 	}
 	switch c.m.Routing {
 	case service.Random:
 		c.noteTried()
-		if b := c.chooseUntried(c.cluster.last.Load().backends); b != nil && b.state() == healthy {
+		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.state() == healthy {
 			return b
 		}
 	case service.Hashed:
 		// Other servers may not have the key. Like new calls, this one goes to them only if
 		// those that have it cannot be reached.
-		for i := range c.used {
+		for i := range c.attemptsMade {
 			if a := &c.attempts[i]; a.err == nil && condition(a.server.condition.Load()) != unreachable {
 				return nil
 			}
 		}
 		c.noteTried()
-		return c.successor()
+		return c.nextSuccessor()
 	}
 	return nil
 }
 
-// settle replies with the results so far.
-func (c *call) settle(b *rpc.Batch) {
+// respondNow replies with the results so far.
+func (c *call) respondNow(b *rpc.Batch) {
 	c.mu.Lock()
 	if !c.answered {
 		c.respond(b)

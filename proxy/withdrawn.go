@@ -61,13 +61,13 @@ func (p *Proxy) setWithdrawn(now health.Reports) {
 		b := p.backends.get(r.Server)
 		known := b.withdrawn.Swap(true)
 		if !known && !p.isLastResort(r) {
-			p.hangUp(b)
+			p.closeConnections(b)
 		}
 	}
 }
 
-// hangUp ends the calls that wait for a server, so that others can take them over.
-func (p *Proxy) hangUp(b *backend) {
+// closeConnections ends the calls that wait for a server, so that others can take them over.
+func (p *Proxy) closeConnections(b *backend) {
 	if b.flight.load.Load() == 0 {
 		return
 	}
@@ -102,12 +102,12 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	return chosen
 }
 
-// degraded reports whether a server on the proxy's own machine has withdrawn. The proxy probably has the same fault.
-func (p *Proxy) degraded() bool {
+// isDegraded reports whether a server on the proxy's own machine has withdrawn. The proxy probably has the same fault.
+func (p *Proxy) isDegraded() bool {
 	return slices.ContainsFunc(*p.withdrawn.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
-// cutOff reports whether the proxy shares the fault of such a server: it cannot reach another machine's either.
-func (p *Proxy) cutOff() bool { return p.degraded() && p.backends.failedHosts(p.opt.Addr) > 0 }
+// isCutOff reports whether the proxy shares the fault of such a server: it cannot reach another machine's either.
+func (p *Proxy) isCutOff() bool { return p.isDegraded() && p.backends.countFailedHosts(p.opt.Addr) > 0 }
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")

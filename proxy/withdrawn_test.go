@@ -108,7 +108,7 @@ func TestProxyThatIsCutOff(t *testing.T) {
 			p.backends.get(coord.Identity{Host: "127.0.0.3", Port: 1}) // a healthy one
 			p.backends.get(test.failed).condition.Store(uint32(unreachable))
 
-			if err := p.ready(); !errors.Is(err, test.want) {
+			if err := p.checkReady(); !errors.Is(err, test.want) {
 				t.Errorf("%s: got %v, want %v", name, err, test.want)
 			}
 		})
