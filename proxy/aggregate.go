@@ -14,8 +14,8 @@ import (
 // its method's aggregation.
 var errNoResult = errors.New("no result")
 
-// aggregate appends the aggregate of one or more results to out. Results are
-// encoded objects in order of arrival.
+// aggregate combines results as how says, and appends the encoded value to out. results has at least one encoded
+// object, in the order of arrival.
 func aggregate(out []byte, how service.Aggregation, results [][]byte) ([]byte, error) {
 	switch how {
 	case service.AllAnd:
@@ -48,8 +48,8 @@ func foldBools(out []byte, results [][]byte, op func(a, b bool) bool) ([]byte, e
 	return mpack.AppendBool(out, all), nil
 }
 
-// mergeMaps merges maps with strings as keys. If several maps have a key, the last
-// value is used. Entries are sorted by key.
+// mergeMaps merges results, which are maps with string keys, and appends the merged map to out, sorted by key. If
+// several maps have the same key, the last value wins.
 func mergeMaps(out []byte, results [][]byte) ([]byte, error) {
 	type entry struct{ key, value []byte }
 	var all []entry

@@ -22,7 +22,7 @@ const (
 	unreachable           // a connection failed or was refused
 )
 
-// conditionAfterFailure returns a server's condition after a call failed.
+// conditionAfterFailure returns the condition of a server that was in condition c when a call to it failed with err.
 func conditionAfterFailure(c condition, err error) condition {
 	switch {
 	case errors.Is(err, rpc.ErrConnect):
@@ -34,49 +34,70 @@ func conditionAfterFailure(c condition, err error) condition {
 	}
 }
 
-// probePause returns the time before the nth probe of a server, from 0.
+// probePause returns how long to wait after the nth failed probe of a server, counted from 0.
 func probePause(n int) time.Duration {
 	return min(50*time.Millisecond<<min(n, 10), 2*time.Second)
 }
 
-// timeoutPause returns the time without probes after n consecutive timeouts,
-// from 1. A server may answer probes although it does not answer calls.
+// timeoutPause returns how long a server is not probed after n consecutive timeouts. A server may answer probes
+// although it does not answer calls, so probing it at once would make it healthy again too early.
 func timeoutPause(n int) time.Duration {
 	return min(500*time.Millisecond<<min(n, 10), 30*time.Second)
 }
 
-// probeLimit is how long to probe a server that no call would use, because it
-// has left the cluster.
+// probeLimit is how long a server is still probed after the last call that would have used it. After that, it has
+// probably left the cluster.
 const probeLimit = 30 * time.Second
 
-// backend is one server.
+// backend is the proxy's view of one server: its address, health and load.
 type backend struct {
 	id   coord.Identity
 	addr string
 
-	flight      inFlight
-	recoveredAt atomic.Int64 // when it last became healthy, by the proxy's clock
+	flight inFlight
 
-	readOnlyUntil   atomic.Int64 // see isReadOnly; as in package monotonic, or 0
-	probeValidUntil atomic.Int64 // see probeInactive; as in package monotonic, or 0
+	// recoveredAt is when the server last became healthy, by the proxy's clock.
+	recoveredAt atomic.Int64
 
-	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
-	reporting        atomic.Bool   // whether a goroutine is waiting to report them
+	// readOnlyUntil is when updates stop avoiding the server, and probeValidUntil when the last result of probeInactive
+	// expires. Both are times of package monotonic, or 0.
+	readOnlyUntil   atomic.Int64
+	probeValidUntil atomic.Int64
 
-	withdrawn atomic.Bool // it counts as unreachable, whatever its condition is
-	crowded   atomic.Bool // it has reported that it is near its limit of waiting predictions
+	// missed counts the updates of the server's keys that have bypassed it, and reported how many of these it has been
+	// told of.
+	missed, reported atomic.Uint64
 
-	condition     atomic.Uint32
-	lastNeeded    atomic.Int64 // the last time that a call used it or would have if it were healthy; as in package monotonic
-	mu            sync.Mutex
-	probing       bool
-	needsProbe    bool      // it is probed because it has answered no call for a while
-	timeouts      int       // consecutive
-	noProbeBefore time.Time // no probes before
+	// reporting is set while a goroutine waits to report missed updates to the server.
+	reporting atomic.Bool
+
+	// withdrawn is set while the server has withdrawn from its cluster. It then counts as unreachable, whatever its
+	// condition is.
+	withdrawn atomic.Bool
+
+	// crowded is set if the server has reported that it is near its limit of waiting predictions.
+	crowded atomic.Bool
+
+	condition atomic.Uint32
+
+	// lastNeeded is when a call last used the server, or would have if it were healthy. It is a time of package
+	// monotonic.
+	lastNeeded atomic.Int64
+
+	// mu guards the following fields, and serializes changes of condition.
+	mu      sync.Mutex
+	probing bool
+
+	// needsProbe is set if the server must be probed although it may still count as healthy.
+	needsProbe bool
+
+	// timeouts counts consecutive timeouts, which delay probes until noProbeBefore.
+	timeouts      int
+	noProbeBefore time.Time
 }
 
-// state returns the server's condition, for a call that may use it. If it is not
-// healthy, its probes continue.
+// state returns the server's condition for a call that may use it. If the server is not healthy, asking keeps its
+// probes going.
 func (b *backend) state() condition {
 	if b.withdrawn.Load() {
 		return unreachable
@@ -89,13 +110,13 @@ func (b *backend) state() condition {
 	return c
 }
 
-// hasUnreportedMisses reports whether the server has missed updates without knowing.
+// hasUnreportedMisses reports whether the server has missed updates and has not been told so yet.
 func (b *backend) hasUnreportedMisses() bool { return b.missed.Load() != b.reported.Load() }
 
-// readOnlyPause is how long random updates avoid a server that could not record one.
+// readOnlyPause is how long updates that any server can execute avoid one that has failed to journal an update.
 const readOnlyPause = time.Second
 
-// isReadOnly reports whether the server has failed to record an update within readOnlyPause.
+// isReadOnly reports whether the server has failed to journal an update within the last readOnlyPause.
 func (b *backend) isReadOnly() bool {
 	until := b.readOnlyUntil.Load()
 	if until == 0 {
@@ -108,11 +129,14 @@ func (b *backend) isReadOnly() bool {
 	return false
 }
 
-// backendSet are the servers that the proxy has called or may call.
+// backendSet tracks the health of all servers that the proxy has called or may call, and probes those that have failed.
 type backendSet struct {
-	methods        int // number of methods that are forwarded
-	probe          func(ctx context.Context, addr string) error
-	onHealthChange func(b *backend, healthy bool) // called when a server fails or recovers
+	// methods is the number of forwarded methods, each of which has its own latency estimate.
+	methods int
+	probe   func(ctx context.Context, addr string) error
+
+	// onHealthChange is called when a server fails or recovers.
+	onHealthChange func(b *backend, healthy bool)
 	clock          *clock
 
 	ctx  context.Context
@@ -129,7 +153,7 @@ func newBackends(methods int, probe func(ctx context.Context, addr string) error
 	return s
 }
 
-// get returns the server with an identity.
+// get returns the backend for the server id, and creates it if necessary.
 func (s *backendSet) get(id coord.Identity) *backend {
 	s.mu.RLock()
 	b := s.byID[id]
@@ -147,7 +171,8 @@ func (s *backendSet) get(id coord.Identity) *backend {
 	return b
 }
 
-// retain removes the servers that are healthy and not wanted.
+// retain drops the healthy servers for which wanted returns false. Failed ones stay, so that their state is not
+// forgotten.
 func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,7 +183,7 @@ func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	}
 }
 
-// appendBusy appends the servers that have calls to answer.
+// appendBusy appends the servers that have calls in flight to dst.
 func (s *backendSet) appendBusy(dst []*backend) []*backend {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -170,8 +195,8 @@ func (s *backendSet) appendBusy(dst []*backend) []*backend {
 	return dst
 }
 
-// countFailedHosts returns the number of hosts, besides the proxy's own, that have a server which is not healthy.
-// Their probes continue, even if clients avoid the proxy for that reason.
+// countFailedHosts returns how many hosts other than own have a server that is not healthy. It keeps the probes of
+// these servers going, so that their recovery is noticed even if no client uses this proxy meanwhile.
 func (s *backendSet) countFailedHosts(own string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -191,7 +216,7 @@ func (s *backendSet) len() int {
 	return len(s.byID)
 }
 
-// recordFailure records a failed call.
+// recordFailure updates the condition of b after a call has failed with err, and starts probing it if necessary.
 func (s *backendSet) recordFailure(b *backend, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -199,7 +224,7 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	if now == healthy || s.ctx.Err() != nil {
 		return
 	}
-	// Calls often time out together, which counts once.
+	// Calls often time out together, and must then lengthen the pause only once.
 	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
 		b.timeouts++
 		b.noProbeBefore = time.Now().Add(timeoutPause(b.timeouts))
@@ -209,15 +234,14 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	s.startProbes(b)
 }
 
-// markUnhealthy changes a server's condition to one that is not healthy. It is called with the
-// server's lock.
+// markUnhealthy sets the condition of b to c, which is not healthy. The caller holds b.mu.
 func (s *backendSet) markUnhealthy(b *backend, c condition) {
 	if condition(b.condition.Swap(uint32(c))) == healthy {
 		s.onHealthChange(b, false)
 	}
 }
 
-// startProbes makes sure that a server is probed. It is called with the server's lock.
+// startProbes starts the goroutine that probes b, unless it is running. The caller holds b.mu.
 func (s *backendSet) startProbes(b *backend) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -227,8 +251,8 @@ func (s *backendSet) startProbes(b *backend) {
 	}
 }
 
-// checkSilence probes a server if it has been quiet for a while, and considers it failed if
-// it does not answer.
+// checkSilence probes b if it has answered none of its calls for a while, and lowers its condition if it does not
+// answer that probe either.
 func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	calls, probe := b.flight.silence(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
@@ -249,7 +273,7 @@ func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	s.startProbes(b)
 }
 
-// probeSoon probes a server, which counts as unreachable if it does not answer.
+// probeSoon has b probed. If it does not answer, it becomes unreachable.
 func (s *backendSet) probeSoon(b *backend) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -258,7 +282,8 @@ func (s *backendSet) probeSoon(b *backend) {
 	s.startProbes(b)
 }
 
-// recordEnd records that a call has ended, with an error or nil.
+// recordEnd updates the load, health and latency estimate of the server of the attempt a, which has ended with err or
+// nil.
 func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	b := a.server
 	now := s.clock.now()
@@ -273,13 +298,15 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 		s.markHealthy(b, true)
 	}
 	b.flight.recordAnswer(now)
-	if int64(a.began) >= b.recoveredAt.Load() { // otherwise the server hung meanwhile
+
+	// A call that began before the server recovered includes its outage, which would distort the estimate.
+	if int64(a.began) >= b.recoveredAt.Load() {
 		b.flight.recordLatency(c.method, now-a.began)
 	}
 }
 
-// markHealthy marks a server as healthy. The number of its timeouts is reset if
-// it answered a call or registered again, but not if it only answered a probe.
+// markHealthy marks b as healthy. answers is set if it has answered a call or registered again, which also resets its
+// count of timeouts. Answering a probe does not.
 func (s *backendSet) markHealthy(b *backend, answers bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -293,8 +320,7 @@ func (s *backendSet) markHealthy(b *backend, answers bool) {
 	}
 }
 
-// probeUntilHealthy probes a server until it answers, a call shows that it is
-// healthy, or no call would use it.
+// probeUntilHealthy probes b until it answers a probe or a call, or until no call has needed it for probeLimit.
 func (s *backendSet) probeUntilHealthy(b *backend) {
 	for n := 0; ; n++ {
 		pause, over := s.nextProbe(b)
@@ -322,8 +348,7 @@ func (s *backendSet) probeUntilHealthy(b *backend) {
 	}
 }
 
-// nextProbe returns the time to wait before the next probe of a server. over is
-// true if there is none.
+// nextProbe returns how long to wait before the next probe of b. over is set if probing has ended.
 func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -347,11 +372,11 @@ func (s *backendSet) close() {
 	s.wg.Wait()
 }
 
-// pingMethod is a method that no server has.
+// pingMethod is a method that no server has, so that calling it has no effect.
 const pingMethod = "__ping__"
 
-// newPingProbe returns a probe, which succeeds if the server answers that it has no such
-// method.
+// newPingProbe returns a function that probes a server through the pool p. Any answer counts as success, including the
+// error that the method does not exist.
 func newPingProbe(p *rpc.Pool) func(ctx context.Context, addr string) error {
 	return func(ctx context.Context, addr string) error {
 		_, err := p.Call(ctx, addr, 0, pingMethod, nil)

@@ -7,13 +7,21 @@ import (
 
 // backlog describes the unanswered calls of one class on one server. Times are those of the proxy's clock.
 type backlog struct {
-	sent         atomic.Int32 // calls that have been sent and have not ended
-	held         atomic.Int32 // calls that wait in the proxy until the server answers one of those
-	lastProgress atomic.Int64 // when a call last ended, or was sent while there was none
-	totalWait    atomic.Int64 // the sum of the times that calls were sent or held, since takeTotalWait
+	// sent counts the calls that have been sent and have not ended.
+	sent atomic.Int32
+
+	// held counts the calls that wait in the proxy until the server answers one of the sent ones.
+	held atomic.Int32
+
+	// lastProgress is when a call last ended, or was sent while none was in flight.
+	lastProgress atomic.Int64
+
+	// totalWait is the sum of the durations for which calls were sent or held, since the last takeTotalWait.
+	totalWait atomic.Int64
 }
 
-// begin counts a call. Like end, it stores the time first, so that age never sees the new count with an old time.
+// begin counts a call that is sent at the time now. Like end, it stores the time first, so that age never sees the new
+// count with an old time.
 func (l *backlog) begin(now time.Duration) {
 	if l.sent.Load() == 0 {
 		l.lastProgress.Store(int64(now))
@@ -27,7 +35,7 @@ func (l *backlog) end(now time.Duration) {
 	l.sent.Add(-1)
 }
 
-// age returns for how long the server has had calls without ending any. Unlike flight.silence, it ignores probes,
+// age returns for how long the server has had calls without finishing any. Unlike inFlight.silence, it ignores probes,
 // which a server answers even if its disk hangs.
 func (l *backlog) age(now time.Duration) time.Duration {
 	if l.sent.Load() == 0 {
@@ -36,12 +44,12 @@ func (l *backlog) age(now time.Duration) time.Duration {
 	return max(now-time.Duration(l.lastProgress.Load()), 0)
 }
 
-// addWait records that the present calls have been unanswered for the further time d.
+// addWait records that the present calls have waited for the further duration d.
 func (l *backlog) addWait(d time.Duration) {
 	// Without a limit, a short burst of pipelined calls would have the same mean as a lasting overload.
 	calls := min(l.sent.Load()+l.held.Load(), 2*manyCalls)
 	l.totalWait.Add(int64(d) * int64(calls))
 }
 
-// takeTotalWait returns the sum of the times that elapse has recorded since the last call of takeTotalWait.
+// takeTotalWait returns the time that addWait has accumulated, and resets it.
 func (l *backlog) takeTotalWait() time.Duration { return time.Duration(l.totalWait.Swap(0)) }

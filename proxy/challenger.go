@@ -20,13 +20,14 @@ import (
 // This file forwards the calls for a name that has a challenger, or whose cluster has another name. Each update
 // that has succeeded is copied to the other model. So are predictions, whose labels then test both models alike.
 
-// isCopiedToChallenger reports whether the calls of a method are copied. Those of clear are, so that no promotion brings back
-// what was cleared.
+// isCopiedToChallenger reports whether calls of m are also sent to a challenger. That includes clear, so that a
+// promotion cannot bring back what was cleared.
 func isCopiedToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
-// forwardPair starts a call for the name of a pair. key is as in address.
+// forwardPair is the rest of forward for a model that has a challenger, or whose cluster has another name. key is the
+// routing key from parseRoutingKey.
 func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
 	r := outgoing{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
 	if pair.Trial == "" || !isCopiedToChallenger(m.Method) {
@@ -44,31 +45,41 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 	o.start(ctx, req.Batch)
 }
 
-// hasIssued reports whether an active server of a cluster has issued an id.
+// hasIssued reports whether an active server of the cluster typ/name has issued the prediction id.
 func (p *Proxy) hasIssued(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
 	c := p.clusterNamed(typ, name)
 	_, err := findIssuer(name, c.actives(ctx, b), c.roster.Load(), id)
 	return err == nil
 }
 
-// originalCall is a client's call that is copied if it succeeds. Its params have the name of the challenger.
+// originalCall is a client's call that is copied to the other model if it succeeds. Its params already name the
+// challenger's cluster.
 type originalCall struct {
 	outgoing
-	client       replier
-	contest      *contest
-	executor     string // the cluster that executes it
-	seed         uint64 // of the trial.Request
-	wantsReport  bool   // whether it has one
-	labelRefusal error  // why the other cluster has refused a label, if it was asked first
+	client  replier
+	contest *contest
+
+	// executor is the cluster that executes the call and answers the client.
+	executor string
+
+	// seed makes both models pick the same examples for their comparison; see trial.Request.
+	seed uint64
+
+	// wantsReport is set if the call carries a trial.Request, so that its result includes a trial.Report.
+	wantsReport bool
+
+	// labelRefusal is the error with which the cluster that was asked first has refused a label, or nil.
+	labelRefusal error
 }
 
-// otherMirror returns the mirror for the copy.
+// otherMirror returns the mirror of the cluster that does not execute the call, and therefore gets the copy.
 func (o *originalCall) otherMirror() *mirror { return o.contest.mirrors[1-wanted.Side(o.executor)] }
 
 func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
 	r := o.outgoing
 	r.params = withClusterName(o.params, o.executor)
-	// No client waits for answers that would have no partner. The copy of a label needs the datum in any case.
+	// Scoring the examples delays the client, and is useless if the other model will not score them too. A label always
+	// needs the report, because its copy is built from the datum in it.
 	o.wantsReport = o.m.Name == "label" || o.m.Name == "train" && !o.otherMirror().isStalled(time.Now())
 	if o.wantsReport {
 		r.params = trial.Request{Seed: o.seed, Limit: trial.MaxExamples}.AddTo(r.params)
@@ -102,12 +113,14 @@ func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 		c.id = o.key
 		c.m, c.params = o.asTrain(c.originalReport.Datum)
 	}
-	o.otherMirror().enqueue(c) // first, so that the copies of a client's successive calls keep their order
+
+	// Queue the copy before replying, so that the copies of a client's successive calls keep their order.
+	o.otherMirror().enqueue(c)
 	o.client.Send(b, result)
 }
 
-// asTrain returns the copy of a label. It has the datum, because the other model may lack the prediction. Without a
-// datum, it has no params.
+// asTrain turns a label and its datum into a call of train for the other model, which may lack the prediction. params
+// is nil if datum is.
 func (o *originalCall) asTrain(datum []byte) (m forwardedMethod, params []byte) {
 	methods := o.contest.p.methods
 	m = methods[slices.IndexFunc(methods, func(m forwardedMethod) bool { return m.table == o.m.table && m.Name == "train" })]
@@ -135,7 +148,7 @@ func (o *originalCall) Fail(b *rpc.Batch, err error) {
 			return
 		}
 	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && (lacksID(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect):
-		err = o.labelRefusal // which is the answer of the issuer
+		err = o.labelRefusal // the issuer's answer says more than that of the other model
 	}
 	o.client.Fail(b, err)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// chooseRandom returns the less loaded of two random servers that have not been tried, or
-// nil if all have. Healthy ones take precedence.
+// chooseRandom returns the less loaded of two random servers in actives that are not in tried, or nil if all are. It
+// prefers healthy servers.
 func chooseRandom(actives, tried []*backend) *backend {
 	if len(tried) == 0 {
 		i, j := twoOf(len(actives), rand.Uint64())
@@ -33,8 +33,8 @@ func chooseRandom(actives, tried []*backend) *backend {
 	return lessLoaded(actives[i], actives[j])
 }
 
-// chooseFor returns the server for a call that any can execute. Calls with a key go to the same one while that is healthy,
-// so that it recognizes their retries.
+// chooseFor returns one of actives for a call that any server can execute. Calls with the same non-empty key go to the
+// same server while that is healthy, so that it can recognize retries.
 func chooseFor(key []byte, actives []*backend) *backend {
 	if len(key) > 0 {
 		if b := healthyFor(key, actives); b != nil {
@@ -44,7 +44,7 @@ func chooseFor(key []byte, actives []*backend) *backend {
 	return chooseRandom(actives, nil)
 }
 
-// chooseWritable returns a healthy server that records updates, or else fallback.
+// chooseWritable returns a healthy server in actives that can journal updates, or fallback if there is none.
 func chooseWritable(actives []*backend, fallback *backend) *backend {
 	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.isReadOnly() })
 	if b := chooseRandom(actives, readOnly); b != nil && b.state() == healthy {
@@ -53,7 +53,7 @@ func chooseWritable(actives []*backend, fallback *backend) *backend {
 	return fallback
 }
 
-// lessLoaded returns one of two servers.
+// lessLoaded returns the one of a and b that is healthy, or else the one with fewer calls in flight.
 func lessLoaded(a, b *backend) *backend {
 	if preferSecond(a.state(), b.state(), a.flight.load.Load(), b.flight.load.Load()) {
 		return b

@@ -21,21 +21,27 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// contest is a proxy's part in the trial of a challenger. It lasts through promotions.
+// contest is one proxy's share in the trial of a challenger: it copies calls to the other model, and tallies how both
+// have scored. A promotion swaps the roles of the models, but continues the contest.
 type contest struct {
-	p       *Proxy
-	name    string
-	mirrors [2]*mirror // by wanted.Side
+	p    *Proxy
+	name string
+
+	// mirrors has the queue of copies for each of the two clusters, indexed by wanted.Side.
+	mirrors [2]*mirror
 	stop    context.CancelFunc
 
-	recording sync.Mutex // held while the tally is written, so that the stored one never goes back
+	// recording is held while the tally is written, so that an older tally cannot overwrite a newer one.
+	recording sync.Mutex
 
-	mu      sync.Mutex
-	tally   paired.Tally
-	changed bool // since the tally was recorded
+	mu    sync.Mutex
+	tally paired.Tally
+
+	// changed is set if tally differs from the stored one.
+	changed bool
 }
 
-// countCopy adds the outcome of a copy to the tally.
+// countCopy adds the outcome of the copy c, which is result or err, to the tally.
 func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	side := wanted.Side(c.to.cluster)
 	var reports [2]trial.Report
@@ -67,7 +73,7 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 // recordPeriod is the time between two writes of a tally that changes.
 const recordPeriod = 5 * time.Second
 
-// storeTally stores the tally if it has changed, so that it outlasts the proxy.
+// storeTally writes the tally to the coordination service if it has changed, so that it outlasts the proxy.
 func (t *contest) storeTally(ctx context.Context) {
 	t.recording.Lock()
 	defer t.recording.Unlock()
@@ -91,22 +97,24 @@ func (t *contest) storeTally(ctx context.Context) {
 
 func (t *contest) pending() int64 { return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load() }
 
-// contestSet has those of a proxy.
+// contestSet holds the contests of one proxy.
 type contestSet struct {
 	p *Proxy
 
-	mu  sync.RWMutex
-	all map[string]*contest // by wanted.Pair.Trial
+	mu sync.RWMutex
+
+	// all is keyed by wanted.Pair.Trial.
+	all map[string]*contest
 }
 
-// find returns the contest of a trial, or nil if the proxy has copied no call yet.
+// find returns the contest for trial, or nil if this proxy has not copied a call for it yet.
 func (s *contestSet) find(trial string) *contest {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.all[trial]
 }
 
-// getOrStart returns the contest of a pair that has a trial.
+// getOrStart returns the contest for pair, which must have a Trial, and starts it if necessary.
 func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	if t := s.find(pair.Trial); t != nil {
 		return t
@@ -122,7 +130,7 @@ func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	return t
 }
 
-// startContest starts the goroutines of a new contest.
+// startContest creates the contest for pair, and starts its goroutines.
 func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	p := s.p
 	ctx, stop := context.WithCancel(p.ctx)
@@ -146,7 +154,7 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	return t
 }
 
-// isRunning reports whether a trial has not been stopped.
+// isRunning reports whether any model still has trial.
 func (s *contestSet) isRunning(trial string) bool {
 	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
 }
@@ -201,20 +209,22 @@ func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte
 	return mpack.AppendRaw(out, t.tally.Text()), nil
 }
 
-// copies returns what the challenger of a pair has received.
+// copies returns the counts of the updates that this proxy has copied to the challenger of pair.
 func (s *contestSet) copies(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
 	}
-	pending := uint64(max(t.pending(), 0)) // first, so that a copy that ends meanwhile is counted
+
+	// Read pending before the tally. In the other order, a copy that ends in between would be in neither.
+	pending := uint64(max(t.pending(), 0))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	calls := t.tally.Calls[wanted.Side(pair.Challenger)]
 	return routes.Copies{Copied: calls.Copied, Missed: calls.Missed, Pending: pending}
 }
 
-// status reports the keys of get_proxy_status.
+// status calls set with one entry of get_proxy_status for each pair.
 func (s *contestSet) status(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
 		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copies(pair)}.String())
@@ -224,7 +234,7 @@ func (s *contestSet) status(set func(key, value string)) {
 var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 	"Updates that the proxy has copied to a challenger, by outcome: executed or missed.", "model", "outcome")
 
-// metrics reports the figures for Prometheus.
+// metrics reports the counts of copied updates to Prometheus.
 func (s *contestSet) metrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {

@@ -19,10 +19,12 @@ import (
 // Other keys go to the same two servers in both implementations. One of these may have joined without the key's
 // data, so an answer with data is preferred to an empty one.
 
-// primaryIndex finds the keys that have a primary.
+// primaryIndex finds the keys of ring that have a primary.
 type primaryIndex struct {
 	ring *coord.Ring
-	next *coord.Ring // has the same points, each with the server of the following point
+
+	// next has the same points as ring, but maps each to the server of the following point.
+	next *coord.Ring
 }
 
 func newNeighbors(ring *coord.Ring) *primaryIndex {
@@ -43,7 +45,8 @@ func newNeighbors(ring *coord.Ring) *primaryIndex {
 	return &primaryIndex{ring: ring, next: coord.NewRing(next)}
 }
 
-// isPrimary reports whether a key's first server also has the next point of the ring.
+// isPrimary reports whether first, the first server for key on ring, also has the next point, which makes it the key's
+// primary.
 func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
@@ -55,13 +58,15 @@ func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	return n.next.Successors(memory[:0], key, 1)[0] == first.id
 }
 
-// copiesMayDiffer reports whether the rules of this file apply to the call.
+// copiesMayDiffer reports whether the two servers of the call's key can have different data, because the original's
+// proxy may have written to only one of them.
 func (c *call) copiesMayDiffer() bool {
 	unmanaged := c.placement == nil && c.p.routes == nil // a gateway never shares servers with the original's proxy
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
 }
 
-// decisiveAttempt returns the attempt whose outcome is that of the whole call, if there is one. The caller holds the lock.
+// decisiveAttempt returns the index of the attempt whose outcome counts for the whole call, if there is one. The caller
+// holds the lock.
 func (c *call) decisiveAttempt() (i int, ok bool) {
 	if !c.copiesMayDiffer() {
 		return 0, false
@@ -87,7 +92,8 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 	return 0, false
 }
 
-// awaitsBetterCopy reports whether a read that one server has answered must wait for a late one. The caller holds the lock.
+// awaitsBetterCopy reports whether a read that one server has answered must still wait for the server late, because
+// that may have better data. The caller holds the lock.
 func (c *call) awaitsBetterCopy(late *backend) bool {
 	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError) // so another round follows
 	if !c.copiesMayDiffer() || hasManifest {
@@ -105,7 +111,7 @@ func (c *call) awaitsBetterCopy(late *backend) bool {
 	}
 }
 
-// findDone returns the first attempt that has ended and meets a condition.
+// findDone returns the index of the first finished attempt for which meets returns true.
 func (c *call) findDone(meets func(*attempt) bool) (i int, ok bool) {
 	for _, i := range c.done {
 		if meets(&c.attempts[i]) {
@@ -123,7 +129,7 @@ func (c *call) hasData() bool {
 	return found
 }
 
-// holdsData reports whether a result has more than arrays without values, which servers return for unknown rows.
+// holdsData reports whether the result of a contains any value. For an unknown row, servers return only empty arrays.
 func holdsData(a *attempt) bool {
 	if a.err != nil {
 		return false
@@ -138,7 +144,7 @@ func holdsData(a *attempt) bool {
 	return false
 }
 
-// keepOnly discards the outcomes of all attempts but one. The caller holds the lock.
+// keepOnly discards the outcomes of all attempts but the i-th. The caller holds the lock.
 func (c *call) keepOnly(i int) {
 	c.done = append(c.done[:0], i)
 

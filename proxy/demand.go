@@ -9,13 +9,16 @@ import (
 
 // This file decides whether the calls of a model are too many for one server.
 
-// concurrency describes the calls of one kind during some time. Both numbers are means over that time.
+// concurrency is the mean number of concurrent calls of one kind between two surveys.
 type concurrency struct {
-	executing  float64 // calls from all clients that the model's servers were executing
-	unanswered float64 // calls that this proxy had received and not answered
+	// executing counts the calls from all clients that the model's servers were executing.
+	executing float64
+
+	// unanswered counts the calls that this proxy had received and not answered yet.
+	unanswered float64
 }
 
-// manyCalls is a number of unanswered calls that distance alone does not explain.
+// manyCalls is a number of unanswered calls that network latency alone does not explain.
 const manyCalls = 8
 
 // overloads reports whether one server would keep calls waiting at the concurrency l.
@@ -44,15 +47,18 @@ const (
 
 // demand is what the surveys of a cluster have found. The zero value is that of an idle cluster with a learning server.
 type demand struct {
-	at           time.Time // of the latest survey
-	alwaysSpread bool      // a server has one of the original's methods, or cannot report its load
+	// at is the time of the latest survey.
+	at time.Time
+
+	// alwaysSpread is set if a server runs one of the original's methods, or cannot report its load.
+	alwaysSpread bool
 
 	// learning is the recent share of the time in which updates and predictions would have overloaded one server.
 	// all is the same for these and the queries together.
 	learning, all float64
 }
 
-// afterSurvey returns the demand at the time now, given the concurrency since d.at.
+// afterSurvey returns the demand at the time now. learning and querying are the concurrency since d.at.
 func (d demand) afterSurvey(now time.Time, learning, querying concurrency) demand {
 	approach := func(share float64, l concurrency, memory time.Duration) float64 {
 		kept := math.Exp(-float64(now.Sub(d.at)) / float64(memory))
@@ -70,7 +76,7 @@ func (d demand) afterSurvey(now time.Time, learning, querying concurrency) deman
 	}
 }
 
-// spreads reports whether the calls of a class go to all servers now.
+// spreads reports whether calls of class currently go to all servers instead of the learning server.
 func (d *demand) spreads(class workload.Class) bool {
 	share := d.learning
 	if class == workload.Query {

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketOptions returns a function that sets options of new sockets.
+// socketOptions returns a net.Dialer.Control function that makes a connection fail if sent bytes stay unacknowledged
+// for the duration silence.
 func socketOptions(silence time.Duration) func(network, address string, c syscall.RawConn) error {
 	return func(_, _ string, c syscall.RawConn) error {
 		var failed error

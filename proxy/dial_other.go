@@ -7,6 +7,5 @@ import (
 	"time"
 )
 
-// socketOptions does not change new sockets, because only Linux supports a limit for
-// acknowledgments.
+// socketOptions sets no option, because only Linux can limit the time for acknowledgments.
 func socketOptions(time.Duration) func(network, address string, c syscall.RawConn) error { return nil }

@@ -2,6 +2,9 @@
 // server. It forwards every call to the servers that the service table
 // specifies, and combines their responses into one.
 //
+// [Proxy] is the only type that callers need. Inside, a cluster caches the servers of one model, a backend tracks the health of
+// one server, and a call is one request on its way to some of them.
+//
 // A random method is forwarded to an active server of the cluster that the call
 // names: the less loaded of two random ones. A broadcast method is forwarded to
 // all of them, and a hashed method to those that the hash ring assigns to the
@@ -23,6 +26,17 @@
 //
 // This package is an implementation detail of Jubatus, and is not meant for other programs.
 // They should use rpc/client or learner/embedded.
+//
+// # Rounds
+//
+// The hardest part is a hashed update in a cluster that keeps two copies of each key. Its owners are listed in the cluster's
+// manifest. The proxy caches that as a placement, and stamps each call with its version. Servers refuse a call with an older
+// stamp, so a proxy can never write by an outdated ring, even if it has lost the coordination service.
+//
+// Such a request proceeds in rounds (rounds.go). Each round calls the servers that have yet to execute it, and usually the first
+// one is enough. After a refusal, the proxy fetches the manifest from that server and plans again. If an owner cannot be reached,
+// the next server on the ring stands in for it. This is a bypass (bypass.go): the proxy tells the bypassed owner, directly or through
+// the manifest, that it must catch up before it answers reads again.
 //
 // # Servers that fail
 //

@@ -60,8 +60,7 @@ func clientError(err error) error {
 	}
 }
 
-// mayHaveExecuted reports whether an attempt that ended with err, which may be nil, may have had an effect
-// that its error does not describe.
+// mayHaveExecuted reports whether an attempt that ended with err, which may be nil, may have changed the model.
 func mayHaveExecuted(err error) bool {
 	if isRemote(err) {
 		return outcome.Of(err).Effect == outcome.UnknownEffect
@@ -69,7 +68,7 @@ func mayHaveExecuted(err error) bool {
 	return !rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect)
 }
 
-// markUncertain returns the error for the client of a call that may have been executed, whose text says so.
+// markUncertain returns err with a text that tells the client that its call may have been executed.
 func markUncertain(err error) error {
 	// Clients of earlier releases take ResultBusy for a refusal.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
@@ -107,19 +106,19 @@ func isNotExecutedError(err error) bool {
 	return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere
 }
 
-// isOutdatedError reports whether a server has refused a call because it has a later manifest.
+// isOutdatedError reports whether a server has refused a call because it has a later manifest than the proxy.
 func isOutdatedError(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
 // isMisroutedError reports whether a call has reached a server of another model, which may also have another type.
 func isMisroutedError(err error) bool { return outcome.Has(err, outcome.Misrouted, outcome.NoMethod) }
 
-// isReplacingError reports whether a server has refused a call because a load or a rollback is in progress.
+// isReplacingError reports whether a server has refused a call because a load or a rollback is replacing its model.
 func isReplacingError(err error) bool { return outcome.Has(err, outcome.Replacing) }
 
-// isNotLearningError reports whether a call has failed because its server cannot record updates.
+// isNotLearningError reports whether a call has failed because its server cannot journal updates.
 func isNotLearningError(err error) bool { return outcome.Has(err, outcome.NotLearning) }
 
-// wasAnswered reports whether a server has executed a call that ended with err, which may be nil.
+// wasAnswered reports whether a call that ended with err, which may be nil, was executed and answered by its server.
 func wasAnswered(err error) bool { return err == nil || isRemote(err) && !isNotExecutedError(err) }
 
 // isRemote reports whether a server returned an error.

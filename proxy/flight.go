@@ -7,18 +7,26 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/workload"
 )
 
-// inFlight describes the calls that a server has to answer. Every call changes it twice, which
-// must cost next to nothing. Times are those of the proxy's clock.
+// inFlight tracks the calls that one server has yet to answer. Every call updates it twice, so it uses only atomics.
+// Times are those of the proxy's clock.
 type inFlight struct {
-	load        atomic.Int32   // number of calls that have not ended
-	lastAnswer  atomic.Int64   // when the server last answered, or had no calls
-	probeSentAt atomic.Int64   // when the present probe was sent; 0 if there is none
-	latencies   []atomic.Int64 // latencyEstimate of each method
+	// load counts the calls that have not ended.
+	load atomic.Int32
 
-	backlogs [workload.Classes]backlog // that of the class Other stays empty
+	// lastAnswer is when the server last answered, or got a call while it had none.
+	lastAnswer atomic.Int64
+
+	// probeSentAt is when the present probe was sent, or 0 if there is none.
+	probeSentAt atomic.Int64
+
+	// latencies has a latencyEstimate for each forwarded method.
+	latencies []atomic.Int64
+
+	// backlogs has the calls of each class. Calls of the class Other are not counted.
+	backlogs [workload.Classes]backlog
 }
 
-// begin counts a call of a class.
+// begin counts a call of class that is sent at the time now.
 func (f *inFlight) begin(class workload.Class, now time.Duration) {
 	if class != workload.Other {
 		f.backlogs[class].begin(now)
@@ -28,7 +36,7 @@ func (f *inFlight) begin(class workload.Class, now time.Duration) {
 	}
 }
 
-// end counts the end of a call of a class.
+// end counts the end of a call of class at the time now.
 func (f *inFlight) end(class workload.Class, now time.Duration) {
 	if class != workload.Other {
 		f.backlogs[class].end(now)
@@ -44,16 +52,15 @@ func (f *inFlight) oldestBacklog(now time.Duration) (age time.Duration) {
 	return age
 }
 
-// recordAnswer records that the server answered.
+// recordAnswer notes that the server has answered at the time now.
 func (f *inFlight) recordAnswer(now time.Duration) {
 	if f.lastAnswer.Load() != int64(now) {
 		f.lastAnswer.Store(int64(now))
 	}
 }
 
-// recordLatency records how long a call of a method took. Most take less than the precision of the
-// clock, which changes nothing. If two goroutines learn at the same time, the estimate misses a
-// call.
+// recordLatency updates the latency estimate of method after a call that lasted took. Most calls take less than one
+// tick of the clock, and change nothing. Of two concurrent updates, one may be lost, which is harmless.
 func (f *inFlight) recordLatency(method int, took time.Duration) {
 	u := latencyEstimate(f.latencies[method].Load())
 	if u == 0 || took > 0 || u > latencyEstimate(clockTick) {
@@ -73,8 +80,8 @@ func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
 	return f.lastAnswer.Load() > f.probeSentAt.Swap(0) || answered
 }
 
-// silence returns for how long a server has answered no call, and for how long neither that
-// nor the present probe.
+// silence returns how long the server has left all its calls unanswered, and how long the present probe. An answer to
+// either restarts both durations.
 func (f *inFlight) silence(now time.Duration) (calls, probe time.Duration) {
 	heard := time.Duration(f.lastAnswer.Load())
 	if f.load.Load() > 0 {
@@ -86,7 +93,7 @@ func (f *inFlight) silence(now time.Duration) (calls, probe time.Duration) {
 	return calls, probe
 }
 
-// lowestLatency returns the time that the server's fastest method usually takes.
+// lowestLatency returns the smallest latency estimate among the server's methods.
 func (f *inFlight) lowestLatency() (usual time.Duration) {
 	for i := range f.latencies {
 		if t := time.Duration(f.latencies[i].Load()); t > 0 && (usual == 0 || t < usual) {

@@ -17,10 +17,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file has what only a gateway does: a proxy that serves all types, and finds the type of a
-// call by the name of its cluster.
+// This file has the parts that only a gateway needs. A gateway is a proxy for all types, which finds the type of a call
+// from the name of its model.
 
-// forwardedMethod is a method that a proxy forwards, with its number among all of these.
+// forwardedMethod is a method that the proxy forwards. table is its service, and number its index in Proxy.methods.
 type forwardedMethod struct {
 	*service.Method
 	table  *service.Service
@@ -28,7 +28,8 @@ type forwardedMethod struct {
 	class  workload.Class
 }
 
-// methodsOf returns the methods of a service, or of all if it is nil.
+// methodsOf returns the methods that a proxy for the service only forwards. If only is nil, it returns those of all
+// services.
 func methodsOf(only *service.Service) (all []forwardedMethod) {
 	services := service.Services()
 	if only != nil {
@@ -44,7 +45,7 @@ func methodsOf(only *service.Service) (all []forwardedMethod) {
 	return all
 }
 
-// roleOf returns the role that a method requires. All services agree on that.
+// roleOf returns the role that method requires. Methods with the same name require the same role in all services.
 func (p *Proxy) roleOf(method string) service.Role {
 	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Role
@@ -52,7 +53,7 @@ func (p *Proxy) roleOf(method string) service.Role {
 	return p.methods[0].table.RoleOf(method)
 }
 
-// openToQuery reports whether the role query may call a method. All services agree on that.
+// openToQuery reports whether a client with the role query may call method. That is the same in all services.
 func (p *Proxy) openToQuery(method string) bool {
 	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Query
@@ -69,7 +70,7 @@ func (p *Proxy) redactor(method string, params []byte) access.Redactor {
 	return func(result []byte) ([]byte, error) { return redact.Result(table, method, result) }
 }
 
-// modelOf returns the model to which a call is forwarded, or none.
+// modelOf returns the model that a call of method with params is for. The result is zero if the call is not forwarded.
 func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
@@ -95,7 +96,8 @@ func (p *Proxy) handleByName() {
 	}
 }
 
-// handlerForTypes returns the handler of the methods that have one name in several services.
+// handlerForTypes returns a gateway's handler for one method name. It looks up the call's model, and forwards the entry
+// of methods for that model's service.
 func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
 	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
 		r := mpack.NewReader(req.Params)
@@ -119,7 +121,7 @@ func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rp
 	}
 }
 
-// routesOf returns the table of a gateway.
+// routesOf returns the routing table for a gateway with the options opt.
 func routesOf(opt Options) *routes.Table {
 	if t, ok := opt.View.(*routes.Table); ok {
 		return t
@@ -127,8 +129,8 @@ func routesOf(opt Options) *routes.Table {
 	return &routes.Table{View: opt.View, Coordinator: opt.Coordinator, Log: opt.Log}
 }
 
-// modelsUpdated drops what is cached about deleted models. It gets the manifests of the models whose
-// servers have changed, so that the first call for a key does not depend on one server.
+// modelsUpdated drops the cached state of deleted models. It also fetches the manifests of the models in changed, whose
+// servers have changed, so that the first call for a key does not depend on a single server.
 func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
 	p.mu.Lock()
 	for key := range p.clusters {

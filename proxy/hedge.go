@@ -17,26 +17,27 @@ const (
 	announceAfter = 250 * time.Millisecond
 )
 
-// shouldHedge reports whether to call another server because one has not answered for some
-// time, given its condition and the time that the method usually takes there.
+// shouldHedge reports whether to call a second server, because one in condition c has not answered for the duration
+// waited. usual is that server's latency estimate for the method.
 func shouldHedge(waited, usual time.Duration, c condition) bool {
 	return waited >= minHedge && (c != healthy || waited >= 2*usual)
 }
 
-// refillHedgeBudget returns the budget for hedging after further calls.
+// refillHedgeBudget returns budget, the number of hedges that are allowed, after the proxy has received calls more
+// calls.
 func refillHedgeBudget(budget float64, calls uint64) float64 {
 	return min(budget+hedgeShare*float64(calls), hedgeBurst)
 }
 
-// silenceBeforeProbe returns how long a server with calls in flight may answer none of them before it
-// is probed, given the time that its fastest method usually takes.
+// silenceBeforeProbe returns how long a server with calls in flight may answer none of them before it is probed. usual
+// is the latency estimate of its fastest method.
 func silenceBeforeProbe(usual time.Duration) time.Duration {
 	return min(max(50*time.Millisecond, 2*usual), 500*time.Millisecond)
 }
 
-// conditionAfterSilence returns the condition of a server that has answered neither a probe nor any
-// call for some time. When a server becomes unreachable, others take over its keys, so that
-// takes longer.
+// conditionAfterSilence returns the condition of a server that was in condition c, and has answered neither a probe nor
+// a call for the duration silent. Becoming unreachable takes five times as long as becoming suspect, because other
+// servers then take over its keys.
 func conditionAfterSilence(c condition, silent, patience time.Duration) condition {
 	switch {
 	case silent >= 10*patience:
@@ -48,11 +49,11 @@ func conditionAfterSilence(c condition, silent, patience time.Duration) conditio
 	}
 }
 
-// latencyEstimate estimates the time that 99 of 100 calls do not exceed. It follows changes
-// within some hundred calls. It is 0 before the first call.
+// latencyEstimate estimates the 99th percentile of a method's latency. It follows changes within some hundred calls,
+// and is 0 before the first call.
 type latencyEstimate time.Duration
 
-// after returns the estimate after a further call.
+// after returns the estimate after one more call, which lasted took.
 func (u latencyEstimate) after(took time.Duration) latencyEstimate {
 	// In balance, 99 small steps down make up for a step up.
 	step := max(u, latencyEstimate(time.Millisecond)) / 16

@@ -27,8 +27,8 @@ const (
 	holdPause = time.Millisecond
 )
 
-// rankServers returns the servers of the cluster with the given name in the order in which they become its learning server.
-// The order differs between clusters, and that of two servers does not depend on the others (rendezvous hashing).
+// rankServers sorts servers into the order in which they become the learning server of the cluster name. The order
+// differs between clusters, and that of two servers does not depend on the others (rendezvous hashing).
 func rankServers(name string, servers []*backend) []*backend {
 	rank := func(server *backend) []byte {
 		sum := sha256.Sum256([]byte(name + "\x00" + server.addr))
@@ -37,7 +37,8 @@ func rankServers(name string, servers []*backend) []*backend {
 	return slices.SortedFunc(slices.Values(servers), func(a, b *backend) int { return bytes.Compare(rank(a), rank(b)) })
 }
 
-// awaitLearningServer returns the server for a new call of a class, or nil if any will do. The cluster has active servers.
+// awaitLearningServer returns the server for a new call of class, or nil if any server will do. The cluster must have
+// active servers.
 //
 // An update cannot be hedged, so it is lost to a server that has just frozen or whose disk hangs. Therefore it waits
 // here while an earlier update is late, until the server answers or is passed over. Waiting here also keeps the order
@@ -77,7 +78,7 @@ func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *ba
 	return c.learningServer(class, tried)
 }
 
-// learningServer returns the first active server that suits a call of a class and is not in tried, or nil.
+// learningServer returns the highest-ranked active server that can take a call of class and is not in tried, or nil.
 func (c *cluster) learningServer(class workload.Class, tried []*backend) *backend {
 	now := c.p.backends.clock.now()
 	for _, server := range c.lastActives.Load().ranked {
@@ -88,7 +89,8 @@ func (c *cluster) learningServer(class workload.Class, tried []*backend) *backen
 	return nil
 }
 
-// canBeLearningServer reports whether the server can be the learning server for a call of a class. now is the time of the proxy's clock.
+// canBeLearningServer reports whether b works well enough to be the learning server for a call of class. now is the
+// time of the proxy's clock.
 func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
 	// Queries also avoid a server that cannot record updates, because they should follow the updates.
 	if b.state() != healthy || b.isReadOnly() {

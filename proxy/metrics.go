@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
 
-// This file reports the figures of a proxy to Prometheus.
+// This file reports a proxy's metrics to Prometheus.
 
 var (
 	forwardedCalls = metrics.Counter("jubatus_proxy_forwarded_total",
@@ -22,10 +22,10 @@ var (
 		"Servers that the proxy uses, by condition: healthy, suspect (it did not answer a call) or unreachable.", "condition")
 )
 
-// String returns the condition as Prometheus has it.
+// String returns the value of the label "condition" in the metrics.
 func (c condition) String() string { return [...]string{"healthy", "suspect", "unreachable"}[c] }
 
-// metrics returns a collector for the proxy's figures.
+// metrics returns the collector of the proxy's metrics.
 func (p *Proxy) metrics() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return p.opt.Coordinator })
 	return func(set metrics.Set) {

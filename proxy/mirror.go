@@ -23,11 +23,17 @@ type mirror struct {
 	cluster  string
 	maxBytes int64
 
-	queue  chan *copiedCall
-	window chan struct{} // has an element for each copy in flight
+	queue chan *copiedCall
 
-	pending, bytes  atomic.Int64 // of the copies that are queued or in flight
-	unansweredSince atomic.Int64 // since when no copy has succeeded, as in package monotonic; 0 if none has been queued since
+	// window is a semaphore that limits the number of copies in flight.
+	window chan struct{}
+
+	// pending and bytes are the number and the total size of the copies that are queued or in flight.
+	pending, bytes atomic.Int64
+
+	// unansweredSince is when the first copy since the last successful one was queued, or 0. It is a time of package
+	// monotonic.
+	unansweredSince atomic.Int64
 }
 
 const (
@@ -37,15 +43,21 @@ const (
 	scoreBytes     = 96 // the memory of a trial.Score, roughly
 )
 
-// copiedCall is the copy of a call. It implements replier.
+// copiedCall is the copy of a client's call for the other model of a trial. It implements replier.
 type copiedCall struct {
-	m              forwardedMethod
-	params         []byte       // nil if they are unknown
-	id             []byte       // of the prediction that it makes or labels
-	originalReport trial.Report // of the model that has executed the original
+	m forwardedMethod
 
-	// affinity is that of a consumer's call, or nil. A trial.Request at the end of the params hides it there. Until the
-	// next MIX, only the server that has learned a record can recognize its repetition.
+	// params is nil if the copy could not be built, as for a label without a datum.
+	params []byte
+
+	// id identifies the prediction that the call makes or labels, and is nil for other calls.
+	id []byte
+
+	// originalReport has the scores of the model that has executed the client's call.
+	originalReport trial.Report
+
+	// affinity is the routing key of a consumer's call, or nil. It is kept here because a trial.Request at the end of
+	// params hides it. Until the next MIX, only the server that has learned a record can recognize its repetition.
 	affinity []byte
 
 	to       *mirror
@@ -65,10 +77,10 @@ func (c *copiedCall) key() ([]byte, error) {
 	return key, err
 }
 
-// isUpdate reports whether the model lacks something without the copy.
+// isUpdate reports whether the copy changes the model, so that missing it makes the two models differ.
 func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 
-// isBacklogged reports whether the queue is more than half full. The rest is reserved for what the model must learn.
+// isBacklogged reports whether the queue is more than half full. The other half is reserved for updates.
 func (m *mirror) isBacklogged() bool {
 	return m.pending.Load() > maxQueued/2 || m.bytes.Load() > m.maxBytes/2
 }
@@ -76,13 +88,13 @@ func (m *mirror) isBacklogged() bool {
 // stallLimit is how long a cluster may leave copies unanswered before the models are no longer compared.
 const stallLimit = time.Second
 
-// isStalled reports whether a copy that is queued now would probably not succeed.
+// isStalled reports whether a copy that is queued at the time now would probably not succeed.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(stallLimit)
 }
 
-// enqueue queues a copy.
+// enqueue queues c without blocking. If there is no room, the copy counts as missed.
 func (m *mirror) enqueue(c *copiedCall) {
 	if !c.isUpdate() && m.isBacklogged() {
 		return
@@ -105,7 +117,7 @@ func (m *mirror) enqueue(c *copiedCall) {
 
 var errMissed = errors.New("the copy was not sent")
 
-// recordEnd counts a copy that is no longer pending.
+// recordEnd counts the outcome of c, which is then no longer pending.
 func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
 	if err == nil {
 		m.unansweredSince.Store(0)
@@ -133,8 +145,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// send starts a copy that has its place in the window. It waits while the cluster has no healthy server, so that
-// a restart misses nothing.
+// send sends c, for which the caller has taken a place in the window. It waits while the cluster has no healthy server,
+// so that a restart misses no copy.
 func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	p := m.contest.p
 	key, err := c.key()
@@ -155,8 +167,9 @@ func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	c.end(nil, errMissed)
 }
 
-// healthyFor returns a healthy server, or nil. By rendezvous hashing, all proxies choose the same one for an id, so
-// the copy of a label finds that of its prediction even if the cluster has no learning server.
+// healthyFor returns the healthy one of servers that ranks highest for id, or nil. By this rendezvous hashing, all
+// proxies choose the same server, so the copy of a label finds that of its prediction even if the cluster has no
+// learning server.
 func healthyFor(id []byte, servers []*backend) (best *backend) {
 	var highest uint64
 	for _, server := range servers {
@@ -178,7 +191,7 @@ func (c *copiedCall) end(result []byte, err error) {
 // Send implements replier.
 func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
-// Fail sends a copy again that has not reached a server, unless its order matters.
+// Fail implements replier. A copy that has not reached any server is sent again, unless its order matters.
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	p := c.to.contest.p
 	again := func() {
@@ -190,7 +203,8 @@ func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	}
 }
 
-// isModelRefusal reports whether a copy has failed because of its data or the model, so that a client's call would fail, too.
+// isModelRefusal reports whether a copy has failed because of its data or the model, so that a client's own call would
+// fail, too.
 func isModelRefusal(err error) bool {
 	kind := outcome.OfText(err.Error())
 	return !errors.Is(err, errMissed) && !kind.Transient() && kind.Effect != outcome.UnknownEffect

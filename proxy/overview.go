@@ -11,7 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// newOverview returns the part of the proxy that shows what it and its clusters do.
+// newOverview returns the component that serves the activity of the proxy and its clusters to "jubatus top" and the web
+// page.
 func (p *Proxy) newOverview() *overview.Node {
 	o := overview.Options{
 		Settings: p.opt.Overview,

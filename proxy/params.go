@@ -8,9 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// parseRoutingKey returns the parts of a call's params that routing needs: the name of
-// the cluster and, for a hashed method or one with an id, the first argument. For a
-// consumer's call, the key is its affinity. Both alias params. Errors are argument errors.
+// parseRoutingKey reads from params what routing a call of m needs: the cluster's name and a key. The key is the first
+// argument of a hashed method or of one that takes an id, the affinity of a consumer's call, and otherwise nil. Both
+// results alias params. An error means that the client's arguments are invalid.
 func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err error) {
 	r := mpack.NewReader(params)
 	n, err := r.ArrayHeader()
@@ -34,8 +34,8 @@ func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err er
 	return name, key, nil
 }
 
-// appendStamped appends valid params with another stamp after the cluster's name, or without one if that
-// is zero.
+// appendStamped appends params, which must be valid, to out, and replaces the stamp after the cluster's name by stamp.
+// A zero stamp only removes the old one.
 func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
@@ -47,7 +47,7 @@ func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
 	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, n), name), r.Rest()...)
 }
 
-// withClusterName returns a copy of valid params with the name of another cluster.
+// withClusterName returns a copy of params, which must be valid, with name as the cluster's name.
 func withClusterName(params []byte, name string) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)

@@ -12,7 +12,7 @@ import (
 // A proxy gets the manifest from servers, which refuse calls that were routed by an earlier one. So
 // it follows the ring even while it cannot reach the coordination service.
 
-// placementFor returns the placement by which calls of a method are routed, or nil.
+// placementFor returns the placement that routes calls of m, or nil if these are routed by the view.
 func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 	if !m.Commits && m.Routing != service.Hashed {
 		return nil
@@ -23,11 +23,12 @@ func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 	return nil
 }
 
-// askPause is the least time between questions for the manifest that no refusal has caused.
+// askPause is the minimum time between two requests for the manifest, unless a server has refused a call.
 const askPause = 100 * time.Millisecond
 
-// refreshPlacement gets the manifest from a server that has refused a call routed by used, unless another
-// call has done that. Without such a server, it asks an active one whether there is a later manifest.
+// refreshPlacement fetches the manifest from refuser, a server that has refused a call which was routed by the
+// placement used. It does nothing if another call has fetched a new one meanwhile. If refuser is nil, it asks any
+// active server whether there is a later manifest.
 func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement, refuser *backend) {
 	if c.manifestLock.LockContext(ctx) != nil {
 		return
@@ -63,12 +64,13 @@ func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement
 	}
 }
 
-// supersedes reports whether a placement is later than another. A new address of an owner changes only the revision.
+// supersedes reports whether next is a later placement than known. An owner's new address changes only the revision.
 func supersedes(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
 
-// aheadLimit is longer than an active server takes to read a new manifest.
+// aheadLimit is how long the proxy keeps its manifest while servers report an earlier one. It is longer than an active
+// server takes to read a new manifest.
 const aheadLimit = 10 * time.Second
 
 func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Placement, error) {
@@ -85,8 +87,10 @@ func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Pla
 	return m.Placement(), err
 }
 
-// adoptPlacement routes calls by the next placement. Owners that have returned since the one before get all
-// updates from now on: they collect only those from before their return.
+// adoptPlacement routes all further calls by next instead of before, which may be nil.
+//
+// Owners that have rejoined since before are marked as healthy at once. They catch up only on the updates from before
+// their return, so they must get all later ones.
 func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
@@ -99,7 +103,7 @@ func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
 	c.placement.Store(next)
 }
 
-// owners appends the servers of the first n owners for a key.
+// owners appends the first n owners of key in placement to dst.
 func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
 	var memory [4]string
 	for _, id := range placement.Successors(memory[:0], key, n) {

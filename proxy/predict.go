@@ -14,13 +14,15 @@ import (
 
 // prediction is the state of a call of predict. It is zero for other calls.
 type prediction struct {
-	id       attemptid.ID // in the call's params
+	// id is the attempt id in the call's params.
+	id       attemptid.ID
 	attempts atomic.Uint32
 }
 
 // identifyPrediction gives a call of predict an id, unless its client has done that.
 func (c *call) identifyPrediction() {
-	_, isCopy := c.reply.(*copiedCall) // a challenger keeps it once, and learns no default label from it
+	// A copy needs no id, because a challenger keeps a prediction only once, and learns no default label from it.
+	_, isCopy := c.reply.(*copiedCall)
 	if c.m.Name != attemptid.Predict || isCopy {
 		return
 	}
@@ -44,7 +46,8 @@ func (c *call) identifyPrediction() {
 	c.prediction.attempts.Store(0)
 }
 
-// paramsOf returns the params for an attempt. Those of predict get an id that no attempt has which may have been executed.
+// paramsOf returns the params for the attempt a. Each attempt of predict that may be executed gets an id of its own, so
+// that its prediction can be discarded without the others.
 func (c *call) paramsOf(a *attempt) []byte {
 	if c.prediction.id == 0 {
 		return c.params
@@ -62,9 +65,11 @@ func (c *call) paramsOf(a *attempt) []byte {
 	return params
 }
 
-// discardPrediction tells the server of an attempt that no client has its answer. It does nothing for other methods than predict.
+// discardPrediction tells the server of the attempt a that no client has received its prediction. It does nothing for
+// methods other than predict.
 func (c *call) discardPrediction(a *attempt) {
-	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber) // which further attempts share
+	// Further attempts share the last number, so discarding it could remove the prediction that the client gets.
+	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber)
 	if a.id != 0 && !lastNumber {
 		c.p.discards.Add(attemptid.Destination{Addr: a.server.addr, Model: c.cluster.name}, a.id)
 	}
@@ -90,7 +95,8 @@ func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []by
 	reply.Send(b, mpack.AppendNil(nil))
 }
 
-// sendDiscard makes a call for Proxy.discards. The server may hold it for a while, so it avoids the connections of queries.
+// sendDiscard sends a request of Proxy.discards to the server at addr. The server may hold it for a while, so it does
+// not use the connections for queries.
 func (p *Proxy) sendDiscard(ctx context.Context, addr string, params []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
 	defer cancel()

@@ -64,7 +64,9 @@ func (p *Proxy) Run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		p.leaving.Store(true)
-		leave() // first, so that others know that it has not failed
+
+		// Unregister first, so that others see a clean stop and not a failure.
+		leave()
 		if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
 			p.drain()
 		}
@@ -77,7 +79,8 @@ func (p *Proxy) Run(ctx context.Context) error {
 	}
 }
 
-// drainStep is how long a proxy that is not ready waits for a pause in its calls, up to drainSteps times.
+// drainStep is the length of a pause in calls after which a stopping proxy exits. It waits for one at most drainSteps
+// times.
 const drainStep, drainSteps = time.Second, 3
 
 // drain continues to answer while load balancers notice that the proxy is not ready.
@@ -91,7 +94,7 @@ func (p *Proxy) drain() {
 	}
 }
 
-// register adds the proxy to the tree.
+// register announces the proxy in the coordination tree.
 func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	path := coord.ProxyPath(p.typ, *p.id.Load())
 	var err error

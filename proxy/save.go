@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// beginSave returns a call of save with the number by which the servers record that their files belong together.
-// It blocks the client's connection, so that no later call overtakes the save.
+// beginSave prepares r, a call of save to the cluster to. It adds the number by which the servers record that their
+// files belong together, and requests a MIX. It blocks the client's connection, so that no later call overtakes the
+// save.
 func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster) outgoing {
 	params := mpack.NewReader(r.params)
 	d := mpack.Decode(&params)
@@ -38,7 +39,7 @@ func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *clu
 	return r
 }
 
-// requestMix asks a server for a MIX, and waits a moment for it.
+// requestMix asks server for a MIX, and waits a short time for it, so that the saved files contain the latest updates.
 func (p *Proxy) requestMix(ctx context.Context, server *backend) {
 	ctx, cancel := context.WithTimeout(ctx, optional.ShareLimit)
 	defer cancel()

@@ -19,7 +19,8 @@ import (
 // skewWait is how long such a call waits for further answers after the first.
 const skewWait = 250 * time.Millisecond
 
-// gatherSkew starts a call if it asks for the skew of several servers, and reports whether it has.
+// gatherSkew sends r to all healthy servers if it is a call of get_columns that asks for skew, and reports whether it
+// did.
 func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) bool {
 	if r.m.Name != "get_columns" || r.server != nil {
 		return false
@@ -45,15 +46,21 @@ func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cl
 	return true
 }
 
-// skewMerger is the replier that merges the answers.
+// skewMerger collects the servers' answers to get_columns, and replies to the client with the merged one.
 type skewMerger struct {
-	mu      sync.Mutex
-	client  replier // nil once it has its reply
+	mu sync.Mutex
+
+	// client is nil once it has its reply.
+	client  replier
 	pending int
-	fullest []byte      // the valid result with the most values
-	values  uint64      // their number
-	timer   *time.Timer // runs from the first valid result on
-	skew    map[string]string
+
+	// fullest is the result of the server that has counted the most values, and values is that count.
+	fullest []byte
+	values  uint64
+
+	// timer ends the wait for further answers. It starts with the first valid result.
+	timer *time.Timer
+	skew  map[string]string
 }
 
 // Send implements replier.

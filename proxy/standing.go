@@ -12,19 +12,20 @@ import (
 )
 
 const (
-	// quorumInterval is the minimum time between the beginnings of two reads.
+	// quorumInterval is the minimum time between the starts of two reads from the coordination service.
 	quorumInterval = 250 * time.Millisecond
-	// quorumPatience is how long a read may take without showing that the proxy is isolated.
+	// quorumPatience is how long such a read may take before the proxy counts as isolated.
 	quorumPatience = 300 * time.Millisecond
 	// quorumTimeout ends a read. It leaves the coordinator time to try other members.
 	quorumTimeout = 5 * time.Second
-	// quorumWait is how long pings wait for the first read after a quiet time. Clients take 250 ms for silence.
+	// quorumWait is how long a ping waits for the first read after an idle period. Clients wait 250 ms for its answer.
 	quorumWait = 100 * time.Millisecond
 	// catchUpTime is how long the servers of a machine get to catch up after it was isolated.
 	catchUpTime = 3 * time.Second
 )
 
-// handleStanding registers the method with which clients ping the proxy.
+// handleStanding registers the method with which clients ping the proxy. Its answer is the proxy's standing: whether it
+// is ready, unready, or isolated from the rest of the cluster.
 func (p *Proxy) handleStanding() {
 	var q *quorumChecker
 	if p.opt.Coordinator != nil {
@@ -50,16 +51,27 @@ func (p *Proxy) handleStanding() {
 	})
 }
 
-// quorumChecker finds out whether a majority of the coordination service can be reached. It only reads while it is asked.
+// quorumChecker finds out whether the proxy can reach a majority of the coordination service. It reads only while
+// clients ping.
 type quorumChecker struct {
 	coordinator coord.Coordinator
-	wake        chan struct{} // asks for a read
 
-	mu          sync.Mutex
-	askedAt     time.Time     // the first check since a read has ended, or zero
-	confirmedAt time.Time     // the end of the last read, or zero if that has failed
-	troubledAt  time.Time     // the end of the last read that has failed or was slow
-	ended       chan struct{} // closed and replaced whenever a read ends
+	// wake requests a read.
+	wake chan struct{}
+
+	mu sync.Mutex
+
+	// askedAt is the time of the first check since the last read ended, or zero.
+	askedAt time.Time
+
+	// confirmedAt is when the last read ended, or zero if it failed.
+	confirmedAt time.Time
+
+	// troubledAt is when the last read ended that failed or was slow.
+	troubledAt time.Time
+
+	// ended is closed and replaced whenever a read ends.
+	ended chan struct{}
 }
 
 func newQuorum(c coord.Coordinator) *quorumChecker {
@@ -75,7 +87,8 @@ func (q *quorumChecker) run(ctx context.Context) {
 	})
 }
 
-// read records the result of one read. In etcd, that is linearizable, so it needs a majority.
+// read reads one node, and records the result. Reads in etcd are linearizable, so success proves that a majority is
+// reachable.
 func (q *quorumChecker) read(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
 	defer cancel()
@@ -99,7 +112,8 @@ func (q *quorumChecker) read(ctx context.Context) {
 	q.ended = make(chan struct{})
 }
 
-// check asks for a read, and returns what the earlier ones say. It only waits if none of them is recent.
+// check requests a read, and returns the standing that follows from the earlier ones. It waits only if none of them is
+// recent.
 func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	q.mu.Lock()
 	if q.askedAt.IsZero() {

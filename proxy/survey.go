@@ -17,7 +17,8 @@ import (
 const (
 	// surveyInterval is the least time between two surveys of a cluster.
 	surveyInterval = 250 * time.Millisecond
-	// spreadInterval replaces it while calls are always spread. Only a restart of servers can end that.
+	// spreadInterval takes the place of surveyInterval while demand.alwaysSpread is set, which only a restart of
+	// servers can change.
 	spreadInterval = 5 * time.Second
 	// firstSurveyWait is how long the first calls of a cluster wait for its survey.
 	firstSurveyWait = 100 * time.Millisecond
@@ -27,11 +28,15 @@ const (
 
 // survey is the state of the surveys of one cluster.
 type survey struct {
-	result  atomic.Pointer[demand] // nil until the first survey has ended, or calls have waited for it
-	first   chan struct{}          // closed when the first survey has ended
+	// result is nil until the first survey has ended, or a call has given up waiting for it.
+	result atomic.Pointer[demand]
+
+	// first is closed when the first survey has ended.
+	first   chan struct{}
 	running atomic.Bool
 
-	reports map[*backend]workload.Report // of the previous survey; only the running survey uses it
+	// reports are those of the previous survey. Only the running survey uses them.
+	reports map[*backend]workload.Report
 }
 
 // currentDemand returns the result of the latest survey, and starts the next one if that is due. The cluster has active servers.

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// clockTick is the precision of a clock, and how often calls in flight are examined.
+// clockTick is the resolution of the proxy's clock, and how often calls in flight are examined.
 const clockTick = 10 * time.Millisecond
 
 // clock measures the time in which the proxy has been running. It stands still while the
@@ -19,7 +19,9 @@ const clockTick = 10 * time.Millisecond
 type clock struct {
 	time    atomic.Int64
 	stopped atomic.Bool
-	start   chan struct{} // starts it again
+
+	// start wakes watchCalls after the clock has stopped.
+	start chan struct{}
 }
 
 func newClock() *clock {
@@ -31,17 +33,18 @@ func newClock() *clock {
 // now returns the clock's time, which is never 0.
 func (c *clock) now() time.Duration { return time.Duration(c.time.Load()) }
 
-// ensureRunning starts the clock if it has stopped. It is called after a call has been counted.
+// ensureRunning starts the clock if it has stopped. The caller must have counted its call first, or watchCalls could
+// miss it and stop the clock again.
 func (c *clock) ensureRunning() {
 	if c.stopped.Load() {
 		wait.Wake(c.start)
 	}
 }
 
-// watchCalls examines all servers with calls in flight, and calls others if they do not answer
-// in time, until the proxy is closed.
+// watchCalls advances the clock and examines all calls in flight at each tick, until the proxy is closed. It sleeps
+// while there are no calls.
 func (p *Proxy) watchCalls() {
-	const restAfter = 100 // times without calls
+	const restAfter = 100 // idle ticks after which the clock stops
 	clock := p.backends.clock
 	w := callWatcher{p: p}
 	tick := time.NewTicker(clockTick)
@@ -61,7 +64,9 @@ func (p *Proxy) watchCalls() {
 		}
 		tick.Stop()
 		clock.stopped.Store(true)
-		if len(p.backends.appendBusy(nil)) == 0 { // otherwise a call may not have noticed it
+
+		// Look again after setting stopped, because a call that began just before has not woken the clock.
+		if len(p.backends.appendBusy(nil)) == 0 {
 			if !wait.For(p.ctx, clock.start) {
 				return
 			}
@@ -72,25 +77,32 @@ func (p *Proxy) watchCalls() {
 	}
 }
 
-// callWatcher is the state of watch.
+// callWatcher is the state that watchCalls keeps between ticks.
 type callWatcher struct {
-	p           *Proxy
-	batch       rpc.Batch
-	hedgeBudget float64 // for hedging
-	requests    uint64  // for which the budget has been refilled
+	p     *Proxy
+	batch rpc.Batch
+
+	// hedgeBudget is the number of hedges that are allowed now, and requests the count of calls at its last refill.
+	hedgeBudget float64
+	requests    uint64
 	servers     []*backend
 	late        []lateCall
-	hasUnwanted bool // a server has a query whose answer is not needed, and does not know that yet
+
+	// hasUnwanted is set if a server works on a query whose answer is no longer needed, and has not been told yet.
+	hasUnwanted bool
 }
 
-// lateCall is a call that one server has not answered in time, and what to do.
+// lateCall is a call that a server has not answered in time.
 type lateCall struct {
-	c    *call
-	next int // the attempt to make, or settled
+	c *call
+
+	// next is the index of the attempt to send, or hedgeSettled if the call can be answered without one.
+	next int
 }
 
-// examine looks at all calls in flight and their servers. It reports whether there were any.
-// elapsed is how far the clock has advanced since the previous examination.
+// examine hedges the calls in flight that are late, cancels those that are no longer needed, and checks their servers'
+// health. elapsed is how far the clock has advanced since the previous examination. It reports whether any call was in
+// flight.
 func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 	w.servers = w.p.backends.appendBusy(w.servers[:0])
 	if len(w.servers) == 0 {
@@ -132,11 +144,11 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 	return true
 }
 
-// examineCall appends a call to w.late if the i-th attempt takes too long and another server can
-// answer it, or marks that attempt as unwanted. The call cannot end meanwhile.
+// examineCall appends c to w.late if its i-th attempt takes too long and another server can answer, or marks that
+// attempt as unwanted. The pool keeps the call from ending meanwhile.
 func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
-	waited := now - a.began - clockTick // at least
+	waited := now - a.began - clockTick // a lower bound, because the clock advances in ticks
 	if waited < minHedge || a.unwanted || !c.isRead() {
 		return
 	}
@@ -209,12 +221,12 @@ func (c *call) hasAnswer() bool {
 	return slices.ContainsFunc(c.done, func(i int) bool { return wasAnswered(c.attempts[i].err) })
 }
 
-// heardAfter reports whether the server has answered a call or probe after a time of the proxy's clock.
+// heardAfter reports whether the server has answered a call or a probe after t, a time of the proxy's clock.
 func (b *backend) heardAfter(t time.Duration) bool {
 	return time.Duration(b.flight.lastAnswer.Load()) > t
 }
 
-// announceReply keeps the client from hedging through another gateway.
+// announceReply tells the client that its reply is being computed, which keeps it from hedging through another gateway.
 func (c *call) announceReply(b *rpc.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -230,21 +242,21 @@ func (c *call) isUnwanted() bool {
 	return c.answered || c.isAbandoned()
 }
 
-// isAbandoned reports whether the client has disconnected. It must not have its response yet.
+// isAbandoned reports whether the client has disconnected. It must only be called before the client has its response.
 func (c *call) isAbandoned() bool {
 	reply, ok := c.reply.(*rpc.Reply)
 	return ok && reply.Abandoned()
 }
 
-// What hedge returns besides the number of an attempt.
+// These are the results of prepareHedge other than the index of an attempt.
 const (
 	hedgeSettled    = -1 - iota // the results of other servers are enough
 	hedgeUnneeded               // the client has its response
 	hedgeImpossible             // no other server can answer it
 )
 
-// prepareHedge prepares another attempt because a server has not answered in time. The call cannot end
-// before the attempt that it returns or, if that is settled, before settle.
+// prepareHedge adds an attempt on another server, because the server late has not answered in time, and returns its
+// index. The call cannot end until the caller has sent that attempt or, for hedgeSettled, has called respondNow.
 func (c *call) prepareHedge(late *backend) (next int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -273,14 +285,15 @@ func (c *call) prepareHedge(late *backend) (next int) {
 	c.pending++
 	c.racing++
 	c.firstWins = true
-	if !c.fanOut { // otherwise other attempts may be reading it
+
+	// Write fanOut only if it changes, because other attempts may be reading it without the lock once it is set.
+	if !c.fanOut {
 		c.fanOut = true
 	}
 	return next
 }
 
-// hedgeServer returns a further server for a call that no server has answered yet, or nil. The
-// caller holds the lock.
+// hedgeServer returns another server for a call that none has answered yet, or nil. The caller holds the lock.
 func (c *call) hedgeServer() *backend {
 	if c.attemptsMade == len(c.attempts) || c.placement != nil {
 		return nil
@@ -305,7 +318,7 @@ func (c *call) hedgeServer() *backend {
 	return nil
 }
 
-// respondNow replies with the results so far.
+// respondNow replies with the results so far, without waiting for the remaining attempts.
 func (c *call) respondNow(b *rpc.Batch) {
 	c.mu.Lock()
 	if !c.answered {

@@ -17,7 +17,7 @@ import (
 // reportsLimit is the timeout for reading the reports.
 const reportsLimit = 5 * time.Second
 
-// followWithdrawals keeps the withdrawn servers up to date until the proxy is closed.
+// followWithdrawals tracks which servers have withdrawn, until the proxy is closed.
 func (p *Proxy) followWithdrawals() {
 	c := p.opt.Coordinator
 	reported := c.Watch(p.ctx, health.Path)
@@ -33,7 +33,9 @@ func (p *Proxy) followWithdrawals() {
 		}
 
 		retry = nil
-		if !c.Session().Valid { // the proxy would not learn of their return
+
+		// Without a session, the proxy would never learn that these servers are back, so it stops avoiding them.
+		if !c.Session().Valid {
 			p.setWithdrawn(nil)
 			continue
 		}
@@ -49,7 +51,7 @@ func (p *Proxy) followWithdrawals() {
 	}
 }
 
-// setWithdrawn replaces the reports of the servers that have withdrawn.
+// setWithdrawn marks exactly the servers in the reports now as withdrawn.
 func (p *Proxy) setWithdrawn(now health.Reports) {
 	for _, r := range *p.withdrawn.Swap(&now) {
 		if !now.Has(r.Server) {
@@ -66,7 +68,8 @@ func (p *Proxy) setWithdrawn(now health.Reports) {
 	}
 }
 
-// closeConnections ends the calls that wait for a server, so that others can take them over.
+// closeConnections closes the connections to b, so that the calls which wait for it fail, and other servers can take
+// them over.
 func (p *Proxy) closeConnections(b *backend) {
 	if b.flight.load.Load() == 0 {
 		return
@@ -81,14 +84,15 @@ func (p *Proxy) closeConnections(b *backend) {
 // connsPerServer returns how many calls of this proxy a server can execute at a time.
 func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
-// isLastResort reports whether a withdrawn server can answer this proxy's clients, as on a machine that is cut off.
+// isLastResort reports whether the withdrawn server of the report r may still answer this proxy's clients. That holds
+// for a server on the proxy's own host that has a whole model and a working disk, as on a machine that is cut off.
 func (p *Proxy) isLastResort(r health.Report) bool {
 	table, known := service.Lookup(r.Type)
 	return known && !(table.Divided && table.Ring) && r.Server.Host == p.opt.Addr && r.Disk == ""
 }
 
-// orLastResort returns the chosen server, which may be nil, unless that cannot be reached and the proxy's own machine
-// has a withdrawn one that has not been tried.
+// orLastResort returns chosen if that can be reached. Otherwise, it prefers a withdrawn server on the proxy's own host
+// that is not in tried. chosen may be nil.
 func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	if chosen != nil && chosen.state() != unreachable {
 		return chosen
@@ -102,12 +106,12 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	return chosen
 }
 
-// isDegraded reports whether a server on the proxy's own machine has withdrawn. The proxy probably has the same fault.
+// isDegraded reports whether a server on the proxy's own host has withdrawn. The proxy probably has the same fault.
 func (p *Proxy) isDegraded() bool {
 	return slices.ContainsFunc(*p.withdrawn.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
-// isCutOff reports whether the proxy shares the fault of such a server: it cannot reach another machine's either.
+// isCutOff reports whether the proxy is degraded, and also cannot reach a server on another host.
 func (p *Proxy) isCutOff() bool { return p.isDegraded() && p.backends.countFailedHosts(p.opt.Addr) > 0 }
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")
