@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/saves"
@@ -111,7 +112,10 @@ func (c *checkpointer) adopt(x checkpointed, last *checkpointed, start time.Time
 		return errors.New("the journal does not lead to the present model")
 	}
 	if err = checkpoint.Link(dir, x.next, c.Dir); err == nil {
-		x.at, x.took, x.size, x.mixed = time.Unix(info.Time, 0), time.Since(start), info.Size, origin.Shared.Changes
+		x.at = wallclock.Anchor(time.Unix(info.Time, 0), c.Now())
+		x.took = time.Since(start)
+		x.size = info.Size
+		x.mixed = origin.Shared.Changes
 		c.finish(x)
 	}
 	return err

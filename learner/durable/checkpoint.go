@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -160,7 +161,10 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	if err != nil {
 		return "", fmt.Errorf("checkpoint %d in %s cannot be loaded: %w", next, c.Dir, err)
 	}
-	c.last.Store(&checkpointed{next: next, at: time.Unix(f.System.Time, 0), size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
+
+	// A time in the future would postpone all further checkpoints until it has come.
+	at := wallclock.Anchor(time.Unix(f.System.Time, 0), c.Now())
+	c.last.Store(&checkpointed{next: next, at: at, size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
 	return o.Cluster, nil
 }
 

@@ -46,6 +46,25 @@ func TestCheckpointAfterMix(t *testing.T) {
 	})
 }
 
+func TestCheckpointFromTheFuturePostponesNoLaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := newDir(t)
+		ahead := openServer(t, dir, func(o *Options) { o.Now = func() time.Time { return time.Now().AddDate(1, 0, 0) } })
+		ahead.push("a")
+		ahead.shutDown()
+
+		s := openServer(t, dir)
+		restored := s.newest()
+		s.push("b")
+		time.Sleep(2 * checkpointPeriod)
+		synctest.Wait()
+
+		if s.newest() == restored {
+			t.Errorf("no checkpoint follows number %d", restored)
+		}
+	})
+}
+
 // The checkpoint of another process is adopted only if the journal has led it to the server's present model.
 func TestCheckpointOfAnotherProcess(t *testing.T) {
 	nothing := func(*server) {}
