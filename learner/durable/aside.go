@@ -81,13 +81,21 @@ func (c *checkpointer) retire(keep replica.Retention, cut func() (checkpointed, 
 	if aside.Dir, err = c.link(kind.prefix+stamp(c.Now()), x.next); err != nil {
 		return replica.Aside{}, fmt.Errorf("set the model aside: %w", err)
 	}
-	return aside, c.prune(kind.prefix, kind.kept)
+	return aside, c.prune(kind.prefix, kind.kept, filepath.Base(aside.Dir))
 }
 
-// prune deletes all but the latest directories with a prefix.
-func (c *checkpointer) prune(prefix string, kept int) error {
+// prune deletes the oldest directories whose names begin with prefix, until kept are left. newest is the name of the one that
+// was just made.
+func (c *checkpointer) prune(prefix string, kept int, newest string) error {
 	entries, err := os.ReadDir(c.Dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
+
+	// Names after newest are from a clock that was ahead. They count as the oldest, or they would displace all later models.
+	future := slices.IndexFunc(entries, func(e os.DirEntry) bool { return e.Name() > newest })
+	if future >= 0 {
+		entries = slices.Concat(entries[future:], entries[:future])
+	}
+
 	for _, e := range entries[:max(len(entries)-kept, 0)] {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, e.Name())))
 	}

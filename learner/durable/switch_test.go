@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -192,6 +194,29 @@ func TestBriefAsides(t *testing.T) {
 		previous, brief := files.Glob(s.Dir, "previous-*"), files.Glob(s.Dir, "brief-*")
 		if len(previous) != 1 || len(brief) != 1 {
 			t.Errorf("%q and %q are kept", previous, brief)
+		}
+	})
+}
+
+func TestAsidesFromTheFutureDisplaceNoLaterOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ahead atomic.Int64
+		s := openServer(t, newDir(t), func(o *Options) {
+			o.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		})
+		s.locked(func() { s.Shared.Name = 1 })
+
+		var dirs []string
+		for _, offset := range []time.Duration{time.Hour, time.Hour, 0, 0} {
+			time.Sleep(time.Second) // for another name
+			ahead.Store(int64(offset))
+			aside, err := s.Retire(t.Context(), replica.Previous)
+			succeed(t, err)
+			dirs = append(dirs, aside.Dir)
+		}
+
+		if kept := files.Glob(s.Dir, "previous-*"); !slices.Equal(kept, dirs[2:]) {
+			t.Errorf("%q are kept, want the last two of %q", kept, dirs)
 		}
 	})
 }
