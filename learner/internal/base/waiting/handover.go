@@ -20,8 +20,11 @@ const batchSize = 256 << 10
 
 // HandOver passes all entries except copies to send, in batches for another store's Inherit. It removes each batch for
 // which send has succeeded.
+//
+// A prediction's label is in the same batch, because the next batch may go to another store. All labels follow once
+// more at the end, because some discard attempts that have not arrived yet.
 func (s *Store) HandOver(send func(batch []byte) error) error {
-	for _, from := range [...]*shelf{&s.late.labels, &s.shelf, &s.inherited} { // no entry may arrive before its label
+	for _, from := range [...]*shelf{&s.shelf, &s.inherited, &s.late.labels} {
 		for c := (cursor{shelf: from}); !c.done; {
 			if err := s.handOverBatch(&c, send); err != nil {
 				return err
@@ -43,7 +46,7 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 	defer s.moving.Unlock()
 	s.mu.Lock()
 	s.now() // the batch must have times by the present wall clock
-	keys, batch := c.next()
+	keys, batch := s.nextBatch(c)
 	s.mu.Unlock()
 	if len(keys) == 0 {
 		c.done = true
@@ -60,10 +63,20 @@ func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
 	return nil
 }
 
-// next returns the next entries with their keys. Those in memory must be removed before the next call.
-func (c *cursor) next() (keys []Key, batch []byte) {
+// nextBatch returns the next entries at c with their keys. Those in memory must be removed before the next call.
+func (s *Store) nextBatch(c *cursor) (keys []Key, batch []byte) {
+	add := func(key Key, e Entry) {
+		if c.shelf != &s.late.labels {
+			if label := s.labelOf(key); label != nil {
+				batch = appendEntry(batch, key, labelEntry(key, e, label))
+			}
+		}
+		keys = append(keys, key)
+		batch = appendEntry(batch, key, e)
+	}
+
 	for key, e := range c.shelf.disk.from(c.position) {
-		keys, batch = append(keys, key), appendEntry(batch, key, e)
+		add(key, e)
 		c.position = key.position() + e.recordSize()
 		if len(batch) >= batchSize {
 			break
@@ -71,7 +84,7 @@ func (c *cursor) next() (keys []Key, batch []byte) {
 	}
 	for at := c.shelf.memory.byAge.Front(); at != nil && len(batch) < batchSize; at = at.Next() {
 		x := at.Value.(*entry)
-		keys, batch = append(keys, x.key), appendEntry(batch, x.key, x.Entry)
+		add(x.key, x.Entry)
 	}
 	return keys, batch
 }

@@ -57,6 +57,28 @@ func TestLabelsMoveWithTheirPredictions(t *testing.T) {
 	}
 }
 
+// The first heir stops after one batch, and another one gets the rest.
+func TestLabelsStayWithTheirPredictionsIfTheHeirChanges(t *testing.T) {
+	now := time.Now()
+	leaving := withDefault(t, "", &now, "")
+	heirs := []*Store{withDefault(t, "", &now, ""), withDefault(t, "", &now, "")}
+	if _, err := leaving.Mark(nil, leaving.Add([]byte("a"), nil), []byte("yes")); err != nil {
+		t.Fatal(err)
+	}
+
+	heir := heirs[0]
+	err := leaving.HandOver(func(batch []byte) error {
+		defer func() { heir = heirs[1] }()
+		return heir.Inherit(batch)
+	})
+
+	now = now.Add(100 * time.Hour)
+	got := slices.Concat(lessons(t, heirs[0]), lessons(t, heirs[1]), lessons(t, leaving))
+	if err != nil || !slices.Equal(got, []string{"a=yes"}) {
+		t.Errorf("the stores learn %q, want the label once: %v", got, err)
+	}
+}
+
 // The process ends when the journal has a prediction, and the store has not removed it.
 func TestReplayedLessonIsNotRepeated(t *testing.T) {
 	now, dir := time.Now(), t.TempDir()
