@@ -117,18 +117,34 @@ func (l Load) recordedPlan() Plan {
 	assign(func(h Holder, p Part) bool { return h.hasFile() && h.File.sameContent(p.File) }) // files move with their folders
 
 	// A file of the whole model has what the others had shared before its last MIX, and their later updates do not fit it.
-	var newest uint64
-	for _, p := range plan.parts {
-		newest = max(newest, p.Mixes)
-	}
+	base := basePart(slices.Collect(maps.Values(plan.parts)))
 	for _, h := range l.Holders {
 		p, found := plan.parts[h.ID]
-		superseded := !l.Divided && p.File != File{} && p.Mixes < newest
+		diverged := p.Model != 0 && p.Model != base.Model
+		superseded := !l.Divided && p.File != File{} && (p.Mixes < base.Mixes || diverged)
 		if found && !superseded {
 			plan.Holders = append(plan.Holders, h)
 		}
 	}
 	return plan
+}
+
+// basePart returns the one of parts whose result of MIX a load continues with: the latest, and of several latest ones that which
+// most servers share. Later rounds of MIX only exchange differences, so servers that load different results would never agree.
+func basePart(parts []Part) Part {
+	if len(parts) == 0 {
+		return Part{}
+	}
+
+	sharers := map[uint64]int{}
+	for _, p := range parts {
+		if p.Model != 0 {
+			sharers[p.Model]++
+		}
+	}
+	return slices.MaxFunc(parts, func(a, b Part) int {
+		return cmp.Or(cmp.Compare(a.Mixes, b.Mixes), cmp.Compare(sharers[a.Model], sharers[b.Model]), cmp.Compare(b.Server, a.Server))
+	})
 }
 
 // isOwnPart reports whether a server still has the file that it has written for a part.

@@ -27,6 +27,7 @@ type cluster struct {
 	day                  string
 	now                  int64
 	number, epoch, mixes uint64
+	apart                string // the servers that have mixed only among themselves
 }
 
 func newCluster(copies int, divided bool) *cluster {
@@ -57,9 +58,13 @@ func (c *cluster) write(server string, time int64) File {
 func (c *cluster) saveOn(servers string, number uint64) {
 	for _, s := range c.servers(servers) {
 		f := c.write(s.ID, c.now)
+		model := c.mixes + 1
+		if strings.Contains(c.apart, s.ID) {
+			model += 1000
+		}
 		if s.RecordsSaves {
 			c.save = c.save.Add(Call{
-				Server: s.ID, File: f, Number: number, Epoch: c.epoch, Mixes: c.mixes,
+				Server: s.ID, File: f, Number: number, Epoch: c.epoch, Mixes: c.mixes, Model: model,
 				Manifest: c.manifest, Running: c.servers(c.running), Divided: c.divided,
 			})
 		}
@@ -79,6 +84,9 @@ func (c *cluster) step(verb, argument string) {
 		seconds, _ := strconv.ParseInt(argument, 10, 64)
 		c.now += seconds
 	case "mix":
+		c.mixes++
+	case "split": // these servers and the others mix separately, and equally often
+		c.apart = argument
 		c.mixes++
 	case "clear":
 		c.epoch++
@@ -181,6 +189,9 @@ func TestPlan(t *testing.T) {
 		"one is away now":      {"all abc, running ab", "aMon bMon", "aMon bMon", "c" + away},
 		"the latest is away":   {"all abc, day Tue, all c, running ab", "c" + away, "c" + away, "c" + away},
 		"a delayed call":       {"all ab, day Tue, all ab, day Wed, late c", "aTue bTue", "aTue bTue", "c" + otherSave},
+		"a split cluster":      {"split c, all abc", "aMon bMon", "aMon bMon cMon", "aMon bMon cMon"},
+		"its smaller side":     {"split a, all abc", "bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
+		"equal sides":          {"leave c, split a, all ab", "aMon", "aMon bMon", "aMon bMon"},
 		"concurrent saves":     {"all a, all abc, late bc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
 		"a late, unknown file": {"all ab, day Tue, unrecorded c", "aMon bMon", "aMon bMon", "c" + otherSave},
 		"files have moved":     {"all abc, swap", "aMon bMon cMon", "aMon bMon cMon", "a" + otherKeys},

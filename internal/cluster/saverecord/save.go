@@ -33,6 +33,9 @@ type Part struct {
 	File   File   `json:"file,omitzero"`
 	Mixes  uint64 `json:"mixes,omitempty"`  // of the server's model in its epoch
 	Layout uint64 `json:"layout,omitempty"` // the ring's version at which the server's layout began
+	// Model is the changes.Model.Name of the server's model, or 0 if that is not known. Servers that could not reach each
+	// other can have the same number of Mixes, but different models.
+	Model uint64 `json:"model,omitempty"`
 	// Numbered is set if the server was called as part of a save of all servers.
 	Numbered bool `json:"numbered,omitempty"`
 	// Missed is set if the server was away when another one added a later part.
@@ -61,6 +64,7 @@ type Call struct {
 	// the next. It is 0 if a client has called this server directly.
 	Number       uint64
 	Epoch, Mixes uint64 // of the model
+	Model        uint64 // as in Part
 
 	Manifest manifest.Manifest
 	Running  manifest.Servers // the registered members
@@ -78,7 +82,8 @@ func (s Save) Add(c Call) Save {
 	earlier := s.files()
 	s.Parts = slices.DeleteFunc(s.remaining(c, hasPart), own)
 	s.Parts = append(s.Parts, Part{
-		Server: c.Server, File: c.File, Mixes: c.Mixes, Layout: c.Manifest.Ring.Layout().Since, Numbered: c.Number != 0,
+		Server: c.Server, File: c.File, Mixes: c.Mixes, Model: c.Model,
+		Layout: c.Manifest.Ring.Layout().Since, Numbered: c.Number != 0,
 	})
 	for _, other := range c.Running {
 		listed := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Server == other.ID })

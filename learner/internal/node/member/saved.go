@@ -44,7 +44,7 @@ func Save(ctx context.Context, p Protocol, id string, number uint64, write func(
 func (s savedFiles) save(ctx context.Context, id string, number uint64, write func() (string, error)) (string, error) {
 	version := s.Replica.Current()
 	call := saverecord.Call{
-		Server: s.Member.Server().ID, Number: number, Epoch: version.Clears, Mixes: version.Mixes,
+		Server: s.Member.Server().ID, Number: number, Epoch: version.Clears, Mixes: version.Mixes, Model: version.Name,
 		Manifest: s.Member.Cached(), Divided: s.Divided,
 	}
 	path, err := write()
