@@ -12,11 +12,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wallclock"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // Tolerance is how far a stamp may be ahead without being corrected. It is more than synchronized clocks differ.
-const Tolerance = 5 * time.Second
+const Tolerance = wallclock.Tolerance
 
 // Holder is an engine that stores stamps.
 type Holder interface {
