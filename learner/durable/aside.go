@@ -21,8 +21,8 @@ import (
 // itself. Its files are hard links, so that nothing is copied.
 const unmergedPrefix = "unmerged-"
 
-// asides has the prefixes of these directories, and how many of the latest are kept.
-var asides = map[replica.Retention]struct {
+// asideKinds has the prefixes of these directories, and how many of the latest are kept.
+var asideKinds = map[replica.Retention]struct {
 	prefix string
 	kept   int
 }{
@@ -31,7 +31,7 @@ var asides = map[replica.Retention]struct {
 	replica.Unmerged: {unmergedPrefix, math.MaxInt},
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("20060102T150405.000000") }
+func formatDirTime(t time.Time) string { return t.UTC().Format("20060102T150405.000000") }
 
 // SetAside keeps the present model, before it is replaced, and returns the path of a directory with
 // it. That is empty if nothing has happened since the model was cleared. Unless forever is set,
@@ -47,20 +47,20 @@ func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, 
 
 // Retire is like SetAside for any retention.
 func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
-	if c.untouched() {
+	if c.isUntouched() {
 		return aside, nil
 	}
 	c.flushForAside(ctx)
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	return c.retire(keep, func() (checkpointed, error) { return c.cut(ctx) })
+	return c.setAsideUpTo(keep, func() (checkpointInfo, error) { return c.cut(ctx) })
 }
 
-// untouched reports whether nothing has happened since the model was cleared.
-func (c *checkpointer) untouched() bool {
+// isUntouched reports whether nothing has happened since the model was cleared.
+func (c *checkpointer) isUntouched() bool {
 	c.Model.RLock()
 	defer c.Model.RUnlock()
-	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.since+1
+	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
 }
 
 // flushForAside makes the files have what the server would restore.
@@ -70,23 +70,23 @@ func (c *checkpointer) flushForAside(ctx context.Context) {
 	}
 }
 
-// retire sets the model aside, up to a cut of the journal. The caller holds writing.
-func (c *checkpointer) retire(keep replica.Retention, cut func() (checkpointed, error)) (aside replica.Aside, err error) {
+// setAsideUpTo sets the model aside, up to a cut of the journal. The caller holds writing.
+func (c *checkpointer) setAsideUpTo(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
 	x, err := cut()
 	if err != nil {
 		aside.Shared = true
 		x.next = c.rec.journal.Stats().Next
 	}
-	kind := asides[keep]
-	if aside.Dir, err = c.link(kind.prefix+stamp(c.Now()), x.next); err != nil {
+	kind := asideKinds[keep]
+	if aside.Dir, err = c.linkState(kind.prefix+formatDirTime(c.Now()), x.next); err != nil {
 		return replica.Aside{}, fmt.Errorf("set the model aside: %w", err)
 	}
-	return aside, c.prune(kind.prefix, kind.kept, filepath.Base(aside.Dir))
+	return aside, c.pruneAsides(kind.prefix, kind.kept, filepath.Base(aside.Dir))
 }
 
-// prune deletes the oldest directories whose names begin with prefix, until kept are left. newest is the name of the one that
+// pruneAsides deletes the oldest directories whose names begin with prefix, until kept are left. newest is the name of the one that
 // was just made.
-func (c *checkpointer) prune(prefix string, kept int, newest string) error {
+func (c *checkpointer) pruneAsides(prefix string, kept int, newest string) error {
 	entries, err := os.ReadDir(c.Dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
 
@@ -102,9 +102,9 @@ func (c *checkpointer) prune(prefix string, kept int, newest string) error {
 	return err
 }
 
-// link links the last checkpoint and the journal before next into a subdirectory, which replaces
+// linkState links the last checkpoint and the journal before next into a subdirectory, which replaces
 // any with the same name, and returns its path.
-func (c *checkpointer) link(name string, next uint64) (string, error) {
+func (c *checkpointer) linkState(name string, next uint64) (string, error) {
 	dir, temporary := filepath.Join(c.Dir, name), filepath.Join(c.Dir, "aside.tmp")
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
 		return "", err

@@ -15,9 +15,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// adjustable lists, by type of server, the parameters that only affect what follows: what the
+// adjustableParameters lists, by type of server, the parameters that only affect what follows: what the
 // server learns from now on, or how it answers. A model stays valid when they change.
-var adjustable = map[string][]string{
+var adjustableParameters = map[string][]string{
 	"bandit":           {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
 	"nearest_neighbor": {"strict"},
 	"classifier":       {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities"},
@@ -31,10 +31,10 @@ var adjustableKeys = map[string][]string{
 	"stat":       {"max_keys"},
 }
 
-// keeps reports whether the model of a server stays valid when its configuration changes. Beside
+// modelStaysValid reports whether the model of a server stays valid when its configuration changes. Beside
 // the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
 // declarations that "jubatus learn" infers from each run's data, and the options of the recommender "items".
-func keeps(typ string, before, after *config.Value) bool {
+func modelStaysValid(typ string, before, after *config.Value) bool {
 	p, a := fixedParts(typ, before)
 	q, b := fixedParts(typ, after)
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
@@ -44,7 +44,7 @@ func keeps(typ string, before, after *config.Value) bool {
 func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	c = itemsconfig.Without(c).Without("columns")
 	parameter, _ = c.Member("parameter")
-	for _, name := range adjustable[typ] {
+	for _, name := range adjustableParameters[typ] {
 		parameter = parameter.Without(name)
 	}
 	if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
@@ -74,7 +74,7 @@ func Conflicts(typ string, before, after *config.Value) []string {
 // changes. before is the text of the earlier one.
 func Keeps(typ, before string, after *config.Value) bool {
 	v, err := config.Parse([]byte(before))
-	return err == nil && keeps(typ, v, after)
+	return err == nil && modelStaysValid(typ, v, after)
 }
 
 // configError is the error for a checkpoint with another configuration.
@@ -85,12 +85,12 @@ type configError struct {
 
 func (e *configError) Error() string {
 	return fmt.Sprintf("the state directory %s belongs to a server with another configuration, %s: start with that one, or with another directory%s",
-		e.dir, e.text, e.adjustable())
+		e.dir, e.text, e.adjustableHint())
 }
 
-// adjustable returns a sentence about what can change, or nothing.
-func (e *configError) adjustable() string {
-	list := slices.Concat(adjustable[e.typ], adjustableKeys[e.typ])
+// adjustableHint returns a sentence about what can change, or nothing.
+func (e *configError) adjustableHint() string {
+	list := slices.Concat(adjustableParameters[e.typ], adjustableKeys[e.typ])
 	if len(list) == 0 {
 		return ""
 	}
@@ -101,7 +101,7 @@ func (e *configError) adjustable() string {
 // written, and writes a checkpoint with the present one.
 func (r *restorer) reconfigure(ctx context.Context, other *configError) (next uint64, err error) {
 	before, err := config.Parse([]byte(other.text))
-	if err != nil || r.Build == nil || !keeps(r.Service.Type, before, r.Config) {
+	if err != nil || r.Build == nil || !modelStaysValid(r.Service.Type, before, r.Config) {
 		return 0, other
 	}
 	o := *r.Options
@@ -111,8 +111,8 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 	o.Model, o.Config, o.Text = new(sync.RWMutex), before, other.text
 	old := &New(o).restorer
 	if next, err = old.restore(ctx, r.purpose); err == nil {
-		r.lost.Add(old.lost.Load())
-		err = old.checkpoints.packTo(next)
+		r.lostCalls.Add(old.lostCalls.Load())
+		err = old.checkpoints.writeAt(next)
 	}
 	if err == nil {
 		r.origin, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
@@ -121,11 +121,11 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 		return 0, err
 	}
 	r.Log.Info("the configuration has changed, and the model is kept")
-	return next, r.checkpoints.packTo(next)
+	return next, r.checkpoints.writeAt(next)
 }
 
-// opens reports whether the engine can replay the journal after a checkpoint, once it has that checkpoint's declarations.
-func (c *checkpointer) opens(f *modelfile.File) bool {
+// canOpen reports whether the engine can replay the journal after a checkpoint, once it has that checkpoint's declarations.
+func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
 	if err != nil || !declared.Compatible(saved, c.Config) {
 		return false
@@ -143,7 +143,7 @@ func (r *restorer) redeclare(next uint64) error {
 	if !changed {
 		return nil
 	}
-	return r.checkpoints.packTo(next)
+	return r.checkpoints.writeAt(next)
 }
 
 func (r *restorer) useRestoredDeclarations() (changed bool, err error) {

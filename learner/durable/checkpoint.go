@@ -17,44 +17,44 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// kept is the number of checkpoints that are kept. If the last one is damaged, the one before
+// keptCheckpoints is the number of checkpoints that are kept. If the last one is damaged, the one before
 // is loaded, and more of the journal is repeated.
-const kept = 2
+const keptCheckpoints = 2
 
 // snapshot is a copy of the model for a checkpoint.
 type snapshot struct {
-	checkpointed
+	checkpointInfo
 	start        time.Time
 	model, state []byte // state is what the model lacks
 	config       string // with the model's declarations
 }
 
-// copy begins a segment of the journal, and copies the model. The gate is shut.
-func (c *checkpointer) copy(m memory) (snapshot, error) {
+// cutAndCopy begins a segment of the journal, and copies the model. The gate is shut.
+func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	x, err := c.rec.cut(c.last.Load().next)
 	if err != nil {
 		return snapshot{}, err
 	}
-	x.used = m.used
-	return c.pack(x, m)
+	x.heapBytes = m.used
+	return c.copyModel(x, m)
 }
 
-// pack returns a copy of the model, which must be passed to write. The gate is shut, but MIX can
+// copyModel returns a copy of the model, which must be passed to write. The gate is shut, but MIX can
 // change the model at any time.
-func (c *checkpointer) pack(x checkpointed, m memory) (s snapshot, err error) {
-	s = snapshot{checkpointed: x, start: time.Now()}
+func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, err error) {
+	s = snapshot{checkpointInfo: x, start: time.Now()}
 	defer func() {
 		if p := recover(); p != nil { // the server can continue without checkpoints
 			err = fmt.Errorf("panic while the model was copied: %v", p)
 		}
-		c.copied.Store(int64(cap(s.model)))
+		c.copyBytes.Store(int64(cap(s.model)))
 	}()
-	room := cmp.Or(c.last.Load(), &checkpointed{}).room(x.written, m)
-	c.copied.Store(room)
+	room := cmp.Or(c.last.Load(), &checkpointInfo{}).bufferSize(x.journalBytes, m)
+	c.copyBytes.Store(room)
 	b := make([]byte, 0, room)
 	c.Model.RLock()
 	defer c.Model.RUnlock()
-	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.since}
+	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
 	s.state = engine.AppendState(o.append(nil), c.Engine)
 	s.model = c.Engine.Pack(b)
 	s.config = c.rec.declarations.Present().Text
@@ -62,11 +62,11 @@ func (c *checkpointer) pack(x checkpointed, m memory) (s snapshot, err error) {
 	return s, nil
 }
 
-// write writes a checkpoint.
-func (c *checkpointer) write(s snapshot) error {
-	defer c.copied.Store(0)
+// writeSnapshot writes a checkpoint.
+func (c *checkpointer) writeSnapshot(s snapshot) error {
+	defer c.copyBytes.Store(0)
 	// Like the journal, the first checkpoint of a new server may use the space that later ones leave free.
-	if c.last.Load() != nil || s.size > mostCopied {
+	if c.last.Load() != nil || s.size > smallModelBytes {
 		if err := saves.CheckSpace(c.Dir, s.size); err != nil {
 			return err
 		}
@@ -77,20 +77,20 @@ func (c *checkpointer) write(s snapshot) error {
 		return err
 	}
 	s.took = time.Since(s.start)
-	c.finish(s.checkpointed)
+	c.recordCheckpoint(s.checkpointInfo)
 	return nil
 }
 
-// finish is called when a checkpoint is on disk. It deletes what is no longer needed.
-func (c *checkpointer) finish(x checkpointed) {
+// recordCheckpoint is called when a checkpoint is on disk. It deletes what is no longer needed.
+func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
-		x.follow(last)
-		x.kept = x.mixed.Intersection(last.mixed)
+		x.measureGrowth(last)
+		x.inAllCheckpoints = x.mixed.Intersection(last.mixed)
 	}
 	c.last.Store(&x)
-	oldest, err := checkpoint.Keep(c.Dir, kept)
+	oldest, err := checkpoint.Keep(c.Dir, keptCheckpoints)
 	if err == nil {
-		oldest, err = c.rec.needed(oldest, x.kept)
+		oldest, err = c.rec.firstNeededRecord(oldest, x.inAllCheckpoints)
 	}
 	if err == nil {
 		err = journal.RemoveBefore(c.Dir, oldest)
@@ -100,13 +100,13 @@ func (c *checkpointer) finish(x checkpointed) {
 	}
 }
 
-// save writes a checkpoint that replaces the journal. Its number is one that no record gets, so
+// saveWithoutJournal writes a checkpoint that replaces the journal. Its number is one that no record gets, so
 // that the records before and after it are never repeated together. The gate is shut.
-func (c *checkpointer) save() error {
+func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
-	s, err := c.pack(checkpointed{next: stats.Next + 1, written: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
+	s, err := c.copyModel(checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
 	if err == nil {
-		err = c.write(s)
+		err = c.writeSnapshot(s)
 	}
 	if err == nil {
 		err = c.rec.journal.Skip()
@@ -114,15 +114,15 @@ func (c *checkpointer) save() error {
 	return c.rec.setUnsaved(err)
 }
 
-// packTo writes a checkpoint of the present model, which has all changes before next. Nothing
+// writeAt writes a checkpoint of the present model, which has all changes before next. Nothing
 // else uses the store.
-func (c *checkpointer) packTo(next uint64) error {
-	s, err := c.pack(checkpointed{next: next, growth: 1}, lastMemory())
+func (c *checkpointer) writeAt(next uint64) error {
+	s, err := c.copyModel(checkpointInfo{next: next, growth: 1}, lastMemory())
 	if err != nil {
 		return err
 	}
 	s.paused = 0 // no call has waited
-	return c.write(s)
+	return c.writeSnapshot(s)
 }
 
 // load replaces the model with that of a checkpoint, which has the present configuration or
@@ -135,7 +135,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	if err := f.CheckType(c.Service.Type); err != nil {
 		return "", fmt.Errorf("the state directory %s belongs to another server: %w", c.Dir, err)
 	}
-	if text := f.System.Config; text != other && !c.opens(f) {
+	if text := f.System.Config; text != other && !c.canOpen(f) {
 		return "", &configError{c.Dir, c.Service.Type, text}
 	}
 	learned, err := c.rec.declarations.Exactly(f.System.Config)
@@ -164,26 +164,26 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 
 	// A time in the future would postpone all further checkpoints until it has come.
 	at := wallclock.Anchor(time.Unix(f.System.Time, 0), c.Now())
-	c.last.Store(&checkpointed{next: next, at: at, size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
+	c.last.Store(&checkpointInfo{next: next, at: at, size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
 	return o.Cluster, nil
 }
 
-// replaying is called between load and the replay. It returns a function that receives the bytes
+// beginReplay is called between load and the replay. It returns a function that receives the bytes
 // that were replayed.
-func (c *checkpointer) replaying() (done func(read int64)) {
+func (c *checkpointer) beginReplay() (done func(read int64)) {
 	last := *c.last.Load()
-	if last.size > mostCopied {
-		last.used = measureMemory().used
+	if last.size > smallModelBytes {
+		last.heapBytes = measureMemory().used
 	}
 	return func(read int64) {
-		last.written = -read // the journal counts from now on
+		last.journalBytes = -read // the journal counts from now on
 		c.last.Store(&last)
 	}
 }
 
 // removeRemains deletes the files of checkpoints that were not completed.
 func (c *checkpointer) removeRemains() error {
-	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.apart())); err != nil {
+	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.childDir())); err != nil {
 		return fmt.Errorf("delete an incomplete checkpoint: %w", err)
 	}
 	return nil

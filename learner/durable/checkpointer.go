@@ -18,29 +18,29 @@ type checkpointer struct {
 	*Options
 	rec *recorder
 
-	writing waitlock.Mutex // one checkpoint at a time
-	last    atomic.Pointer[checkpointed]
-	copied  atomic.Int64 // memory of the copy of the model that is being written
+	writing   waitlock.Mutex // one checkpoint at a time
+	last      atomic.Pointer[checkpointInfo]
+	copyBytes atomic.Int64 // memory of the copy of the model that is being written
 
 	cancel   context.CancelFunc // ends the worker
 	worker   sync.WaitGroup
 	requests chan chan<- error // for a checkpoint now; each receives the result
 }
 
-// checkpointed describes the last checkpoint.
-type checkpointed struct {
-	next    uint64        // the first record that it does not contain
-	written int64         // bytes of the journal at that time, as in journal.Stats
-	paused  time.Duration // for which changes waited while the model was copied
-	at      time.Time
-	took    time.Duration // to pack and write it
-	size    int64
-	used    int64       // memory of the process with this model; 0 if it was not measured
-	growth  float64     // of the size for each byte of the journal
-	mixed   changes.Set // that it has of all servers
-	kept    changes.Set // that this one and those before have; nil if that is not known
-	name    uint64      // of the model that the servers of the cluster have in common
-	detours uint64      // see recorder.detours
+// checkpointInfo describes the last checkpoint.
+type checkpointInfo struct {
+	next             uint64        // the first record that it does not contain
+	journalBytes     int64         // bytes of the journal at that time, as in journal.Stats
+	paused           time.Duration // for which changes waited while the model was copied
+	at               time.Time
+	took             time.Duration // to pack and write it
+	size             int64
+	heapBytes        int64       // memory of the process with this model; 0 if it was not measured
+	growth           float64     // of the size for each byte of the journal
+	mixed            changes.Set // that it has of all servers
+	inAllCheckpoints changes.Set // that this one and those before have; nil if that is not known
+	modelName        uint64      // of the model that the servers of the cluster have in common
+	detours          uint64      // see recorder.detours
 }
 
 const (
@@ -55,18 +55,18 @@ const (
 	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which changes wait to 1/pauseShare.
 	pauseShare = 40
-	// restFactor is how much rarer the checks are while the last checkpoint is current. The next record ends that.
-	restFactor = 30
+	// idleSlowdown is how much rarer the checks are while the last checkpoint is current. The next record ends that.
+	idleSlowdown = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
-	// memoryPeriod replaces it if there was no memory, which takes a garbage collection to find out.
-	memoryPeriod = time.Minute
+	// memoryRetryPeriod replaces it if there was no memory, which takes a garbage collection to find out.
+	memoryRetryPeriod = time.Minute
 )
 
-// due reports whether it is time for a checkpoint, after records of this size in total. changed
+// isDue reports whether it is time for a checkpoint, after records of this size in total. changed
 // is set if MIX has changed the model since the last one.
-func (c *checkpointed) due(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
-	age, grown := now.Sub(c.at), written-c.written
+func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
+	age, grown := now.Sub(c.at), written-c.journalBytes
 	long := (grown >= checkpointBytes || next >= c.next+checkpointRecords) && grown >= c.size
 	return (next > c.next || changed) && (age >= period || long) && age >= pauseShare*c.paused
 }
@@ -74,7 +74,7 @@ func (c *checkpointed) due(now time.Time, period time.Duration, next uint64, wri
 // start writes checkpoints until stop is called.
 func (c *checkpointer) start(ctx context.Context) {
 	ctx, c.cancel = context.WithCancel(ctx)
-	c.worker.Go(func() { c.work(ctx) })
+	c.worker.Go(func() { c.runWorker(ctx) })
 }
 
 // stop writes a last checkpoint. It only fails if the journal cannot replace that.
@@ -91,8 +91,8 @@ func (c *checkpointer) stop() error {
 	return err
 }
 
-// work writes checkpoints until ctx ends.
-func (c *checkpointer) work(ctx context.Context) {
+// runWorker writes checkpoints until ctx ends.
+func (c *checkpointer) runWorker(ctx context.Context) {
 	period := min(time.Second, c.Period)
 	tick := time.NewTicker(period)
 	defer tick.Stop()
@@ -102,24 +102,24 @@ func (c *checkpointer) work(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case result := <-c.requests:
-			result <- c.requested(ctx)
+			result <- c.writeRequested(ctx)
 		case <-changed:
 			changed = nil
 			tick.Reset(period)
 		case now := <-tick.C:
-			if c.current() {
+			if c.isCurrent() {
 				changed = c.rec.changed
-				tick.Reset(restFactor * period)
+				tick.Reset(idleSlowdown * period)
 				continue
 			}
-			if now.Before(retry) || !c.wanted(now) {
+			if now.Before(retry) || !c.isWanted(now) {
 				continue
 			}
-			if err := c.next(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
+			if err := c.writeNext(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
 				c.Log.Error("no checkpoint was written: " + err.Error())
 				retry = now.Add(retryPeriod)
 				if errors.Is(err, errMemory) {
-					retry = now.Add(memoryPeriod)
+					retry = now.Add(memoryRetryPeriod)
 				}
 			}
 		}
@@ -143,10 +143,10 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	}
 }
 
-// requested writes the checkpoint for Snapshot.
-func (c *checkpointer) requested(ctx context.Context) error {
-	if !c.current() {
-		if err := c.next(ctx, true); err != nil {
+// writeRequested writes the checkpoint for Snapshot.
+func (c *checkpointer) writeRequested(ctx context.Context) error {
+	if !c.isCurrent() {
+		if err := c.writeNext(ctx, true); err != nil {
 			return err
 		}
 	}
@@ -158,28 +158,28 @@ func (c *checkpointer) requested(ctx context.Context) error {
 
 var errIncomplete = errors.New("the model lacks changes of this server")
 
-// current reports whether the last checkpoint has the present model.
-func (c *checkpointer) current() bool {
-	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.mixed() && !c.detoured()
+// isCurrent reports whether the last checkpoint has the present model.
+func (c *checkpointer) isCurrent() bool {
+	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.hasMixed() && !c.hasDetoured()
 }
 
-// wanted reports whether a checkpoint should be written now.
-func (c *checkpointer) wanted(now time.Time) bool {
+// isWanted reports whether a checkpoint should be written now.
+func (c *checkpointer) isWanted(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.mustSave() || last.due(now, c.Period, stats.Next, stats.Bytes, c.mixed()) {
+	if c.rec.mustSave() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixed()) {
 		return true
 	}
-	return last.due(now, 0, stats.Next, stats.Bytes, false) &&
-		last.pressing(stats.Bytes, lastMemory()) && last.pressing(stats.Bytes, measureMemory())
+	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
+		last.isMemoryTight(stats.Bytes, lastMemory()) && last.isMemoryTight(stats.Bytes, measureMemory())
 }
 
-// mixed reports whether MIX has changed the model since the last checkpoint.
-func (c *checkpointer) mixed() bool {
+// hasMixed reports whether MIX has changed the model since the last checkpoint.
+func (c *checkpointer) hasMixed() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixed)
 }
 
-// detoured reports whether the journal may not lead from the last checkpoint to the present model.
-func (c *checkpointer) detoured() bool { return c.last.Load().detours != c.rec.detours.Load() }
+// hasDetoured reports whether the journal may not lead from the last checkpoint to the present model.
+func (c *checkpointer) hasDetoured() bool { return c.last.Load().detours != c.rec.detours.Load() }
 
 // checkpoint writes a checkpoint if anything has changed since the last one. The caller holds writing.
 func (c *checkpointer) checkpoint(ctx context.Context) error {
@@ -187,8 +187,8 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 	case c.rec.incomplete.Load():
 		return nil
 	case c.rec.mustSave():
-		return c.rec.gate.exclude(ctx, c.save)
-	case c.current():
+		return c.rec.gate.exclude(ctx, c.saveWithoutJournal)
+	case c.isCurrent():
 		return nil
 	}
 	m, err := c.checkMemory()
@@ -196,10 +196,10 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 		return err
 	}
 	var s snapshot
-	if err := c.quiesce(ctx, func() (err error) { s, err = c.copy(m); return err }); err != nil {
+	if err := c.quiesce(ctx, func() (err error) { s, err = c.cutAndCopy(m); return err }); err != nil {
 		return err
 	}
-	return c.write(s)
+	return c.writeSnapshot(s)
 }
 
 // quiesce calls do while the gate is shut. It flushes the journal first, so that little is left while calls wait.
@@ -211,21 +211,21 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 }
 
 // cut begins a segment of the journal, for a checkpoint with all changes before it.
-func (c *checkpointer) cut(ctx context.Context) (x checkpointed, err error) {
+func (c *checkpointer) cut(ctx context.Context) (x checkpointInfo, err error) {
 	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.cut(c.last.Load().next); return err })
 	return x, err
 }
 
-// exclude calls do while no checkpoint is being written, and no call changes the model.
-func (c *checkpointer) exclude(ctx context.Context, do func() error) error {
+// runExclusively calls do while no checkpoint is being written, and no call changes the model.
+func (c *checkpointer) runExclusively(ctx context.Context, do func() error) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	return c.rec.gate.exclude(ctx, do)
 }
 
-// take is like exclude for a function that adopts another server's model. The journal does not lead to
+// adoptAndCheckpoint is like exclude for a function that adopts another server's model. The journal does not lead to
 // that, so take copies it, and writes a checkpoint in the background.
-func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
+func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() error) error {
 	c.writing.Lock()
 	var s snapshot
 	var failed error
@@ -233,7 +233,7 @@ func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
 		go func() { // for which stop waits
 			defer c.writing.Unlock()
 			if s.model != nil {
-				failed = c.write(s)
+				failed = c.writeSnapshot(s)
 			}
 			if failed != nil {
 				c.Log.Warn("no checkpoint of another server's model was written: " + failed.Error())
@@ -244,9 +244,9 @@ func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
 		if err := adopt(); err != nil {
 			return err
 		}
-		var m memory
+		var m memoryUsage
 		if m, failed = c.checkMemory(); failed == nil {
-			s, failed = c.copy(m) // now, because no clients call this server yet
+			s, failed = c.cutAndCopy(m) // now, because no clients call this server yet
 		}
 		return nil
 	})
@@ -254,7 +254,7 @@ func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
 
 // Flush returns nil when the server would restore the present model even after a power failure.
 func (c *checkpointer) Flush(ctx context.Context) error {
-	needed := c.detoured() || c.rec.mustSave()
+	needed := c.hasDetoured() || c.rec.mustSave()
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if c.rec.incomplete.Load() {
@@ -272,7 +272,9 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 }
 
 // Kept returns the changes that all checkpoints and the present model have. The model is locked.
-func (c *checkpointer) Kept() changes.Set { return c.Shared.Changes.Intersection(c.last.Load().kept) }
+func (c *checkpointer) Kept() changes.Set {
+	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
+}
 
 // Copies returns the size of the copies of the model that are being written.
-func (c *checkpointer) Copies() int { return int(c.copied.Load()) }
+func (c *checkpointer) Copies() int { return int(c.copyBytes.Load()) }

@@ -20,19 +20,19 @@ import (
 // The default directories of a cluster's servers on one machine share a folder. Each is named after
 // the address of the server that used it last, but a server is its directory, not its address.
 
-// replaced ends the name of a directory that no server uses anymore.
-const replaced = ".old"
+// retiredSuffix ends the name of a directory that no server uses anymore.
+const retiredSuffix = ".old"
 
-// choose locks the state directory. With Default, it first moves the best free one of the folder there.
-func (d *directory) choose() error {
+// chooseAndLock locks the state directory. With Default, it first moves the best free one of the folder there.
+func (d *directory) chooseAndLock() error {
 	if !d.Default {
-		return d.create()
+		return d.createAndLock()
 	}
 	folder := filepath.Dir(d.Dir)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
-	choosing, err := lock(folder, os.O_CREATE)
+	choosing, err := lockDir(folder, os.O_CREATE)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return errors.New("another server is choosing its directory")
 	}
@@ -41,32 +41,32 @@ func (d *directory) choose() error {
 	}
 	own := d.rank(d.Dir)
 	if _, err := os.Stat(d.Dir); errors.Is(err, fs.ErrNotExist) {
-		d.inherit(false)
-		return d.create()
+		d.inheritFree(false)
+		return d.createAndLock()
 	}
-	held, err := lock(d.Dir, os.O_CREATE)
+	held, err := lockDir(d.Dir, os.O_CREATE)
 	if err != nil {
-		return d.create() // which reports it
+		return d.createAndLock() // which reports it
 	}
 	switch own {
 	case member.Foreign:
 		var to, until string
 		to, until, err = d.retire()
 		if err == nil {
-			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recovery())
-			d.inherit(false)
+			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryHint())
+			d.inheritFree(false)
 		}
 	case member.Unknown, member.Former:
-		d.inherit(true)
+		d.inheritFree(true)
 	}
 	if err := errors.Join(err, held.Close()); err != nil {
 		return fmt.Errorf("set aside the state directory of another cluster: %w", err)
 	}
-	return d.create()
+	return d.createAndLock()
 }
 
-// recovery ends messages about a directory that was set aside.
-func (d *directory) recovery() string {
+// recoveryHint ends messages about a directory that was set aside.
+func (d *directory) recoveryHint() string {
 	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
 	}
@@ -89,12 +89,12 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// inherit takes over the directory of a server that does not run: one in the roster if possible,
+// inheritFree takes over the directory of a server that does not run: one in the roster if possible,
 // and of these the one that was written last. If this server has a directory, which is not in the
 // roster, it only swaps it for one that is.
-func (d *directory) inherit(swap bool) {
+func (d *directory) inheritFree(swap bool) {
 	folder := filepath.Dir(d.Dir)
-	all, _ := directories(folder) //nolint:errcheck // create reports what is wrong
+	all, _ := listStateDirs(folder) //nolint:errcheck // create reports what is wrong
 	ranks := map[string]member.Rank{}
 	for _, info := range all {
 		ranks[info.Name()] = d.rank(filepath.Join(folder, info.Name()))
@@ -102,17 +102,17 @@ func (d *directory) inherit(swap bool) {
 	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
 	for _, info := range all {
 		r := ranks[info.Name()]
-		if (r == member.Enrolled || r == member.Former && !swap) && d.take(filepath.Join(folder, info.Name()), swap) {
+		if (r == member.Enrolled || r == member.Former && !swap) && d.takeOver(filepath.Join(folder, info.Name()), swap) {
 			d.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
 			return
 		}
 	}
 }
 
-// take makes a directory that of this server unless a process uses it. With swap, the present one
+// takeOver makes a directory that of this server unless a process uses it. With swap, the present one
 // gets the other's name.
-func (d *directory) take(dir string, swap bool) bool {
-	f, err := lock(dir, 0)
+func (d *directory) takeOver(dir string, swap bool) bool {
+	f, err := lockDir(dir, 0)
 	if err != nil {
 		return false
 	}
@@ -120,7 +120,7 @@ func (d *directory) take(dir string, swap bool) bool {
 	if !swap {
 		return os.Rename(dir, d.Dir) == nil
 	}
-	between := d.Dir + "." + stamp(d.Now())
+	between := d.Dir + "." + formatDirTime(d.Now())
 	if os.Rename(d.Dir, between) != nil {
 		return false
 	}
@@ -130,11 +130,11 @@ func (d *directory) take(dir string, swap bool) bool {
 	return os.Rename(between, dir) == nil && dir != d.Dir
 }
 
-// directories returns the state directories in a folder, the one that was written last first.
-func directories(folder string) (all []fs.FileInfo, err error) {
+// listStateDirs returns the state directories in a folder, the one that was written last first.
+func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 	entries, err := os.ReadDir(folder)
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && info.IsDir() && !strings.HasSuffix(e.Name(), replaced) {
+		if info, err := e.Info(); err == nil && info.IsDir() && !strings.HasSuffix(e.Name(), retiredSuffix) {
 			all = append(all, info)
 		}
 	}
@@ -145,13 +145,13 @@ func directories(folder string) (all []fs.FileInfo, err error) {
 // retire moves the whole directory to a sibling that no server uses. It returns that path, and for how long it stays.
 // The first such sibling is never deleted, while the others displace each other.
 func (d *directory) retire() (path, until string, err error) {
-	first := d.Dir + replaced
+	first := d.Dir + retiredSuffix
 	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {
 		return first, "until you delete them", os.Rename(d.Dir, first)
 	}
 
-	const suffix = retention.Suffix + replaced
-	path = d.Dir + "." + stamp(d.Now()) + suffix
+	const suffix = retention.Suffix + retiredSuffix
+	path = d.Dir + "." + formatDirTime(d.Now()) + suffix
 	if err := os.Rename(d.Dir, path); err != nil {
 		return "", "", err
 	}
@@ -162,12 +162,12 @@ func (d *directory) retire() (path, until string, err error) {
 	return path, retention.Rule, nil
 }
 
-// renew sets the directory aside, because its model does not fit the configuration, and creates an empty one.
-func (d *directory) renew(reason *configError) error {
+// replaceWithEmpty sets the directory aside, because its model does not fit the configuration, and creates an empty one.
+func (d *directory) replaceWithEmpty(reason *configError) error {
 	defer d.lock.Close() // of the old files
 	old, until, err := d.retire()
 	if err == nil {
-		err = d.create()
+		err = d.createAndLock()
 	}
 	if err == nil {
 		err = d.Locked()
@@ -176,22 +176,22 @@ func (d *directory) renew(reason *configError) error {
 		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, until, d.recovery()))
-	if dir := d.earlier(); dir != "" {
-		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recovery())
+		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustableHint(), old, until, d.recoveryHint()))
+	if dir := d.findRetiredMatch(); dir != "" {
+		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recoveryHint())
 	}
 	return nil
 }
 
-// earlier returns the last directory of the folder that was set aside with a model for this cluster and
+// findRetiredMatch returns the last directory of the folder that was set aside with a model for this cluster and
 // configuration, or nothing. It prefers those of this server's address.
-func (d *directory) earlier() (found string) {
+func (d *directory) findRetiredMatch() (found string) {
 	folder := filepath.Dir(d.Dir)
 	entries, _ := os.ReadDir(folder) //nolint:errcheck // nothing is found then
 	var best []int64
 	for _, e := range entries {
 		dir := filepath.Join(folder, e.Name())
-		if !strings.HasSuffix(dir, replaced) || d.rank(dir) == member.Foreign {
+		if !strings.HasSuffix(dir, retiredSuffix) || d.rank(dir) == member.Foreign {
 			continue
 		}
 		list, err := checkpoint.List(dir)

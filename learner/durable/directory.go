@@ -32,7 +32,7 @@ func Prepare(dir string) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
-	f, err := lock(folder, os.O_CREATE) // some network file systems have no locks
+	f, err := lockDir(folder, os.O_CREATE) // some network file systems have no locks
 	if err != nil && !errors.Is(err, unix.EWOULDBLOCK) {
 		return err
 	}
@@ -41,7 +41,7 @@ func Prepare(dir string) error {
 		f.Close()
 		return err
 	}
-	if all, err := directories(folder); err != nil || len(all) > 0 {
+	if all, err := listStateDirs(folder); err != nil || len(all) > 0 {
 		return err
 	}
 	return saves.CheckSpace(folder, 0)
@@ -51,15 +51,15 @@ func Prepare(dir string) error {
 // address may still be writing its last checkpoint, or another server may be taking over the directory.
 const lockLimit = 10 * time.Second
 
-// unusable reports whether an error is one of the disk, which may be full, read-only or not mounted yet.
-func unusable(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
+// isDiskError reports whether an error is one of the disk, which may be full, read-only or not mounted yet.
+func isDiskError(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
 
 // acquire locks the directory, until the process ends.
 func (d *directory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
-		err := d.choose()
-		if err == nil || !d.Default || unusable(err) || time.Since(start) > lockLimit {
+		err := d.chooseAndLock()
+		if err == nil || !d.Default || isDiskError(err) || time.Since(start) > lockLimit {
 			return err
 		}
 		if !waits {
@@ -72,12 +72,12 @@ func (d *directory) acquire(ctx context.Context) error {
 	}
 }
 
-// create creates the directory if it does not exist, and locks it.
-func (d *directory) create() (err error) {
+// createAndLock creates the directory if it does not exist, and locks it.
+func (d *directory) createAndLock() (err error) {
 	if err := os.MkdirAll(d.Dir, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
-	d.lock, err = lock(d.Dir, os.O_CREATE)
+	d.lock, err = lockDir(d.Dir, os.O_CREATE)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return fmt.Errorf("another server uses the state directory %s: each needs its own", d.Dir)
 	}
@@ -94,9 +94,9 @@ func (d *directory) create() (err error) {
 
 const lockName = "lock"
 
-// lock locks a directory. flags can demand that the file for that is created. In default directories,
+// lockDir locks a directory. flags can demand that the file for that is created. In default directories,
 // the file contains Options.ID.
-func lock(dir string, flags int) (*os.File, error) {
+func lockDir(dir string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dir, lockName), flags|os.O_RDWR, files.Private)
 	if err != nil {
 		return nil, err

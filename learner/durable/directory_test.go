@@ -48,7 +48,7 @@ func TestWaitForADefaultDirectory(t *testing.T) {
 		simulate(t, name, func(t *testing.T) {
 			dir := newDir(t)
 			leaveModel(t, dir, "a", defaultOf("id"))
-			held, err := lock(test.locked(dir), 0)
+			held, err := lockDir(test.locked(dir), 0)
 			succeed(t, err)
 
 			s := newServer(t, dir, defaultOf("id"))
@@ -138,7 +138,7 @@ func TestDirectoryOfACluster(t *testing.T) {
 		"another, of the cluster":         {defaultOf("id"), "other", "a", ""},
 		"another, of no cluster":          {plain, "other", "", ""},
 		"another, of another cluster":     {defaultOf("another"), "other", "", ""},
-		"one that a server has set aside": {defaultOf("id"), "other" + replaced, "", ""},
+		"one that a server has set aside": {defaultOf("id"), "other" + retiredSuffix, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
@@ -147,7 +147,7 @@ func TestDirectoryOfACluster(t *testing.T) {
 			s := openServer(t, filepath.Join(folder, "own"), defaultOf("id"))
 
 			s.expectText(test.want)
-			expectModel(t, s.Dir+replaced, test.aside)
+			expectModel(t, s.Dir+retiredSuffix, test.aside)
 			if id := lockID(s.Dir); id != "id" {
 				t.Errorf("the directory has the id %q", id)
 			}
@@ -200,11 +200,11 @@ func TestRetiredDirectories(t *testing.T) {
 			leaveModel(t, dir, id, defaultOf(id))
 		}
 
-		later := files.Glob(filepath.Dir(dir), "*"+retention.Suffix+replaced)
+		later := files.Glob(filepath.Dir(dir), "*"+retention.Suffix+retiredSuffix)
 		if len(later) != 2 {
 			t.Fatalf("%q are kept", later)
 		}
-		expectModel(t, dir+replaced, "a")
+		expectModel(t, dir+retiredSuffix, "a")
 		expectModel(t, later[0], "c")
 		expectModel(t, later[1], "d")
 	})
@@ -232,7 +232,7 @@ func TestEarlierModelIsFound(t *testing.T) {
 			leaveModel(t, filepath.Join(folder, step.name), "a", step.change)
 			succeed(t, os.MkdirAll(filepath.Join(folder, "empty.old"), 0o700))
 
-			if got := s.directory.earlier(); got != filepath.Join(folder, step.want) {
+			if got := s.directory.findRetiredMatch(); got != filepath.Join(folder, step.want) {
 				t.Errorf("after %s: got %q, want %s", step.name, got, step.want)
 			}
 		}
@@ -247,7 +247,7 @@ func TestPrepare(t *testing.T) {
 	expectError(t, "a look at the directory", err, fs.ErrNotExist)
 
 	openServer(t, dir)
-	choosing, err := lock(filepath.Dir(dir), 0)
+	choosing, err := lockDir(filepath.Dir(dir), 0)
 	succeed(t, err)
 	defer choosing.Close()
 	succeed(t, Prepare(dir))
@@ -264,8 +264,8 @@ func TestForeignDirectoryCannotMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := newDir(t)
 		leaveModel(t, dir, "foreign", defaultOf("another"))
-		leaveModel(t, dir+replaced, "first")
-		leaveModel(t, dir+"."+stamp(time.Now())+retention.Suffix+replaced, "second")
+		leaveModel(t, dir+retiredSuffix, "first")
+		leaveModel(t, dir+"."+formatDirTime(time.Now())+retention.Suffix+retiredSuffix, "second")
 		leaveModel(t, dir+"-free", "free", defaultOf("id"))
 
 		s := newServer(t, dir, defaultOf("id"))
@@ -285,7 +285,7 @@ func TestFailedSwap(t *testing.T) {
 		folder := t.TempDir()
 		leaveRanked(t, folder, "own", member.Former, 1)
 		leaveRanked(t, folder, "other", member.Enrolled, 1)
-		leaveModel(t, filepath.Join(folder, "own."+stamp(time.Now())), "obstacle")
+		leaveModel(t, filepath.Join(folder, "own."+formatDirTime(time.Now())), "obstacle")
 
 		s := openServer(t, filepath.Join(folder, "own"), defaultOf("id"))
 

@@ -110,8 +110,8 @@ type Store struct {
 	restorer  restorer
 	directory directory
 
-	restored atomic.Bool           // whether the server can answer calls
-	blocked  atomic.Pointer[error] // why Open waits; it no longer does once there is a last checkpoint
+	restored  atomic.Bool           // whether the server can answer calls
+	openError atomic.Pointer[error] // why Open waits; it no longer does once there is a last checkpoint
 }
 
 // New returns a store, to be opened.
@@ -145,11 +145,11 @@ func (s *Store) Open(ctx context.Context) error {
 	s.bestEffort = supervised.FromContext(ctx) != nil
 	for {
 		err := s.tryOpen(ctx)
-		if !s.Default || !unusable(err) || s.last.Load() != nil {
+		if !s.Default || !isDiskError(err) || s.last.Load() != nil {
 			return err
 		}
 		err = fmt.Errorf("%s: it cannot write its state directory: %w", service.NotReady, modelfile.Detailed(err))
-		if s.blocked.Swap(&err) == nil {
+		if s.openError.Swap(&err) == nil {
 			s.Log.Error(err.Error() + ". It continues when it can. --state chooses another directory, or none")
 		}
 		if !wait.Sleep(ctx, time.Second) {
@@ -169,12 +169,12 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		next, err = s.restorer.restore(ctx, toServe)
 	}
 	if other := (*configError)(nil); s.Default && errors.As(err, &other) {
-		if err = s.directory.renew(other); err == nil {
-			next, err = s.restorer.first(ctx)
+		if err = s.directory.replaceWithEmpty(other); err == nil {
+			next, err = s.restorer.writeFirstCheckpoint(ctx)
 		}
 	}
 	if err == nil {
-		err = s.restorer.move(ctx, next)
+		err = s.restorer.importForeignModel(ctx, next)
 	}
 	if err == nil {
 		err = s.restorer.redeclare(next)
@@ -193,7 +193,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 // Restore only restores the model from the directory. The store cannot be opened afterwards.
 // Text then has the model's declarations.
 func (s *Store) Restore(ctx context.Context) error {
-	err := s.offline(ctx, toRead)
+	err := s.restoreOffline(ctx, toRead)
 	s.Text = s.recorder.declarations.Present().Text
 	return err
 }
@@ -201,16 +201,16 @@ func (s *Store) Restore(ctx context.Context) error {
 // Repeat restores the model from the directory and writes a checkpoint of it. The store cannot
 // be opened afterwards. If a MIX has not ended, the checkpoint has the model before it: models do
 // not say what was sent. Repeat fails if a call does that succeeded when it was made.
-func (s *Store) Repeat(ctx context.Context) error { return s.offline(ctx, toCheckpoint) }
+func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, toCheckpoint) }
 
-// offline restores the model without opening the store.
-func (s *Store) offline(ctx context.Context, p purpose) error {
+// restoreOffline restores the model without opening the store.
+func (s *Store) restoreOffline(ctx context.Context, p purpose) error {
 	if err := s.directory.acquire(ctx); err != nil {
 		return err
 	}
 	next, err := s.restorer.restore(ctx, p)
 	if err == nil && p == toCheckpoint {
-		err = s.checkpointer.packTo(next)
+		err = s.checkpointer.writeAt(next)
 	}
 	return errors.Join(err, s.directory.lock.Close())
 }
@@ -227,7 +227,7 @@ func (s *Store) Close() error {
 // Clear empties the model for an epoch that the cluster has begun. On a full disk, the record of
 // that is written later.
 func (s *Store) Clear(ctx context.Context, epoch uint64) error {
-	return s.checkpointer.exclude(ctx, func() error { return s.recorder.clear(ctx, epoch) })
+	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.clear(ctx, epoch) })
 }
 
 // ClearOutdated clears the model if that of the cluster was cleared or replaced while this server was
@@ -239,14 +239,14 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 	if floor, err := s.Floor(ctx); err != nil || s.replica.Current().Clears >= floor.Clears {
 		return err
 	}
-	return s.checkpointer.exclude(ctx, func() error { return s.recorder.outdate(ctx) })
+	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.dropEarlierEpoch(ctx) })
 }
 
 // Take calls replace, which replaces the model and Options.Shared by those of another server. Then it
 // repeats the changes of this server that the new model lacks, and returns their number.
 func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
-	err = s.checkpointer.take(ctx, func() (err error) {
-		repeated, err = s.recorder.adopt(context.WithoutCancel(ctx), replace, s.restorer.repeatMissing)
+	err = s.checkpointer.adoptAndCheckpoint(ctx, func() (err error) {
+		repeated, err = s.recorder.adopt(context.WithoutCancel(ctx), replace, s.restorer.replayMissing)
 		return err
 	})
 	return repeated, err

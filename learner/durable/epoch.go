@@ -12,13 +12,13 @@ import (
 
 // This file records that the model was cleared or replaced.
 
-// clearing is the method that clears the model.
-const clearing = "clear"
+// clearMethod is the method that clears the model.
+const clearMethod = "clear"
 
 // recordClear records the beginning of the present epoch, so that earlier changes are never
 // replayed. reset reports whether the versions of the mixables were reset, too. The model is locked.
 func (r *recorder) recordClear(c engine.Change, reset bool) {
-	c.Method, c.Outside = clearing, mpack.AppendUint(nil, r.Shared.Clears)
+	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Shared.Clears)
 	if reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
@@ -26,12 +26,12 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 		c.N = 0 // so that earlier releases ignore the text
 		c.Args = []byte(r.declarations.Present().Text)
 	}
-	r.since = r.journal.Stats().Next
+	r.epochStart = r.journal.Stats().Next
 	r.record(c)
 }
 
-// repeatClear follows the replay of a record that recordClear has written. The model is locked.
-func (r *recorder) repeatClear(number uint64, c engine.Change) error {
+// replayClear follows the replay of a record that recordClear has written. The model is locked.
+func (r *recorder) replayClear(number uint64, c engine.Change) error {
 	learned := r.declarations.Present() // which earlier releases have kept
 	if c.N == 0 && len(c.Args) > 0 {
 		var err error
@@ -47,7 +47,7 @@ func (r *recorder) repeatClear(number uint64, c engine.Change) error {
 		r.replica.ResetVersions()
 	}
 	r.declarations.Use(learned)
-	r.since = number
+	r.epochStart = number
 	return err
 }
 
@@ -55,13 +55,13 @@ func (r *recorder) repeatClear(number uint64, c engine.Change) error {
 // cleared at the record since. The model is locked.
 func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
-	r.since = since
+	r.epochStart = since
 }
 
-// forget drops what was known about the model before it was cleared or replaced.
-func (r *recorder) forget() {
+// resetFlags drops what was known about the model before it was cleared or replaced.
+func (r *recorder) resetFlags() {
 	r.imported.Store(false)
-	r.sent.Store(false)
+	r.diffSent.Store(false)
 	r.incomplete.Store(false)
 }
 
@@ -72,7 +72,7 @@ func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 		r.recordClear(engine.Change{}, true)
 	})
 	if err == nil {
-		r.forget()
+		r.resetFlags()
 		r.journal.Commit() //nolint:errcheck // Status reports it, and after a restart the manifest demands the same
 	}
 	return err
@@ -84,14 +84,14 @@ func (r *recorder) replace(commit func()) {
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	commit()
-	r.forget()
-	r.since = r.journal.Stats().Next
+	r.resetFlags()
+	r.epochStart = r.journal.Stats().Next
 }
 
 // adopt calls replace, which replaces the model by that of another server. If that may lack changes
 // in the journal, it then calls replay, and returns their number. The gate is shut.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
-	if err := r.required(r.journal.Flush()); err != nil { // so that all changes can be read
+	if err := r.unlessBestEffort(r.journal.Flush()); err != nil { // so that all changes can be read
 		return 0, err
 	}
 	clears := r.Shared.Clears
@@ -99,13 +99,13 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	r.detours.Add(1)
 	r.imported.Store(false)
 	r.replica.Adopt(replace)
-	r.sent.Store(false)
+	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil: // which finds out itself what was cleared
 	case rejoin.Keeps && r.bestEffort && r.joined.Load():
 		// A running server has missed no clear. Another one has only loaded its own part.
 	case r.Shared.Clears != clears:
-		err = r.outdate(ctx)
+		err = r.dropEarlierEpoch(ctx)
 	case !rejoin.Keeps:
 		replayed, err = replay(ctx)
 	}
@@ -116,14 +116,14 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	return replayed, nil
 }
 
-// outdate records that the model was cleared, so that earlier changes are never repeated. It also
+// dropEarlierEpoch records that the model was cleared, so that earlier changes are never repeated. It also
 // clears what the engine has kept. The gate is shut.
-func (r *recorder) outdate(ctx context.Context) error {
+func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)
 		r.Model.Unlock()
-		return r.required(r.journal.Commit())
+		return r.unlessBestEffort(r.journal.Commit())
 	}
 	version, adopted := r.replica.Current(), r.declarations.Present()
 	err := r.replica.Clear(ctx, version.Clears, func() {
@@ -134,14 +134,14 @@ func (r *recorder) outdate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.required(r.journal.Commit())
+	return r.unlessBestEffort(r.journal.Commit())
 }
 
 // Updated reports whether this server may have executed an update since the model was cleared or loaded.
 func (r *recorder) Updated() bool {
 	r.Model.RLock()
 	defer r.Model.RUnlock()
-	return r.updated.Load() > r.since || r.begin > r.since
+	return r.afterLastUpdate.Load() > r.epochStart || r.runStart > r.epochStart
 }
 
 // Imported reports whether the model is still the one that a standalone server, or one of another

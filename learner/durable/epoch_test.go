@@ -101,7 +101,7 @@ func TestTakeAfterEarlierEvents(t *testing.T) {
 		"a load":         {func(s *server) { succeed(s.t, s.load("loaded")) }, "other:b"},
 		"a missed clear": {func(s *server) { succeed(s.t, s.takeOther(changes.Model{Clears: 1})) }, "other:b"},
 		"a clear by a client": {func(s *server) {
-			s.locked(func() { s.Changed(engine.Change{Method: clearing}) })
+			s.locked(func() { s.Changed(engine.Change{Method: clearMethod}) })
 		}, "other:b"},
 		"a gap in the journal": {func(s *server) {
 			_ = s.setUnsaved(syscall.EIO)
@@ -255,7 +255,7 @@ func TestReplayOfClear(t *testing.T) {
 	}{
 		"by the manifest": {func(s *server) { succeed(s.t, s.Clear(s.t.Context(), 7)) }, 7, 1},
 		"by a client": {func(s *server) {
-			s.locked(func() { s.Changed(engine.Change{Method: clearing}) })
+			s.locked(func() { s.Changed(engine.Change{Method: clearMethod}) })
 			succeed(s.t, s.Commit())
 		}, 1, 0},
 	} {
@@ -308,8 +308,8 @@ func TestStateOfAReplacedModel(t *testing.T) {
 		s.Sent()
 
 		succeed(t, replace(s))
-		if s.Imported() || s.sent.Load() {
-			t.Errorf("after %s, the model is imported: %t; a MIX is open: %t", name, s.Imported(), s.sent.Load())
+		if s.Imported() || s.diffSent.Load() {
+			t.Errorf("after %s, the model is imported: %t; a MIX is open: %t", name, s.Imported(), s.diffSent.Load())
 		}
 	}
 }

@@ -17,24 +17,24 @@ import (
 // they wait, they give their threads to others: calls that read, and those that are inside.
 type gate struct {
 	inside  sync.RWMutex
-	turn    waitlock.Mutex          // held by who closes the gate
-	closing atomic.Pointer[closing] // nil while the gate is open
+	closer  waitlock.Mutex               // held by who closes the gate
+	closing atomic.Pointer[closeAttempt] // nil while the gate is open
 }
 
-// closing is an attempt to close the gate.
-type closing struct {
-	opened chan struct{} // closed when the gate is open again
-	limit  time.Time     // calls that arrive later than that enter anyway, if it is not shut yet
-	parts  bool          // calls in parts may leave between two of them
+// closeAttempt is an attempt to close the gate.
+type closeAttempt struct {
+	opened       chan struct{} // closed when the gate is open again
+	limit        time.Time     // calls that arrive later than that enter anyway, if it is not shut yet
+	betweenParts bool          // calls in parts may leave between two of them
 }
 
 const (
-	// patience is how long the first attempt takes.
-	patience = 10 * time.Millisecond
-	// mostPatience is how long an attempt takes at most.
-	mostPatience = 2 * time.Second
-	// closingStep is the time between looks whether calls are inside.
-	closingStep = 50 * time.Microsecond
+	// firstCloseTimeout is how long the first attempt takes.
+	firstCloseTimeout = 10 * time.Millisecond
+	// maxCloseTimeout is how long an attempt takes at most.
+	maxCloseTimeout = 2 * time.Second
+	// closePollInterval is the time between looks whether calls are inside.
+	closePollInterval = 50 * time.Microsecond
 )
 
 // Pauser gives the thread of a call to others while wait waits. An rpc.Request is one.
@@ -58,9 +58,9 @@ func (g *gate) enter(call Pauser) error {
 
 func (g *gate) leave() { g.inside.RUnlock() }
 
-// between lets a call in parts leave between two of them, if that is wanted, and enter again.
-func (g *gate) between() {
-	if c := g.closing.Load(); c != nil && c.parts {
+// yieldBetweenParts lets a call in parts leave between two of them, if that is wanted, and enter again.
+func (g *gate) yieldBetweenParts() {
+	if c := g.closing.Load(); c != nil && c.betweenParts {
 		g.leave()
 		c.wait()
 		g.inside.RLock()
@@ -68,7 +68,7 @@ func (g *gate) between() {
 }
 
 // wait waits until the gate is open again, or a call may enter anyway.
-func (c *closing) wait() {
+func (c *closeAttempt) wait() {
 	limit := time.NewTimer(time.Until(c.limit))
 	defer limit.Stop()
 	select {
@@ -81,7 +81,7 @@ func (c *closing) wait() {
 // While calls stay inside, others continue between attempts, which take longer each time. With
 // parts, a call in parts can be outside although it has not ended.
 func (g *gate) shut(ctx context.Context, parts bool) error {
-	for attempt := patience; ; attempt = min(2*attempt, mostPatience) {
+	for attempt := firstCloseTimeout; ; attempt = min(2*attempt, maxCloseTimeout) {
 		if g.tryShut(attempt, parts) {
 			return nil
 		}
@@ -101,17 +101,17 @@ func (g *gate) exclude(ctx context.Context, do func() error) error {
 }
 
 func (g *gate) tryShut(attempt time.Duration, parts bool) bool {
-	g.turn.Lock()
-	c := &closing{make(chan struct{}), time.Now().Add(attempt), parts}
+	g.closer.Lock()
+	c := &closeAttempt{make(chan struct{}), time.Now().Add(attempt), parts}
 	g.closing.Store(c)
 	for time.Now().Before(c.limit) {
 		if g.inside.TryLock() {
 			return true
 		}
-		time.Sleep(closingStep)
+		time.Sleep(closePollInterval)
 	}
 	g.reopen()
-	g.turn.Unlock()
+	g.closer.Unlock()
 	return false
 }
 
@@ -119,7 +119,7 @@ func (g *gate) tryShut(attempt time.Duration, parts bool) bool {
 func (g *gate) open() {
 	g.inside.Unlock()
 	g.reopen()
-	g.turn.Unlock()
+	g.closer.Unlock()
 }
 
 func (g *gate) reopen() { close(g.closing.Swap(nil).opened) }

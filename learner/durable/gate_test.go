@@ -36,7 +36,7 @@ func TestGate(t *testing.T) {
 				g.enter(paused{}) //nolint:errcheck // it returns none
 				inside.Add(1)
 				entered.Add(1)
-				time.Sleep(2 * patience)
+				time.Sleep(2 * firstCloseTimeout)
 				inside.Add(-1)
 				g.leave()
 			}
@@ -47,7 +47,7 @@ func TestGate(t *testing.T) {
 			t.Fatal(err)
 		}
 		before := entered.Load()
-		time.Sleep(2 * patience)
+		time.Sleep(2 * firstCloseTimeout)
 		if n := inside.Load(); n != 0 || entered.Load() != before {
 			t.Errorf("%d calls are inside, and %d have entered", n, entered.Load()-before)
 		}
@@ -69,7 +69,7 @@ func TestGateDoesNotBlock(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		g.enter(paused{}) //nolint:errcheck // it returns none
-		if took := time.Since(start); took > patience {
+		if took := time.Since(start); took > firstCloseTimeout {
 			t.Errorf("a call waited %v", took)
 		}
 		stop()

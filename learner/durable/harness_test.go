@@ -221,7 +221,7 @@ func (s *server) fill(prefix string) (free func()) {
 const beyondAnyDisk = 1 << 60
 
 // pretend changes what the store knows about its last checkpoint.
-func (s *server) pretend(change func(*checkpointed)) {
+func (s *server) pretend(change func(*checkpointInfo)) {
 	last := *s.last.Load()
 	change(&last)
 	s.last.Store(&last)

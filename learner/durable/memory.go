@@ -15,27 +15,27 @@ import (
 // the checkpoint is skipped: the journal grows, but nothing is lost.
 
 const (
-	// mostGrowth limits the expected growth of a checkpoint, for each byte of the journal and of the heap.
-	mostGrowth = 10
-	// apartCopies is how much memory another process needs for a checkpoint, as a multiple of the model's.
-	apartCopies = 3
+	// maxGrowth limits the expected growth of a checkpoint, for each byte of the journal and of the heap.
+	maxGrowth = 10
+	// childMemoryFactor is how much memory another process needs for a checkpoint, as a multiple of the model's.
+	childMemoryFactor = 3
 )
 
 var errMemory = errors.New("there is no memory for a copy of the model")
 
-// memory is the memory of the process, in bytes.
-type memory struct {
+// memoryUsage is the memory of the process, in bytes.
+type memoryUsage struct {
 	limit int64 // math.MaxInt64 if there is none
 	used  int64 // by the live heap
 }
 
 // lastMemory returns the memory as of the last garbage collection.
-func lastMemory() memory {
-	return memory{debug.SetMemoryLimit(-1), readMetric("/gc/heap/live:bytes")}
+func lastMemory() memoryUsage {
+	return memoryUsage{debug.SetMemoryLimit(-1), readMetric("/gc/heap/live:bytes")}
 }
 
 // measureMemory returns the present memory. If there is a limit, it collects garbage first.
-func measureMemory() memory {
+func measureMemory() memoryUsage {
 	if lastMemory().limited() {
 		runtime.GC()
 	}
@@ -48,55 +48,57 @@ func readMetric(name string) int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-func (m memory) limited() bool { return m.limit < math.MaxInt64 }
+func (m memoryUsage) limited() bool { return m.limit < math.MaxInt64 }
 
 // fits reports whether a checkpoint of a size can be written, and loaded again. Both need temporary
 // memory besides the model and its copy.
-func (m memory) fits(size int64) bool { return m.used+size+max(m.used/2, size/4) <= m.limit }
+func (m memoryUsage) fits(size int64) bool { return m.used+size+max(m.used/2, size/4) <= m.limit }
 
-// fitsApart reports whether another process can write a checkpoint of a size. It builds the whole
+// fitsChild reports whether another process can write a checkpoint of a size. It builds the whole
 // model again.
-func (m memory) fitsApart(size int64) bool { return m.used+apartCopies*max(m.used, size) <= m.limit }
+func (m memoryUsage) fitsChild(size int64) bool {
+	return m.used+childMemoryFactor*max(m.used, size) <= m.limit
+}
 
-// expect estimates the size of the next checkpoint from above, when the journal has written bytes. The
+// estimateNextSize estimates the size of the next checkpoint from above, when the journal has written bytes. The
 // model is assumed to grow at least as much as the heap has. It grows more if it repeats names that the
 // heap shares, which the last checkpoint or the size of the journal shows.
-func (c *checkpointed) expect(written int64, m memory) int64 {
-	before := cmp.Or(c.used, c.size, 1)
+func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
+	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
 	byHeap := grown * max(float64(c.size)/float64(before), 1)
-	byJournal := min(c.growth*float64(written-c.written), mostGrowth*grown)
+	byJournal := min(c.growth*float64(written-c.journalBytes), maxGrowth*grown)
 	return c.size + int64(max(byHeap, byJournal))
 }
 
-// pressing reports whether a checkpoint should be written early, because the estimate is growing
+// isMemoryTight reports whether a checkpoint should be written early, because the estimate is growing
 // towards the limit. That replaces the estimate by the true size while there is memory to find it.
-func (c *checkpointed) pressing(written int64, m memory) bool {
-	size := c.expect(written, m)
-	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, mostCopied)
+func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
+	size := c.estimateNextSize(written, m)
+	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
-// repeatable reports whether another process should write the next checkpoint.
-func (c *checkpointed) repeatable(written int64, m memory) bool {
-	likely := min(c.size+int64(c.growth*float64(written-c.written)), m.used)
-	return likely > mostCopied && m.fitsApart(c.expect(written, m))
+// suitsChild reports whether another process should write the next checkpoint.
+func (c *checkpointInfo) suitsChild(written int64, m memoryUsage) bool {
+	likely := min(c.size+int64(c.growth*float64(written-c.journalBytes)), m.used)
+	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))
 }
 
-// follow sets the growth since the checkpoint before.
-func (c *checkpointed) follow(last *checkpointed) {
+// measureGrowth sets the growth since the checkpoint before.
+func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 	c.growth = last.growth
-	if c.written > last.written {
-		c.growth = min(max(float64(c.size-last.size)/float64(c.written-last.written), 0), mostGrowth)
+	if c.journalBytes > last.journalBytes {
+		c.growth = min(max(float64(c.size-last.size)/float64(c.journalBytes-last.journalBytes), 0), maxGrowth)
 	}
 }
 
-// room returns how much memory to reserve for a copy of the expected size. A copy that outgrows it is
+// bufferSize returns how much memory to reserve for a copy of the expected size. A copy that outgrows it is
 // moved, which needs memory for both and keeps the garbage collector waiting.
-func (c *checkpointed) room(written int64, m memory) int64 {
+func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
 	if !m.limited() { // the heap may belong to other models
 		return c.size + c.size/16
 	}
-	size := c.expect(written, m)
+	size := c.estimateNextSize(written, m)
 	return max(min(size+size/16, m.limit-m.used), 0)
 }
 
@@ -108,9 +110,9 @@ func (c *checkpointer) CheckMemory() error {
 
 // checkMemory measures the memory, and returns an errMemory if a copy of the model may not fit. Otherwise, it
 // makes sure that the copy does not come on top of memory that the runtime has not returned to the system yet.
-func (c *checkpointer) checkMemory() (memory, error) {
+func (c *checkpointer) checkMemory() (memoryUsage, error) {
 	m := measureMemory()
-	size := c.last.Load().expect(c.rec.journal.Stats().Bytes, m)
+	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)
 	if !m.fits(size) {
 		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
 			errMemory, size>>20, m.used>>20, m.limit>>20)

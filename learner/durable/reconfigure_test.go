@@ -62,7 +62,7 @@ func TestReconfigure(t *testing.T) {
 
 	s := openServer(t, first.crash(), configured(t, harmless), building)
 	s.push("b")
-	if lost := s.restorer.lost.Load(); lost != 1 || !config.Equal(built, first.Config) {
+	if lost := s.restorer.lostCalls.Load(); lost != 1 || !config.Equal(built, first.Config) {
 		t.Errorf("%d calls are lost, on an engine for %v", lost, built)
 	}
 	expectModel(t, s.crash(), "ab", configured(t, harmless))

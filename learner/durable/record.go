@@ -85,17 +85,17 @@ const (
 // IsMix reports whether a record with this method is of a MIX.
 func IsMix(method string) bool { return method == getDiff || method == putDiff }
 
-// result is what Committed has recorded besides the result of the MIX.
-type result struct {
-	with          bool
-	before, after changes.Model
-	calls         []engine.Change
+// mixRecord is what Committed has recorded besides the result of the MIX.
+type mixRecord struct {
+	includesOwnDiff bool
+	before, after   changes.Model
+	calls           []engine.Change
 }
 
-func readResult(c engine.Change) (x result, err error) {
+func readMixRecord(c engine.Change) (x mixRecord, err error) {
 	r := mpack.NewReader(c.Outside)
 	d := mpack.Decode(&r)
-	d.Tuple(&x.with, x.before.Read, x.after.Read)
+	d.Tuple(&x.includesOwnDiff, x.before.Read, x.after.Read)
 	if r.Len() > 0 {
 		x.calls = replica.ReadCalls(d)
 	}
@@ -107,6 +107,6 @@ func Carried(c engine.Change) []engine.Change {
 	if c.Method != putDiff {
 		return nil
 	}
-	x, _ := readResult(c) // the replay reports an invalid record
+	x, _ := readMixRecord(c) // the replay reports an invalid record
 	return x.calls
 }

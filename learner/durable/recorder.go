@@ -36,19 +36,19 @@ type recorder struct {
 	bestEffort bool
 
 	// Set by open.
-	journal *journal.Log
-	runs    []run  // the earlier ones
-	run     uint64 // the id of this one
-	begin   uint64 // the first change of this run
+	journal  *journal.Log
+	runs     []run  // the earlier ones
+	run      uint64 // the id of this one
+	runStart uint64 // the first change of this run
 
 	// Guarded by Model.
-	head  []byte // memory of record
-	clock clock
-	since uint64 // the first change after the model was cleared last
+	head       []byte // memory of record
+	clock      batchClock
+	epochStart uint64 // the first change after the model was cleared last
 
-	updated atomic.Uint64 // the record after the last call of this run; changed under Model
+	afterLastUpdate atomic.Uint64 // the record after the last call of this run; changed under Model
 
-	sent     atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
+	diffSent atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
 	joined   atomic.Bool // whether this run has received the result of a MIX
 	imported atomic.Bool // see Imported
 	// detours counts the changes of the model to which the journal does not lead from the checkpoint before.
@@ -61,8 +61,8 @@ type recorder struct {
 
 // open continues the journal of a restored model with the record next.
 func (r *recorder) open(next uint64, sent, imported bool) (err error) {
-	r.begin = next
-	r.sent.Store(sent)
+	r.runStart = next
+	r.diffSent.Store(sent)
 	r.imported.Store(imported)
 	r.calls.Store(rand.Uint64())
 	if r.runs, err = runsBefore(r.Dir, next); err == nil {
@@ -76,26 +76,26 @@ func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 }
 
 // Fresh reports whether the directory had no record when it was opened.
-func (r *recorder) Fresh() bool { return r.begin <= 1 }
+func (r *recorder) Fresh() bool { return r.runStart <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *recorder) Begin(call Pauser) error {
-	if err := r.required(r.journal.Err()); err != nil { // also if the gate is shut
-		return notExecuted(err)
+	if err := r.unlessBestEffort(r.journal.Err()); err != nil { // also if the gate is shut
+		return notExecutedError(err)
 	}
 	err := r.gate.enter(call)
 	if err == nil {
-		if err = r.required(r.failure()); err == nil {
+		if err = r.unlessBestEffort(r.failure()); err == nil {
 			return nil
 		}
-		err = notExecuted(err)
+		err = notExecutedError(err)
 	}
 	r.gate.leave()
 	return err
 }
 
-// required returns an error of the disk, unless the server continues in spite of these.
-func (r *recorder) required(err error) error {
+// unlessBestEffort returns an error of the disk, unless the server continues in spite of these.
+func (r *recorder) unlessBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
 	}
@@ -113,9 +113,11 @@ func (r *recorder) suspend(reason error) bool {
 	return true
 }
 
-func refuse(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
+func notLearningError(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
 
-func notExecuted(err error) error { return fmt.Errorf("%w%s", refuse(err), service.NotExecuted) }
+func notExecutedError(err error) error {
+	return fmt.Errorf("%w%s", notLearningError(err), service.NotExecuted)
+}
 
 // failure returns why changes cannot be recorded, or nil.
 func (r *recorder) failure() error {
@@ -151,14 +153,14 @@ func (r *recorder) End() { r.gate.leave() }
 
 // Changed implements engine.Recorder.
 func (r *recorder) Changed(c engine.Change) {
-	if c.Method == clearing {
+	if c.Method == clearMethod {
 		r.replica.Cleared(r.replica.NextEpoch())
 		r.recordClear(c, false)
 	} else {
 		r.record(c)
 	}
 	if c.Method != "" { // so the model is locked
-		r.updated.Store(r.journal.Stats().Next)
+		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
 }
 
@@ -194,7 +196,7 @@ func (r *recorder) recordRing(now int64) {
 
 // Sent records that the server has sent its diff for a MIX. The model is locked for reading.
 func (r *recorder) Sent() {
-	r.sent.Store(true)
+	r.diffSent.Store(true)
 	if r.failure() != nil {
 		r.detours.Add(1)
 		return
@@ -211,7 +213,7 @@ func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
 // Committed is like Mixed for a result that has carried calls. Their changes are in the same record,
 // because the model's version claims them.
 func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
-	r.sent.Store(false)
+	r.diffSent.Store(false)
 	r.joined.Store(true)
 	if r.failure() != nil { // the results would fill the memory until the disk has space
 		r.detours.Add(1)
@@ -226,16 +228,16 @@ func (r *recorder) Committed(result []byte, with bool, before changes.Model, cal
 }
 
 // Between implements engine.Recorder.
-func (r *recorder) Between() { r.gate.between() }
+func (r *recorder) Between() { r.gate.yieldBetweenParts() }
 
-// clock returns the times of changes. Those that are committed together share one, because
+// batchClock returns the times of changes. Those that are committed together share one, because
 // reading the system's clock takes as long as the rest of Changed for a short call.
-type clock struct {
+type batchClock struct {
 	time  int64
 	reads int // that are left for time
 }
 
-func (c *clock) read(now func() time.Time, committed bool) int64 {
+func (c *batchClock) read(now func() time.Time, committed bool) int64 {
 	if committed || c.reads == 0 {
 		c.time, c.reads = now().UnixNano(), 32
 	}
@@ -246,13 +248,13 @@ func (c *clock) read(now func() time.Time, committed bool) int64 {
 // Commit returns when all changes are as safe as Options.Sync demands.
 func (r *recorder) Commit() error {
 	defer r.Writes.End(r.Writes.Begin())
-	updated := r.updated.Load()
+	updated := r.afterLastUpdate.Load()
 	files.Await(r.Dir)
 
-	if err := r.required(r.journal.Commit()); err != nil {
-		return refuse(err)
+	if err := r.unlessBestEffort(r.journal.Commit()); err != nil {
+		return notLearningError(err)
 	}
-	r.Writes.Committed(r.run, max(updated, r.begin)-r.begin)
+	r.Writes.Committed(r.run, max(updated, r.runStart)-r.runStart)
 	return nil
 }
 
@@ -272,7 +274,7 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 }
 
 // cut begins a segment of the journal for a checkpoint. last is the number of the one before. The gate is shut.
-func (r *recorder) cut(last uint64) (x checkpointed, err error) {
+func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {
 		r.record(engine.Change{}) // so that the new checkpoint gets another number
@@ -281,9 +283,9 @@ func (r *recorder) cut(last uint64) (x checkpointed, err error) {
 	write := r.Writes.Begin()
 	x.next, err = r.journal.Cut()
 	r.Writes.End(write)
-	x.name, x.detours = r.Shared.Name, r.noteCut()
+	x.modelName, x.detours = r.Shared.Name, r.noteCut()
 	r.Model.RUnlock()
-	x.written, x.paused = r.journal.Stats().Bytes, time.Since(start)
+	x.journalBytes, x.paused = r.journal.Stats().Bytes, time.Since(start)
 	return x, err
 }
 
@@ -291,7 +293,7 @@ func (r *recorder) cut(last uint64) (x checkpointed, err error) {
 // not record what was sent for a MIX, so the result of that cannot be replayed after it.
 func (r *recorder) noteCut() uint64 {
 	r.ring.Reset()
-	if r.sent.Load() {
+	if r.diffSent.Load() {
 		return r.detours.Add(1) - 1
 	}
 	return r.detours.Load()

@@ -127,8 +127,8 @@ func TestCallInPartsAtTheGate(t *testing.T) {
 		simulate(t, name, func(t *testing.T) {
 			var g gate
 			succeed(t, g.enter(paused{}))
-			g.between() // has no effect while the gate is open
-			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+			g.yieldBetweenParts() // has no effect while the gate is open
+			ctx, cancel := context.WithTimeout(t.Context(), 2*firstCloseTimeout)
 			defer cancel()
 
 			shut := background(func() error {
@@ -139,7 +139,7 @@ func TestCallInPartsAtTheGate(t *testing.T) {
 				return err
 			})
 			if test.between {
-				g.between()
+				g.yieldBetweenParts()
 			}
 
 			expectError(t, "shut", <-shut, test.want)
@@ -314,7 +314,7 @@ func TestFailedSync(t *testing.T) {
 func TestLacking(t *testing.T) {
 	runs := []run{{id: 7, first: 1, next: 3}, {id: 8, first: 3, next: 6}}
 	for want, has := range map[uint64]changes.Set{0: {7: 2, 8: 3}, 2: {7: 1, 8: 3}, 5: {7: 2, 8: 2}} {
-		if first, lacks := lacking(runs, has); first != want || lacks != (want != 0) {
+		if first, lacks := firstMissingRecord(runs, has); first != want || lacks != (want != 0) {
 			t.Errorf("a model with %v lacks record %d: %t", has, first, lacks)
 		}
 	}

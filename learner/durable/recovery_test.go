@@ -108,7 +108,7 @@ func TestReplayOfADiff(t *testing.T) {
 	succeed(t, next.Open(t.Context()))
 
 	next.expectText("a|b+")
-	if next.sent.Load() {
+	if next.diffSent.Load() {
 		t.Error("the MIX is still open")
 	}
 }
@@ -180,7 +180,7 @@ func TestLossesInTheReplay(t *testing.T) {
 
 			next := openServer(t, s.crash())
 			kept := files.Glob(next.Dir, "unreplayed-*")
-			if lost := int(next.restorer.lost.Load()); lost != test.lost || len(kept) != test.lost {
+			if lost := int(next.restorer.lostCalls.Load()); lost != test.lost || len(kept) != test.lost {
 				t.Errorf("%d calls are lost, and %q are kept", lost, kept)
 			}
 		})
@@ -268,7 +268,7 @@ func TestUnloadableCheckpoints(t *testing.T) {
 
 			next.expectText("a")
 			next.expectCheckpoints("after the restart", 1)
-			_, err := os.Stat(next.apart())
+			_, err := os.Stat(next.childDir())
 			expectError(t, "a look at the other process's directory", err, fs.ErrNotExist)
 		})
 	}

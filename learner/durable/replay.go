@@ -22,21 +22,21 @@ type Mixing struct {
 	Put func(result []byte, with bool) (bool, error)
 }
 
-// survey is what must be known about the records of a journal before they are repeated.
-type survey struct {
+// journalSurvey is what must be known about the records of a journal before they are repeated.
+type journalSurvey struct {
 	// ended are the calls that were recorded in parts and have ended. Others were not answered, and
 	// are not repeated.
 	ended map[uint64]bool
-	// unmixed is the number of the first record of a MIX whose result is not in the journal, or 0. Its
+	// unfinishedMix is the number of the first record of a MIX whose result is not in the journal, or 0. Its
 	// diff was sent.
-	unmixed uint64
+	unfinishedMix uint64
 	// audit knows the calls that have failed.
 	audit replay.Audit
 }
 
-func newSurvey() *survey { return &survey{ended: make(map[uint64]bool)} }
+func newSurvey() *journalSurvey { return &journalSurvey{ended: make(map[uint64]bool)} }
 
-func (x *survey) add(number uint64, content []byte, _ journal.Progress) error {
+func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) error {
 	c, err := ReadRecord(content)
 	switch {
 	case err != nil:
@@ -44,19 +44,19 @@ func (x *survey) add(number uint64, content []byte, _ journal.Progress) error {
 	case c.Method == "":
 		x.ended[c.Call] = true
 		x.audit.Note(&c)
-	case c.Method == getDiff && x.unmixed == 0:
-		x.unmixed = number
+	case c.Method == getDiff && x.unfinishedMix == 0:
+		x.unfinishedMix = number
 	case c.Method == putDiff:
-		x.unmixed = 0
+		x.unfinishedMix = 0
 	}
 	return nil
 }
 
-// errUnmixed ends reading at survey.unmixed.
-var errUnmixed = errors.New("the result of a MIX is missing")
+// errUnfinishedMix ends reading at survey.unmixed.
+var errUnfinishedMix = errors.New("the result of a MIX is missing")
 
-// method returns a method of the engine whose calls are recorded.
-func (r *restorer) method(name string) (*service.Method, bool) {
+// recordedMethod returns a method of the engine whose calls are recorded.
+func (r *restorer) recordedMethod(name string) (*service.Method, bool) {
 	if name == positions.Set.Name {
 		return &positions.Set, true
 	}
@@ -64,21 +64,21 @@ func (r *restorer) method(name string) (*service.Method, bool) {
 	return m, ok && Records(m) && r.handlers[name] != nil
 }
 
-// repeat makes a recorded change again, unless it is a part of a call that has not ended. If the
+// replayRecord makes a recorded change again, unless it is a part of a call that has not ended. If the
 // call fails, the audit of the survey receives the error.
-func (r *restorer) repeat(ctx context.Context, number uint64, content []byte, calls *survey) error {
+func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalSurvey) error {
 	change, audited, err := readRecord(content)
 	switch {
 	case err != nil:
 		return err
 	case replay.IsRing(&change):
-		return r.repeatRing(&change)
+		return r.replayRing(&change)
 	case change.Method == "" || change.Call != 0 && !calls.ended[change.Call]:
 		return nil
 	case IsMix(change.Method):
-		return r.repeatMix(change)
+		return r.replayMix(change)
 	}
-	m, ok := r.method(change.Method)
+	m, ok := r.recordedMethod(change.Method)
 	if !ok {
 		return fmt.Errorf("there is no method %q: a later release may have recorded it", change.Method)
 	}
@@ -95,14 +95,14 @@ func (r *restorer) repeat(ctx context.Context, number uint64, content []byte, ca
 	if err := r.handlers[m.Name](c); err != nil {
 		calls.audit.Failed(number, &change, audited, err)
 	}
-	if change.Method == clearing {
-		return r.rec.repeatClear(number, change)
+	if change.Method == clearMethod {
+		return r.rec.replayClear(number, change)
 	}
 	return nil
 }
 
-// repeatRing makes the following changes use the ring in a record.
-func (r *restorer) repeatRing(c *engine.Change) error {
+// replayRing makes the following changes use the ring in a record.
+func (r *restorer) replayRing(c *engine.Change) error {
 	keys, err := replay.ReadRing(c)
 	if err == nil {
 		r.assumeKeys(keys)
@@ -120,8 +120,8 @@ func (r *restorer) assumeKeys(past owning.Keys) {
 	r.rec.dependent.AssumeKeys(past)
 }
 
-// repeatRingBefore repeats the last record of the ring before the record with a number.
-func (r *restorer) repeatRingBefore(v *journal.View, number uint64) error {
+// replayRingBefore repeats the last record of the ring before the record with a number.
+func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	if r.rec.dependent == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (r *restorer) repeatRingBefore(v *journal.View, number uint64) error {
 		if err != nil || !replay.IsRing(&c) {
 			return err
 		}
-		return r.repeatRing(&c)
+		return r.replayRing(&c)
 	})
 
 	// Damage among these records must not keep the server from replaying the later ones.
@@ -143,11 +143,11 @@ func (r *restorer) repeatRingBefore(v *journal.View, number uint64) error {
 	return err
 }
 
-// errReached ends reading in repeatRingBefore.
+// errReached ends reading in replayRingBefore.
 var errReached = errors.New("the record has been reached")
 
-// repeatMix repeats a change that Sent or Mixed has recorded.
-func (r *restorer) repeatMix(c engine.Change) error {
+// replayMix repeats a change that Sent or Mixed has recorded.
+func (r *restorer) replayMix(c engine.Change) error {
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	if c.Method == getDiff {
@@ -155,18 +155,18 @@ func (r *restorer) repeatMix(c engine.Change) error {
 		r.sent = true
 		return nil
 	}
-	x, err := readResult(c)
+	x, err := readMixRecord(c)
 	if err != nil {
 		return err
 	}
-	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.with && !r.sent {
+	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
 		if r.purpose == toRead { // records before this one were left out, but not the calls of clients in it
 			return r.rec.replica.Replay(x.calls)
 		}
 		return nil
 	}
 	r.rec.replica.Mix(x.after, func() bool {
-		ok, err := r.mixing.Put(c.Args, x.with)
+		ok, err := r.mixing.Put(c.Args, x.includesOwnDiff)
 		if ok && err == nil {
 			err = r.rec.replica.Replay(x.calls)
 		}
@@ -180,15 +180,15 @@ func (r *restorer) repeatMix(c engine.Change) error {
 	return nil
 }
 
-// repeatMissing repeats the changes of this server that its model lacks. Those that proxies make
+// replayMissing repeats the changes of this server that its model lacks. Those that proxies make
 // on all servers are left out: the model has them already, or was changed again since.
-func (r *restorer) repeatMissing(ctx context.Context) (repeated int, err error) {
+func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) {
 	has, runs := r.Shared.Changes, r.rec.runsUntil(r.rec.journal.Stats().Next)
-	from, ok := lacking(runs, has)
+	from, ok := firstMissingRecord(runs, has)
 	if !ok {
 		return 0, nil
 	}
-	from = max(from, r.rec.since)
+	from = max(from, r.rec.epochStart)
 	v, err := journal.Look(r.Dir)
 	if err != nil {
 		return 0, err
@@ -204,7 +204,7 @@ func (r *restorer) repeatMissing(ctx context.Context) (repeated int, err error) 
 	}
 
 	defer r.assumeKeys(nil)
-	if err := r.repeatRingBefore(v, from); err != nil {
+	if err := r.replayRingBefore(v, from); err != nil {
 		return 0, err
 	}
 
@@ -214,14 +214,14 @@ func (r *restorer) repeatMissing(ctx context.Context) (repeated int, err error) 
 		}
 		c, err := ReadRecord(content)
 		if replay.IsRing(&c) {
-			return r.repeatRing(&c)
+			return r.replayRing(&c)
 		}
-		m, ok := r.method(c.Method)
+		m, ok := r.recordedMethod(c.Method)
 		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(runs[0].id, number-runs[0].first+1) {
 			return err
 		}
 		repeated++
-		return errors.Join(ctx.Err(), r.repeat(ctx, number, content, calls))
+		return errors.Join(ctx.Err(), r.replayRecord(ctx, number, content, calls))
 	})
 	return repeated, errors.Join(err, r.reportLosses(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
@@ -249,14 +249,14 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 		return errors.New(losses[0].String())
 	}
 	for _, l := range losses {
-		r.lost.Add(int64(l.Calls))
+		r.lostCalls.Add(int64(l.Calls))
 		r.Log.Warn("the model lacks " + l.String())
 	}
 	if r.purpose == toRead {
 		return nil
 	}
 	// This replaces a directory for the same checkpoint, of which the journal still has all.
-	dir, err := r.checkpoints.link(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().next), next)
+	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().next), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)
 	}

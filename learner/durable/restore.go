@@ -28,8 +28,8 @@ type restorer struct {
 	origin         string      // the cluster to which the last checkpoint belongs
 	sent, imported bool        // as in recorder, which continues with them
 
-	progress atomic.Pointer[journal.Progress] // nil until a record has been read, so its Total is never 0
-	lost     atomic.Int64                     // calls that have failed only when they were replayed
+	progress  atomic.Pointer[journal.Progress] // nil until a record has been read, so its Total is never 0
+	lostCalls atomic.Int64                     // calls that have failed only when they were replayed
 }
 
 // purpose is why a store restores its model.
@@ -59,7 +59,7 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 		return 0, err
 	}
 	if len(list) == 0 {
-		return r.first(ctx)
+		return r.writeFirstCheckpoint(ctx)
 	}
 	damaged, err := r.loadNewest(list)
 	if other := (*configError)(nil); errors.As(err, &other) {
@@ -68,7 +68,7 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	if err != nil {
 		return 0, err
 	}
-	next, calls, replayed := list[len(damaged)], newSurvey(), r.checkpoints.replaying()
+	next, calls, replayed := list[len(damaged)], newSurvey(), r.checkpoints.beginReplay()
 	surveyed, err := journal.Read(r.Dir, next, calls.add) // removes incomplete records at the end
 	if err != nil {
 		return 0, err
@@ -80,24 +80,24 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	defer r.assumeKeys(nil)
 	reported, read := start, int64(0)
 	end, err := journal.Read(r.Dir, next, func(number uint64, content []byte, p journal.Progress) error {
-		if r.purpose == toCheckpoint && number == calls.unmixed {
-			return errUnmixed
+		if r.purpose == toCheckpoint && number == calls.unfinishedMix {
+			return errUnfinishedMix
 		}
 		r.progress.Store(&p)
 		read = p.Done
 		if now := time.Now(); now.Sub(reported) >= reportPeriod {
 			reported = now
-			r.Log.Info(r.restoring().Error())
+			r.Log.Info(r.progressError().Error())
 		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := r.repeat(ctx, number, content, calls); err != nil {
+		if err := r.replayRecord(ctx, number, content, calls); err != nil {
 			return fmt.Errorf("replay record %d of the journal: %w", number, err)
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, errUnmixed) {
+	if err != nil && !errors.Is(err, errUnfinishedMix) {
 		return 0, err
 	}
 	if err := r.reportLosses(calls.audit.Losses(), end.Next); err != nil {
@@ -117,8 +117,8 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	return end.Next, nil
 }
 
-// restoring returns an error that describes the progress.
-func (r *restorer) restoring() error {
+// progressError returns an error that describes the progress.
+func (r *restorer) progressError() error {
 	if p := r.progress.Load(); p != nil {
 		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
 	}
@@ -140,9 +140,9 @@ func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
 	}
 }
 
-// first writes the first checkpoint: the present model, and the random generators, whose
+// writeFirstCheckpoint writes the first checkpoint: the present model, and the random generators, whose
 // seeds may depend on the time.
-func (r *restorer) first(ctx context.Context) (next uint64, err error) {
+func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err error) {
 	end, err := journal.Read(r.Dir, 1, func(uint64, []byte, journal.Progress) error { return nil })
 	if err != nil || end.Next > 1 {
 		return 0, errors.Join(err, fmt.Errorf("the state directory %s has a journal, but no checkpoint to begin with", r.Dir))
@@ -152,15 +152,15 @@ func (r *restorer) first(ctx context.Context) (next uint64, err error) {
 	}
 	r.origin = r.Cluster
 	if r.First != nil {
-		if err := r.restart(ctx, 0); err != nil {
+		if err := r.resetVersion(ctx, 0); err != nil {
 			return 0, err
 		}
 	}
-	return 1, r.checkpoints.packTo(1)
+	return 1, r.checkpoints.writeAt(1)
 }
 
-// restart gives the model the version of an empty one, as of a record.
-func (r *restorer) restart(ctx context.Context, since uint64) (err error) {
+// resetVersion gives the model the version of an empty one, as of a record.
+func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	var version changes.Model
 	if r.First != nil {
 		if version, err = r.First(ctx); err != nil {
@@ -173,9 +173,9 @@ func (r *restorer) restart(ctx context.Context, since uint64) (err error) {
 	return nil
 }
 
-// move takes over the model of a server that belonged to another cluster or to none, and now
+// importForeignModel takes over the model of a server that belonged to another cluster or to none, and now
 // begins a new journal, whose next record is next. What it had in common with others is its own.
-func (r *restorer) move(ctx context.Context, next uint64) error {
+func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 	if r.origin == r.Cluster {
 		return nil
 	}
@@ -188,15 +188,15 @@ func (r *restorer) move(ctx context.Context, next uint64) error {
 	}
 	r.Log.Info("the model is that of " + place)
 	if r.First != nil { // the cluster's model may replace it
-		dir, err := r.checkpoints.link(unmergedPrefix+stamp(r.Now()), next)
+		dir, err := r.checkpoints.linkState(unmergedPrefix+formatDirTime(r.Now()), next)
 		if err != nil {
 			return fmt.Errorf("keep the model of %s: %w", place, err)
 		}
 		r.Log.Warn("if the cluster has a model, it replaces this one, which is kept in " + dir + " until you delete it")
 	}
 	r.imported = true
-	if err := r.restart(ctx, next); err != nil {
+	if err := r.resetVersion(ctx, next); err != nil {
 		return err
 	}
-	return r.checkpoints.packTo(next)
+	return r.checkpoints.writeAt(next)
 }

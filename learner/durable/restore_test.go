@@ -84,7 +84,7 @@ func TestFailedReplay(t *testing.T) {
 
 	next := openServer(t, s.crash())
 	kept := files.Glob(next.Dir, "unreplayed-*/journal-*")
-	if lost := next.restorer.lost.Load(); next.notes.text != "ab" || lost != 1 || len(kept) == 0 {
+	if lost := next.restorer.lostCalls.Load(); next.notes.text != "ab" || lost != 1 || len(kept) == 0 {
 		t.Errorf("the model is %q, %d calls are lost, and %q are kept", next.notes.text, lost, kept)
 	}
 }
@@ -104,9 +104,9 @@ func TestDefaultDirectoryOfAnotherConfiguration(t *testing.T) {
 	second := openServer(t, first.Dir, byDefault, another)
 	second.push("b")
 	second.shutDown()
-	expectModel(t, first.Dir+replaced, "a")
+	expectModel(t, first.Dir+retiredSuffix, "a")
 
-	occupied := first.Dir + "." + stamp(now) + retention.Suffix + replaced
+	occupied := first.Dir + "." + formatDirTime(now) + retention.Suffix + retiredSuffix
 	succeed(t, os.Mkdir(occupied, 0o700))
 	if err := newServer(t, first.Dir, byDefault).tryOpen(t.Context()); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("without a free name for the directory: %v", err)

@@ -37,8 +37,8 @@ func runsBefore(dir string, next uint64) ([]run, error) {
 	return runs, err
 }
 
-// lacking returns the first record of runs that is not in has, if there is one.
-func lacking(runs []run, has changes.Set) (first uint64, ok bool) {
+// firstMissingRecord returns the first record of runs that is not in has, if there is one.
+func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 	for _, r := range runs {
 		if n := has[r.id]; n < r.changes() {
 			return r.first + n, true
@@ -60,7 +60,7 @@ func changesOf(runs []run) changes.Set {
 
 // runsUntil returns the earlier runs, and the present one up to the record next.
 func (r *recorder) runsUntil(next uint64) []run {
-	return append(slices.Clip(r.runs), run{r.journal.Run(), r.begin, next})
+	return append(slices.Clip(r.runs), run{r.journal.Run(), r.runStart, next})
 }
 
 // Own returns the changes that this server has made. The model is locked.
@@ -68,13 +68,13 @@ func (r *recorder) Own() changes.Set { return changesOf(r.runsUntil(r.journal.St
 
 // Updates is like Own, but may leave out the records of MIX after the last call. The model is locked.
 func (r *recorder) Updates() changes.Set {
-	return changesOf(r.runsUntil(max(r.updated.Load(), r.begin)))
+	return changesOf(r.runsUntil(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
-// needed returns the first record that must be kept, if the oldest checkpoint needs those from
+// firstNeededRecord returns the first record that must be kept, if the oldest checkpoint needs those from
 // a number on: the first that a model may lack which this server takes in the future, or that
 // its present model has only as the server's own. kept is what all checkpoints have.
-func (r *recorder) needed(from uint64, kept changes.Set) (uint64, error) {
+func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil
 	}
@@ -90,11 +90,11 @@ func (r *recorder) needed(from uint64, kept changes.Set) (uint64, error) {
 	r.Model.RLock()
 	defer r.Model.RUnlock()
 	if floor.Clears != r.Shared.Clears {
-		return min(from, r.since), nil
+		return min(from, r.epochStart), nil
 	}
 	has := floor.Changes.Intersection(r.Shared.Changes).Intersection(kept)
-	if first, ok := lacking(r.runsUntil(r.journal.Stats().Next), has); ok {
-		return min(from, max(first, r.since)), nil
+	if first, ok := firstMissingRecord(r.runsUntil(r.journal.Stats().Next), has); ok {
+		return min(from, max(first, r.epochStart)), nil
 	}
 	return from, nil
 }

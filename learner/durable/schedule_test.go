@@ -57,8 +57,8 @@ func TestCheckpointWaitsForACall(t *testing.T) {
 		s.push("a")
 		succeed(t, s.Begin(paused{}))
 
-		written := background(func() error { return s.next(t.Context(), false) })
-		pass(2 * patience)
+		written := background(func() error { return s.writeNext(t.Context(), false) })
+		pass(2 * firstCloseTimeout)
 		s.expectCheckpoints("during the call", 1)
 
 		s.End()
@@ -126,7 +126,7 @@ func TestNoMemoryForACheckpoint(t *testing.T) {
 	s := openServer(t, newDir(t), inCluster)
 	s.push("a")
 	s.snapshot()
-	s.pretend(func(c *checkpointed) { c.size = 2 * limit })
+	s.pretend(func(c *checkpointInfo) { c.size = 2 * limit })
 
 	expectError(t, "CheckMemory", s.CheckMemory(), errMemory)
 	succeed(t, s.takeOther(changes.Model{}))
@@ -141,7 +141,7 @@ func TestNoMemoryForACheckpoint(t *testing.T) {
 func TestCheckpointLeavesTheReserve(t *testing.T) {
 	unopened := newServer(t, t.TempDir())
 	for _, s := range []*server{openServer(t, newDir(t)), unopened} {
-		err := s.write(snapshot{checkpointed: checkpointed{next: 7, size: beyondAnyDisk}})
+		err := s.writeSnapshot(snapshot{checkpointInfo: checkpointInfo{next: 7, size: beyondAnyDisk}})
 		if !errors.As(err, new(*modelfile.Error)) {
 			t.Errorf("write returns %v", err)
 		}
@@ -201,11 +201,11 @@ func TestEarlyCheckpoint(t *testing.T) {
 	s.cancel() // so that no checkpoint is written
 	s.worker.Wait()
 	expect := func(when string, estimate int64, want bool) {
-		s.pretend(func(c *checkpointed) {
-			c.used = 1 // so the model is expected to grow by the factor of the heap's size
+		s.pretend(func(c *checkpointInfo) {
+			c.heapBytes = 1 // so the model is expected to grow by the factor of the heap's size
 			c.size = estimate / measureMemory().used
 		})
-		if got := s.wanted(time.Now()); got != want {
+		if got := s.isWanted(time.Now()); got != want {
 			t.Errorf("%s: a checkpoint is wanted: %t", when, got)
 		}
 	}

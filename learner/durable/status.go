@@ -35,12 +35,12 @@ func (s *Store) Ready() error {
 	if s.restored.Load() {
 		return nil
 	}
-	return cmp.Or(s.waiting(), s.restorer.restoring())
+	return cmp.Or(s.blockedError(), s.restorer.progressError())
 }
 
-// waiting returns why Open waits, or nil.
-func (s *Store) waiting() error {
-	if p := s.blocked.Load(); p != nil && s.last.Load() == nil {
+// blockedError returns why Open waits, or nil.
+func (s *Store) blockedError() error {
+	if p := s.openError.Load(); p != nil && s.last.Load() == nil {
 		return *p
 	}
 	return nil
@@ -66,8 +66,8 @@ func (s *Store) Status(set func(key, value string)) {
 	set("checkpoint_seconds", strconv.FormatFloat(last.took.Seconds(), 'f', 3, 64))
 	set("checkpoint_pause_seconds", strconv.FormatFloat(last.paused.Seconds(), 'f', 3, 64))
 	number("journal_records", int64(stats.Next-last.next))
-	number("journal_bytes", stats.Bytes-last.written)
-	number("replay_failures", s.restorer.lost.Load())
+	number("journal_bytes", stats.Bytes-last.journalBytes)
+	number("replay_failures", s.restorer.lostCalls.Load())
 	number("journal_syncs", stats.Syncs)
 	set("journal_sync_seconds", strconv.FormatFloat(stats.Took.Seconds(), 'f', 3, 64))
 }
@@ -80,7 +80,7 @@ func (s *Store) Metrics(set metrics.Set) {
 			ratio = float64(p.Done) / float64(p.Total)
 		}
 		set(restoredRatio, ratio)
-		set(journalFailing, metrics.Flag(s.waiting() != nil))
+		set(journalFailing, metrics.Flag(s.blockedError() != nil))
 		return
 	}
 	set(restoredRatio, 1)
@@ -89,9 +89,9 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(checkpointSize, float64(last.size))
 	set(checkpointDuration, last.took.Seconds())
 	set(checkpointPause, last.paused.Seconds())
-	set(journalSize, float64(stats.Bytes-last.written))
+	set(journalSize, float64(stats.Bytes-last.journalBytes))
 	set(journalSyncs, float64(stats.Syncs))
 	set(journalSyncDuration, stats.Took.Seconds())
-	set(replayFailures, float64(s.restorer.lost.Load()))
+	set(replayFailures, float64(s.restorer.lostCalls.Load()))
 	set(journalFailing, metrics.Flag(s.failure() != nil))
 }

@@ -38,7 +38,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 			return nil
 		}
 		var failed error
-		if aside, failed = c.retire(s.Keep, func() (checkpointed, error) { return c.rec.cut(c.last.Load().next) }); failed != nil {
+		if aside, failed = c.setAsideUpTo(s.Keep, func() (checkpointInfo, error) { return c.rec.cut(c.last.Load().next) }); failed != nil {
 			c.Log.Error("the model that is being replaced cannot be kept: " + failed.Error())
 			aside.Shared = aside.Shared || aside.Dir == ""
 		}
@@ -51,7 +51,7 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if s.File == "" {
-		if err := c.rec.required(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
+		if err := c.rec.unlessBestEffort(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 		}
 		c.rec.replace(s.Commit)
 		if s.File == "" {
-			return c.rec.required(c.save())
+			return c.rec.unlessBestEffort(c.saveWithoutJournal())
 		}
 		return c.rec.setUnsaved(c.adoptFile(s.File))
 	})
@@ -74,9 +74,9 @@ func (c *checkpointer) adoptFile(path string) error {
 		return err
 	}
 	stats := c.rec.journal.Stats()
-	x := checkpointed{next: stats.Next + 1, written: stats.Bytes, detours: c.rec.noteCut(), at: c.Now()}
+	x := checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut(), at: c.Now()}
 	c.Model.RLock()
-	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.since}
+	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
 	state := engine.AppendState(o.append(nil), c.Engine)
 	c.Model.RUnlock()
 	if err := checkpoint.Adopt(c.Dir, x.next, path, state); err != nil {
@@ -84,6 +84,6 @@ func (c *checkpointer) adoptFile(path string) error {
 	}
 	x.size = info.Size() + int64(len(state))
 	x.mixed = o.Shared.Changes
-	c.finish(x)
+	c.recordCheckpoint(x)
 	return c.rec.journal.Skip()
 }

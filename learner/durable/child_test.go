@@ -17,7 +17,7 @@ import (
 )
 
 // large is the size of a model whose checkpoints another process writes.
-const large = 2 * mostCopied
+const large = 2 * smallModelBytes
 
 // growHeap keeps a large heap until the test ends, because a model is never taken to be larger than the live heap.
 func growHeap(t *testing.T) {
@@ -38,7 +38,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 		"a large model":             {prepare: func(*server) {}, asked: true},
 		"the other process fails":   {prepare: func(*server) {}, fails: true, asked: true},
 		"a model of arrays":         {prepare: func(*server) {}, arrays: true},
-		"a small model":             {prepare: func(s *server) { s.pretend(func(c *checkpointed) { c.size = 1 }) }},
+		"a small model":             {prepare: func(s *server) { s.pretend(func(c *checkpointInfo) { c.size = 1 }) }},
 		"no other process":          {prepare: func(s *server) { s.Checkpoint = nil }},
 		"a model of the original":   {prepare: func(s *server) { s.locked(func() { s.Shared.Foreign = true }) }},
 		"a model without a journal": {prepare: func(s *server) { _ = s.setUnsaved(syscall.EIO) }},
@@ -55,13 +55,13 @@ func TestWriterOfACheckpoint(t *testing.T) {
 				}
 			})
 			s.push("a")
-			s.pretend(func(c *checkpointed) { c.size = large })
+			s.pretend(func(c *checkpointInfo) { c.size = large })
 			test.prepare(s)
 
-			succeed(t, s.next(t.Context(), !test.arrays))
+			succeed(t, s.writeNext(t.Context(), !test.arrays))
 
-			if asked != test.asked || !s.current() {
-				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.current())
+			if asked != test.asked || !s.isCurrent() {
+				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.isCurrent())
 			}
 			expectModel(t, s.crash(), "a")
 		})
@@ -71,13 +71,13 @@ func TestWriterOfACheckpoint(t *testing.T) {
 // The other process may take its time. It is stopped once its checkpoint would be outdated.
 func TestOtherProcessIsStopped(t *testing.T) {
 	for name, test := range map[string]struct {
-		meanwhile func(s *server, last *checkpointed)
+		meanwhile func(s *server, last *checkpointInfo)
 		stopped   bool
 	}{
-		"the server learns":        {func(s *server, _ *checkpointed) { s.push("b") }, false},
-		"another model is loaded":  {func(s *server, _ *checkpointed) { succeed(s.t, s.load("loaded")) }, true},
-		"the journal has ended":    {func(s *server, _ *checkpointed) { _ = s.setUnsaved(syscall.EIO) }, true},
-		"the journal grows faster": {func(_ *server, last *checkpointed) { last.written -= 2 * mostRepeated }, true},
+		"the server learns":        {func(s *server, _ *checkpointInfo) { s.push("b") }, false},
+		"another model is loaded":  {func(s *server, _ *checkpointInfo) { succeed(s.t, s.load("loaded")) }, true},
+		"the journal has ended":    {func(s *server, _ *checkpointInfo) { _ = s.setUnsaved(syscall.EIO) }, true},
+		"the journal grows faster": {func(_ *server, last *checkpointInfo) { last.journalBytes -= 2 * maxChildBacklog }, true},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			s := openServer(t, newDir(t))
@@ -93,7 +93,7 @@ func TestOtherProcessIsStopped(t *testing.T) {
 			}
 
 			test.meanwhile(s, last)
-			if err := s.wait(t.Context(), last); (err != nil) != test.stopped {
+			if err := s.runChild(t.Context(), last); (err != nil) != test.stopped {
 				t.Errorf("the process ends with %v", err)
 			}
 		})
@@ -106,16 +106,16 @@ func TestNoProcessForAReplacedModel(t *testing.T) {
 	before := s.last.Load()
 	succeed(t, s.load("loaded"))
 
-	_, err := s.part(t.Context(), before)
-	expectError(t, "part", err, errLoaded)
-	expectError(t, "adopt", s.checkpointer.adopt(checkpointed{}, before, time.Now()), errLoaded)
+	_, err := s.prepareChildDir(t.Context(), before)
+	expectError(t, "part", err, errModelReplaced)
+	expectError(t, "adopt", s.checkpointer.adoptChildCheckpoint(checkpointInfo{}, before, time.Now()), errModelReplaced)
 }
 
 // A checkpoint waits for the result of a MIX, but not forever, and not while it is the only way to save the model.
 func TestCheckpointWaitsForMix(t *testing.T) {
 	for name, end := range map[string]func(s *server, cancel func()){
 		"the result arrives":    func(s *server, _ func()) { s.mix("+") },
-		"the result is overdue": func(*server, func()) { time.Sleep(longestMix) },
+		"the result is overdue": func(*server, func()) { time.Sleep(maxMixWait) },
 		"the journal has ended": func(s *server, _ func()) { _ = s.setUnsaved(syscall.EIO) },
 		"the server stops":      func(_ *server, cancel func()) { cancel() },
 	} {
@@ -125,7 +125,7 @@ func TestCheckpointWaitsForMix(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 
-			written := background(func() error { return s.next(ctx, false) })
+			written := background(func() error { return s.writeNext(ctx, false) })
 			if len(written) > 0 {
 				t.Fatal("the checkpoint is written in the middle of the MIX")
 			}
@@ -149,7 +149,7 @@ func TestNoRoomForACheckpoint(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := open(t)
 			s.push("a")
-			s.pretend(func(c *checkpointed) { c.size = beyondAnyDisk })
+			s.pretend(func(c *checkpointInfo) { c.size = beyondAnyDisk })
 
 			_, err := s.Snapshot(t.Context())
 			if !errors.As(err, new(*modelfile.Error)) {
@@ -158,7 +158,7 @@ func TestNoRoomForACheckpoint(t *testing.T) {
 			s.push("b")
 			expectModel(t, s.crash(), want)
 
-			s.pretend(func(c *checkpointed) { c.size = 0 })
+			s.pretend(func(c *checkpointInfo) { c.size = 0 })
 			s.shutDown()
 			expectModel(t, s.Dir, "ab")
 		})
@@ -177,9 +177,9 @@ func TestNoCopyAfterAStop(t *testing.T) {
 		}
 	})
 	s.push("a")
-	s.pretend(func(c *checkpointed) { c.size = large })
+	s.pretend(func(c *checkpointInfo) { c.size = large })
 
-	expectError(t, "next", s.next(ctx, true), context.Canceled)
+	expectError(t, "next", s.writeNext(ctx, true), context.Canceled)
 	s.expectCheckpoints("after the stop", 1)
 }
 
@@ -202,7 +202,7 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 			s.push("a")
 
 			last := s.last.Load()
-			if err := s.repeatApart(t.Context(), last, lastMemory()); err == nil || s.last.Load() != last {
+			if err := s.checkpointInChild(t.Context(), last, lastMemory()); err == nil || s.last.Load() != last {
 				t.Errorf("checkpoint %d is adopted, with the error %v", s.last.Load().next, err)
 			}
 		})
@@ -220,7 +220,7 @@ func TestAdoptedCheckpoint(t *testing.T) {
 	open := s.journal.Stats().Next
 	s.Sent()
 
-	succeed(t, s.repeatApart(t.Context(), s.last.Load(), lastMemory()))
+	succeed(t, s.checkpointInChild(t.Context(), s.last.Load(), lastMemory()))
 	if next := s.last.Load().next; next != open || !maps.Equal(s.Kept(), mixed) {
 		t.Errorf("checkpoint %d is adopted, and the changes %v are kept", next, s.Kept())
 	}
@@ -228,9 +228,9 @@ func TestAdoptedCheckpoint(t *testing.T) {
 
 // No other process is started if the memory has no room for its copies of the model.
 func TestNoMemoryForAnotherProcess(t *testing.T) {
-	last := checkpointed{size: large, used: large}
-	for limit, want := range map[int64]bool{(1 + apartCopies) * large: true, apartCopies * large: false} {
-		if got := last.repeatable(0, memory{limit: limit, used: large}); got != want {
+	last := checkpointInfo{size: large, heapBytes: large}
+	for limit, want := range map[int64]bool{(1 + childMemoryFactor) * large: true, childMemoryFactor * large: false} {
+		if got := last.suitsChild(0, memoryUsage{limit: limit, used: large}); got != want {
 			t.Errorf("with %d MB: got %t, want %t", limit>>20, got, want)
 		}
 	}

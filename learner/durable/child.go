@@ -19,20 +19,20 @@ import (
 // writes the checkpoint: it loads the last one and repeats the journal.
 
 const (
-	// mostCopied is the size of a model up to which copying it takes only some milliseconds.
-	mostCopied = 4 << 20
-	// mostRepeated is the size of the journal since the last checkpoint above which the other
+	// smallModelBytes is the size of a model up to which copying it takes only some milliseconds.
+	smallModelBytes = 4 << 20
+	// maxChildBacklog is the size of the journal since the last checkpoint above which the other
 	// process is too slow. Then the model is copied, however large it is.
-	mostRepeated = 2 << 30
+	maxChildBacklog = 2 << 30
 )
 
-// apart is the directory in which the other process works. It has links to the files that are needed.
-func (c *checkpointer) apart() string { return filepath.Join(c.Dir, "next") }
+// childDir is the directory in which the other process works. It has links to the files that are needed.
+func (c *checkpointer) childDir() string { return filepath.Join(c.Dir, "next") }
 
-var errLoaded = errors.New("another model was loaded")
+var errModelReplaced = errors.New("another model was loaded")
 
-// next writes a checkpoint. With child, another process does that if the model is large.
-func (c *checkpointer) next(ctx context.Context, child bool) error {
+// writeNext writes a checkpoint. With child, another process does that if the model is large.
+func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 	last := c.last.Load()
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		c.rec.suspend(err) // or the journal would fill the disk
@@ -40,8 +40,8 @@ func (c *checkpointer) next(ctx context.Context, child bool) error {
 	}
 	c.awaitMix(ctx)                                                                            // or the other process may find nothing to replay before that MIX
 	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names
-		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().repeatable(written, m) {
-			err := c.repeatApart(ctx, last, m)
+		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().suitsChild(written, m) {
+			err := c.checkpointInChild(ctx, last, m)
 			switch {
 			case c.last.Load() != last: // also if another model was loaded meanwhile
 				return nil
@@ -60,41 +60,41 @@ func (c *checkpointer) next(ctx context.Context, child bool) error {
 	return c.checkpoint(ctx)
 }
 
-// longestMix is how long a checkpoint waits for a MIX to end.
-const longestMix = 30 * time.Second
+// maxMixWait is how long a checkpoint waits for a MIX to end.
+const maxMixWait = 30 * time.Second
 
 // awaitMix waits for a MIX to end, if there is one: the journal does not lead from a model in the middle of it
 // to the one after it.
 func (c *checkpointer) awaitMix(ctx context.Context) {
-	limit := time.Now().Add(longestMix)
-	for c.rec.sent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.mustSave() {
+	limit := time.Now().Add(maxMixWait)
+	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.mustSave() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
-// repeatApart lets another process write a checkpoint with all changes until now.
-func (c *checkpointer) repeatApart(ctx context.Context, last *checkpointed, m memory) error {
-	defer os.RemoveAll(c.apart()) //nolint:errcheck // the next attempt deletes it
+// checkpointInChild lets another process write a checkpoint with all changes until now.
+func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
+	defer os.RemoveAll(c.childDir()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
-	x, err := c.part(ctx, last)
+	x, err := c.prepareChildDir(ctx, last)
 	if err == nil {
-		err = c.wait(ctx, last)
+		err = c.runChild(ctx, last)
 	}
 	if err != nil {
 		return err
 	}
-	x.used = m.used
-	return c.adopt(x, last, start)
+	x.heapBytes = m.used
+	return c.adoptChildCheckpoint(x, last, start)
 }
 
-// adopt takes over the checkpoint that the other process has written since start.
-func (c *checkpointer) adopt(x checkpointed, last *checkpointed, start time.Time) error {
+// adoptChildCheckpoint takes over the checkpoint that the other process has written since start.
+func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if c.last.Load() != last {
-		return errLoaded
+		return errModelReplaced
 	}
-	dir := c.apart()
+	dir := c.childDir()
 	list, err := checkpoint.List(dir)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (c *checkpointer) adopt(x checkpointed, last *checkpointed, start time.Time
 	switch {
 	case err != nil:
 		return err
-	case x.next == last.next || origin.Shared.Name != x.name:
+	case x.next == last.next || origin.Shared.Name != x.modelName:
 		return errors.New("the journal does not lead to the present model")
 	}
 	if err = checkpoint.Link(dir, x.next, c.Dir); err == nil {
@@ -116,22 +116,22 @@ func (c *checkpointer) adopt(x checkpointed, last *checkpointed, start time.Time
 		x.took = time.Since(start)
 		x.size = info.Size
 		x.mixed = origin.Shared.Changes
-		c.finish(x)
+		c.recordCheckpoint(x)
 	}
 	return err
 }
 
-// part ends a segment of the journal and prepares the other process's directory.
-func (c *checkpointer) part(ctx context.Context, last *checkpointed) (x checkpointed, err error) {
+// prepareChildDir ends a segment of the journal and prepares the other process's directory.
+func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if c.last.Load() != last {
-		return x, errLoaded
+		return x, errModelReplaced
 	}
 	if x, err = c.cut(ctx); err != nil {
 		return x, err
 	}
-	dir := c.apart()
+	dir := c.childDir()
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return x, fmt.Errorf("prepare a checkpoint: %w", err)
 	}
@@ -141,12 +141,12 @@ func (c *checkpointer) part(ctx context.Context, last *checkpointed) (x checkpoi
 	return x, journal.Link(c.Dir, last.next, x.next, dir)
 }
 
-// wait waits for the other process. It stops it if its checkpoint is no longer wanted.
-func (c *checkpointer) wait(ctx context.Context, last *checkpointed) error {
+// runChild waits for the other process. It stops it if its checkpoint is no longer wanted.
+func (c *checkpointer) runChild(ctx context.Context, last *checkpointInfo) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	result := make(chan error, 1)
-	go func() { result <- c.Checkpoint(ctx, c.apart()) }()
+	go func() { result <- c.Checkpoint(ctx, c.childDir()) }()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -154,11 +154,11 @@ func (c *checkpointer) wait(ctx context.Context, last *checkpointed) error {
 		case err := <-result:
 			return cmp.Or(context.Cause(ctx), err)
 		case <-tick.C:
-			if c.rec.journal.Stats().Bytes-last.written > max(mostRepeated, 2*last.size) {
+			if c.rec.journal.Stats().Bytes-last.journalBytes > max(maxChildBacklog, 2*last.size) {
 				cancel(errors.New("it is too slow"))
 			}
 			if c.last.Load() != last || c.rec.mustSave() {
-				cancel(errLoaded)
+				cancel(errModelReplaced)
 			}
 		}
 	}
