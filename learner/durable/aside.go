@@ -21,7 +21,7 @@ import (
 // itself. Its files are hard links, so that nothing is copied.
 const unmergedPrefix = "unmerged-"
 
-// asideKinds has the prefixes of these directories, and how many of the latest are kept.
+// asideKinds gives, for each retention, the prefix of the directories' names and how many of the latest are kept.
 var asideKinds = map[replica.Retention]struct {
 	prefix string
 	kept   int
@@ -33,9 +33,8 @@ var asideKinds = map[replica.Retention]struct {
 
 func formatDirTime(t time.Time) string { return t.UTC().Format("20060102T150405.000000") }
 
-// SetAside keeps the present model, before it is replaced, and returns the path of a directory with
-// it. That is empty if nothing has happened since the model was cleared. Unless forever is set,
-// later calls delete the directory.
+// SetAside preserves the present model before it is replaced, and returns the directory that contains it. dir is empty
+// if the model has not changed since it was cleared. Unless forever is set, later calls delete the directory.
 func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, err error) {
 	keep := replica.Previous
 	if forever {
@@ -45,7 +44,7 @@ func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, 
 	return aside.Dir, err
 }
 
-// Retire is like SetAside for any retention.
+// Retire is like SetAside, and keeps the directory as keep says.
 func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
 	if c.isUntouched() {
 		return aside, nil
@@ -63,14 +62,15 @@ func (c *checkpointer) isUntouched() bool {
 	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
 }
 
-// flushForAside makes the files have what the server would restore.
+// flushForAside brings the files up to date with the model, so that the links to them preserve all of it.
 func (c *checkpointer) flushForAside(ctx context.Context) {
 	if err := c.Flush(ctx); err != nil {
 		c.Log.Warn("the model that is set aside may lack its latest changes: " + err.Error())
 	}
 }
 
-// setAsideUpTo sets the model aside, up to a cut of the journal. The caller holds writing.
+// setAsideUpTo links the last checkpoint and the journal into a new subdirectory. cut ends the journal's present
+// segment. If that fails, the segment is linked while it still grows. The caller holds writing.
 func (c *checkpointer) setAsideUpTo(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
 	x, err := cut()
 	if err != nil {
@@ -102,9 +102,10 @@ func (c *checkpointer) pruneAsides(prefix string, kept int, newest string) error
 	return err
 }
 
-// linkState links the last checkpoint and the journal before next into a subdirectory, which replaces
-// any with the same name, and returns its path.
+// linkState links the last checkpoint and the journal before the record next into the subdirectory name, and returns
+// its path. It replaces an existing directory with that name.
 func (c *checkpointer) linkState(name string, next uint64) (string, error) {
+	// Build it under a temporary name, so that a crash leaves no incomplete directory that looks valid.
 	dir, temporary := filepath.Join(c.Dir, name), filepath.Join(c.Dir, "aside.tmp")
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
 		return "", err

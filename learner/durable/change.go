@@ -31,16 +31,17 @@ var adjustableKeys = map[string][]string{
 	"stat":       {"max_keys"},
 }
 
-// modelStaysValid reports whether the model of a server stays valid when its configuration changes. Beside
-// the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
-// declarations that "jubatus learn" infers from each run's data, and the options of the recommender "items".
+// modelStaysValid reports whether a model of type typ stays valid when its configuration changes from before to after.
+// The adjustable parameters and keys may change. So may the declarations that "jubatus learn" infers from each run's
+// data, and the options of the recommender "items".
 func modelStaysValid(typ string, before, after *config.Value) bool {
 	p, a := fixedParts(typ, before)
 	q, b := fixedParts(typ, after)
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
 }
 
-// fixedParts returns the parameters and the other keys of a configuration that must not change, apart from its columns.
+// fixedParts returns the parts of the configuration c that must not change, apart from its columns: those in
+// "parameter", and the rest.
 func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	c = itemsconfig.Without(c).Without("columns")
 	parameter, _ = c.Member("parameter")
@@ -53,7 +54,8 @@ func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 }
 
-// Conflicts returns the keys whose change keeps a model from staying valid, such as "method" or "parameter.hash_num".
+// Conflicts returns the keys whose change from before to after makes a model of type typ invalid, such as "method" or
+// "parameter.hash_num".
 func Conflicts(typ string, before, after *config.Value) []string {
 	p, a := fixedParts(typ, before)
 	q, b := fixedParts(typ, after)
@@ -70,17 +72,18 @@ func Conflicts(typ string, before, after *config.Value) []string {
 	return keys
 }
 
-// Keeps reports whether the model of a type of server stays valid when its configuration
-// changes. before is the text of the earlier one.
+// Keeps reports whether a model of type typ stays valid when its configuration changes from the text before to after.
 func Keeps(typ, before string, after *config.Value) bool {
 	v, err := config.Parse([]byte(before))
 	return err == nil && modelStaysValid(typ, v, after)
 }
 
-// configError is the error for a checkpoint with another configuration.
+// configError means that a checkpoint was written with another configuration than the server has.
 type configError struct {
 	dir, typ string
-	text     string // of the checkpoint's configuration
+
+	// text is the checkpoint's configuration.
+	text string
 }
 
 func (e *configError) Error() string {
@@ -88,7 +91,7 @@ func (e *configError) Error() string {
 		e.dir, e.text, e.adjustableHint())
 }
 
-// adjustableHint returns a sentence about what can change, or nothing.
+// adjustableHint returns a sentence that lists the parameters which can change, or "" if there are none.
 func (e *configError) adjustableHint() string {
 	list := slices.Concat(adjustableParameters[e.typ], adjustableKeys[e.typ])
 	if len(list) == 0 {
@@ -97,8 +100,8 @@ func (e *configError) adjustableHint() string {
 	return ". Only these parameters can change without a new model: " + strings.Join(list, ", ")
 }
 
-// reconfigure restores the model with its old configuration, under which the journal was
-// written, and writes a checkpoint with the present one.
+// reconfigure restores the model with the old configuration in other, under which the journal was written. It then
+// writes a checkpoint with the present configuration, and returns the number of the next record.
 func (r *restorer) reconfigure(ctx context.Context, other *configError) (next uint64, err error) {
 	before, err := config.Parse([]byte(other.text))
 	if err != nil || r.Build == nil || !modelStaysValid(r.Service.Type, before, r.Config) {
@@ -124,7 +127,8 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 	return next, r.checkpoints.writeAt(next)
 }
 
-// canOpen reports whether the engine can replay the journal after a checkpoint, once it has that checkpoint's declarations.
+// canOpen reports whether the engine can load the checkpoint f and replay the journal after it, once it uses the
+// declarations in f.
 func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
 	if err != nil || !declared.Compatible(saved, c.Config) {
@@ -133,8 +137,8 @@ func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
 }
 
-// redeclare gives a restored model the declarations with which it continues. If these are not those of the journal,
-// it writes a checkpoint, whose next record is next.
+// redeclare gives a restored model the declarations with which it continues. If these differ from the journal's, it
+// writes a checkpoint before the record next, so that a later replay uses the right ones for each record.
 func (r *restorer) redeclare(next uint64) error {
 	changed, err := r.useRestoredDeclarations()
 	if err != nil {

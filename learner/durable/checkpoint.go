@@ -17,19 +17,23 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// keptCheckpoints is the number of checkpoints that are kept. If the last one is damaged, the one before
-// is loaded, and more of the journal is repeated.
+// keptCheckpoints is the number of checkpoints that stay on disk. If the last one is damaged, the previous one is
+// loaded, and more of the journal is replayed.
 const keptCheckpoints = 2
 
 // snapshot is a copy of the model for a checkpoint.
 type snapshot struct {
 	checkpointInfo
-	start        time.Time
-	model, state []byte // state is what the model lacks
-	config       string // with the model's declarations
+	start time.Time
+
+	// model is the packed model, and state is the rest of what a replay needs, such as random generators.
+	model, state []byte
+
+	// config is the text of the configuration, with the model's declarations.
+	config string
 }
 
-// cutAndCopy begins a segment of the journal, and copies the model. The gate is shut.
+// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The gate is shut.
 func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	x, err := c.rec.cut(c.last.Load().next)
 	if err != nil {
@@ -39,8 +43,8 @@ func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	return c.copyModel(x, m)
 }
 
-// copyModel returns a copy of the model, which must be passed to write. The gate is shut, but MIX can
-// change the model at any time.
+// copyModel returns a copy of the model for the checkpoint x, which the caller must pass to writeSnapshot. The gate is
+// shut, but MIX can still change the model, so it also takes the model's lock.
 func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, err error) {
 	s = snapshot{checkpointInfo: x, start: time.Now()}
 	defer func() {
@@ -62,7 +66,7 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 	return s, nil
 }
 
-// writeSnapshot writes a checkpoint.
+// writeSnapshot writes s to disk as the latest checkpoint.
 func (c *checkpointer) writeSnapshot(s snapshot) error {
 	defer c.copyBytes.Store(0)
 	// Like the journal, the first checkpoint of a new server may use the space that later ones leave free.
@@ -81,7 +85,8 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 	return nil
 }
 
-// recordCheckpoint is called when a checkpoint is on disk. It deletes what is no longer needed.
+// recordCheckpoint makes x, which is on disk, the last checkpoint. It deletes the checkpoints and the segments of the
+// journal that are no longer needed.
 func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
 		x.measureGrowth(last)
@@ -100,8 +105,8 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	}
 }
 
-// saveWithoutJournal writes a checkpoint that replaces the journal. Its number is one that no record gets, so
-// that the records before and after it are never repeated together. The gate is shut.
+// saveWithoutJournal writes a checkpoint of a model that the journal does not lead to. It skips one record number, so
+// that the records before and after it are never replayed together. The gate is shut.
 func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
 	s, err := c.copyModel(checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
@@ -114,8 +119,8 @@ func (c *checkpointer) saveWithoutJournal() error {
 	return c.rec.setUnsaved(err)
 }
 
-// writeAt writes a checkpoint of the present model, which has all changes before next. Nothing
-// else uses the store.
+// writeAt writes a checkpoint of the present model, which has all changes before the record next. The store must not be
+// in use.
 func (c *checkpointer) writeAt(next uint64) error {
 	s, err := c.copyModel(checkpointInfo{next: next, growth: 1}, lastMemory())
 	if err != nil {
@@ -125,8 +130,8 @@ func (c *checkpointer) writeAt(next uint64) error {
 	return c.writeSnapshot(s)
 }
 
-// load replaces the model with that of a checkpoint, which has the present configuration or
-// another one, and returns the cluster to which it belongs.
+// load replaces the model by that of the checkpoint before the record next, and returns the cluster that has written
+// it. The checkpoint's configuration must fit the present one, or equal the text other.
 func (c *checkpointer) load(next uint64, other string) (cluster string, err error) {
 	f, state, err := checkpoint.Read(c.Dir, next)
 	if err != nil {
@@ -168,15 +173,15 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	return o.Cluster, nil
 }
 
-// beginReplay is called between load and the replay. It returns a function that receives the bytes
-// that were replayed.
+// beginReplay notes the memory that the loaded checkpoint uses. The caller then replays the journal, and passes the
+// number of bytes that it has read to done.
 func (c *checkpointer) beginReplay() (done func(read int64)) {
 	last := *c.last.Load()
 	if last.size > smallModelBytes {
 		last.heapBytes = measureMemory().used
 	}
 	return func(read int64) {
-		last.journalBytes = -read // the journal counts from now on
+		last.journalBytes = -read // the journal counts its bytes from 0, so these lie before
 		c.last.Store(&last)
 	}
 }
@@ -189,13 +194,17 @@ func (c *checkpointer) removeRemains() error {
 	return nil
 }
 
-// Origin describes a checkpoint, besides the model.
+// Origin is what a checkpoint records about its model's place in a cluster.
 type Origin struct {
-	Cluster string        // of the server; "" if it was standalone
-	Foreign bool          // as in Options
-	Shared  changes.Model // as in Options
+	// Cluster is the name of the server's cluster, or empty if it was standalone.
+	Cluster string
 
-	since uint64 // as in recorder
+	// Foreign and Shared are the values of the fields of Options with these names.
+	Foreign bool
+	Shared  changes.Model
+
+	// since is the value of recorder.epochStart.
+	since uint64
 }
 
 func (o *Origin) append(b []byte) []byte {
@@ -210,7 +219,7 @@ func (o *Origin) read(r *mpack.Reader) error {
 	return d.Err()
 }
 
-// ReadOrigin returns the description of a checkpoint.
+// ReadOrigin returns the Origin of the checkpoint in dir that precedes the record next.
 func ReadOrigin(dir string, next uint64) (o Origin, err error) {
 	state, err := checkpoint.State(dir, next)
 	if err == nil {

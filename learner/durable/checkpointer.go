@@ -18,53 +18,78 @@ type checkpointer struct {
 	*Options
 	rec *recorder
 
-	writing   waitlock.Mutex // one checkpoint at a time
-	last      atomic.Pointer[checkpointInfo]
-	copyBytes atomic.Int64 // memory of the copy of the model that is being written
+	// writing is held while a checkpoint is written, so that there is only one at a time.
+	writing waitlock.Mutex
+	last    atomic.Pointer[checkpointInfo]
 
-	cancel   context.CancelFunc // ends the worker
-	worker   sync.WaitGroup
-	requests chan chan<- error // for a checkpoint now; each receives the result
+	// copyBytes is the memory that the copy of the model occupies while it is written.
+	copyBytes atomic.Int64
+
+	// cancel stops the goroutine in worker.
+	cancel context.CancelFunc
+	worker sync.WaitGroup
+
+	// requests asks the worker for a checkpoint now. Each request receives the result.
+	requests chan chan<- error
 }
 
-// checkpointInfo describes the last checkpoint.
+// checkpointInfo describes a checkpoint that has been written, or is about to be.
 type checkpointInfo struct {
-	next             uint64        // the first record that it does not contain
-	journalBytes     int64         // bytes of the journal at that time, as in journal.Stats
-	paused           time.Duration // for which changes waited while the model was copied
-	at               time.Time
-	took             time.Duration // to pack and write it
-	size             int64
-	heapBytes        int64       // memory of the process with this model; 0 if it was not measured
-	growth           float64     // of the size for each byte of the journal
-	mixed            changes.Set // that it has of all servers
-	inAllCheckpoints changes.Set // that this one and those before have; nil if that is not known
-	modelName        uint64      // of the model that the servers of the cluster have in common
-	detours          uint64      // see recorder.detours
+	// next is the number of the first record that the checkpoint does not contain.
+	next uint64
+
+	// journalBytes is journal.Stats.Bytes at the time of the checkpoint.
+	journalBytes int64
+
+	// paused is how long updates waited while the model was copied.
+	paused time.Duration
+	at     time.Time
+
+	// took is how long it took to copy and write the model.
+	took time.Duration
+	size int64
+
+	// heapBytes is the live heap of the process with this model, or 0 if that was not measured.
+	heapBytes int64
+
+	// growth is by how many bytes the checkpoint has grown for each byte of the journal.
+	growth float64
+
+	// mixed is the set of all servers' changes that the checkpoint has through MIX.
+	mixed changes.Set
+
+	// inAllCheckpoints is the part of mixed that the previous checkpoint has too, or nil if that is not known.
+	inAllCheckpoints changes.Set
+
+	// modelName is the changes.Model.Name of the model.
+	modelName uint64
+
+	// detours is the number of recorder.detours that the checkpoint includes.
+	detours uint64
 }
 
 const (
-	// checkpointPeriod is the default of Options.Period. Repeating the calls after a
-	// checkpoint takes at most as long as they took.
+	// checkpointPeriod is the default of Options.Period. Replaying the calls since a checkpoint takes at most as long
+	// as they did, so it also bounds the time of a restart.
 	checkpointPeriod = 5 * time.Minute
-	// checkpointBytes is the size of the journal after which one is written earlier, unless the
-	// model is larger than that.
-	checkpointBytes = 256 << 20
-	// checkpointRecords is the number of records after which one is written earlier, unless the
-	// model is larger than these.
+	// checkpointBytes and checkpointRecords make a checkpoint due earlier once the journal has grown by that much,
+	// unless the model is larger than that growth.
+	checkpointBytes   = 256 << 20
 	checkpointRecords = 1_000_000
-	// pauseShare limits the time for which changes wait to 1/pauseShare.
+	// pauseShare limits the time for which updates wait for checkpoints to 1/pauseShare of all time.
 	pauseShare = 40
-	// idleSlowdown is how much rarer the checks are while the last checkpoint is current. The next record ends that.
+	// idleSlowdown is by what factor the worker checks less often while the last checkpoint is current. The next record
+	// wakes it.
 	idleSlowdown = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
-	// memoryRetryPeriod replaces it if there was no memory, which takes a garbage collection to find out.
+	// memoryRetryPeriod takes the place of retryPeriod if there was no memory, because finding that out costs a garbage
+	// collection.
 	memoryRetryPeriod = time.Minute
 )
 
-// isDue reports whether it is time for a checkpoint, after records of this size in total. changed
-// is set if MIX has changed the model since the last one.
+// isDue reports whether it is time for the checkpoint after c. next and written are the journal's present record number
+// and total bytes. changed is set if MIX has changed the model since c.
 func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
 	age, grown := now.Sub(c.at), written-c.journalBytes
 	long := (grown >= checkpointBytes || next >= c.next+checkpointRecords) && grown >= c.size
@@ -77,7 +102,8 @@ func (c *checkpointer) start(ctx context.Context) {
 	c.worker.Go(func() { c.runWorker(ctx) })
 }
 
-// stop writes a last checkpoint. It only fails if the journal cannot replace that.
+// stop ends the worker and writes a last checkpoint. A failure of that is only an error if the journal does not have
+// the model either.
 func (c *checkpointer) stop() error {
 	c.cancel()
 	c.worker.Wait()
@@ -91,12 +117,12 @@ func (c *checkpointer) stop() error {
 	return err
 }
 
-// runWorker writes checkpoints until ctx ends.
+// runWorker writes checkpoints when they are due or requested, until ctx is done.
 func (c *checkpointer) runWorker(ctx context.Context) {
 	period := min(time.Second, c.Period)
 	tick := time.NewTicker(period)
 	defer tick.Stop()
-	var changed <-chan struct{} // nil unless the checkpointer rests
+	var changed <-chan struct{} // nil unless the worker is idle
 	for retry := (time.Time{}); ; {
 		select {
 		case <-ctx.Done():
@@ -126,9 +152,9 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 	}
 }
 
-// Snapshot returns the path of a checkpoint's model file that has all changes before the call. The file exists until
-// two later checkpoints are written. Another process writes that of a large model, so calls hardly wait.
-// The store is open.
+// Snapshot returns the path of a checkpoint's model file that has all changes from before the call. The file exists
+// until two later checkpoints are written. A child process writes that of a large model, so calls hardly wait. The
+// store must be open.
 func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	result := make(chan error, 1)
 	select {
@@ -202,7 +228,7 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 	return c.writeSnapshot(s)
 }
 
-// quiesce calls do while the gate is shut. It flushes the journal first, so that little is left while calls wait.
+// quiesce calls do while the gate is shut. It flushes the journal first, so that calls do not wait for most of that.
 func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
@@ -223,14 +249,15 @@ func (c *checkpointer) runExclusively(ctx context.Context, do func() error) erro
 	return c.rec.gate.exclude(ctx, do)
 }
 
-// adoptAndCheckpoint is like exclude for a function that adopts another server's model. The journal does not lead to
-// that, so take copies it, and writes a checkpoint in the background.
+// adoptAndCheckpoint is like runExclusively for a function, adopt, that installs another server's model. The journal
+// does not lead to that model, so it is copied at once, and written as a checkpoint in the background.
 func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() error) error {
 	c.writing.Lock()
 	var s snapshot
 	var failed error
 	defer func() {
-		go func() { // for which stop waits
+		// This goroutine inherits the lock writing, so stop waits for it.
+		go func() {
 			defer c.writing.Unlock()
 			if s.model != nil {
 				failed = c.writeSnapshot(s)
@@ -246,7 +273,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 		}
 		var m memoryUsage
 		if m, failed = c.checkMemory(); failed == nil {
-			s, failed = c.cutAndCopy(m) // now, because no clients call this server yet
+			s, failed = c.cutAndCopy(m) // cheap now, because no client calls this server yet
 		}
 		return nil
 	})
@@ -271,10 +298,10 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	return c.rec.failure()
 }
 
-// Kept returns the changes that all checkpoints and the present model have. The model is locked.
+// Kept returns the changes that the present model and all kept checkpoints have. The model must be locked.
 func (c *checkpointer) Kept() changes.Set {
 	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
 }
 
-// Copies returns the size of the copies of the model that are being written.
+// Copies returns how many bytes of memory the copy of the model for a checkpoint occupies now.
 func (c *checkpointer) Copies() int { return int(c.copyBytes.Load()) }

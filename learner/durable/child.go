@@ -15,35 +15,42 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// Copying a large model takes long, and calls that would change it wait. So another process
-// writes the checkpoint: it loads the last one and repeats the journal.
+// Copying a large model takes long, and updates would have to wait for it. So a child process writes such a checkpoint:
+// it loads the previous one, and replays the journal into it.
 
 const (
-	// smallModelBytes is the size of a model up to which copying it takes only some milliseconds.
+	// smallModelBytes is the size up to which copying a model takes only some milliseconds.
 	smallModelBytes = 4 << 20
-	// maxChildBacklog is the size of the journal since the last checkpoint above which the other
-	// process is too slow. Then the model is copied, however large it is.
+	// maxChildBacklog is how far the journal may grow since the last checkpoint before the child process counts as too
+	// slow. The model is then copied, however large it is.
 	maxChildBacklog = 2 << 30
 )
 
-// childDir is the directory in which the other process works. It has links to the files that are needed.
+// childDir returns the directory in which the child process works. It has hard links to the files that the child reads.
 func (c *checkpointer) childDir() string { return filepath.Join(c.Dir, "next") }
 
 var errModelReplaced = errors.New("another model was loaded")
 
-// writeNext writes a checkpoint. With child, another process does that if the model is large.
+// writeNext writes the next checkpoint. If child is set and the model is large, a child process does the work.
 func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 	last := c.last.Load()
+
+	// Check the space first, before calls have to wait or a process is started. A best-effort journal stops as well, or
+	// it would fill the disk.
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
-		c.rec.suspend(err) // or the journal would fill the disk
-		return err         // before calls wait, or another process starts
+		c.rec.suspend(err)
+		return err
 	}
-	c.awaitMix(ctx)                                                                            // or the other process may find nothing to replay before that MIX
-	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names
+
+	// The child stops before an unfinished MIX, and might find nothing to replay until there.
+	c.awaitMix(ctx)
+
+	// A model from the original has no name, by which the child's result could be verified.
+	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().suitsChild(written, m) {
 			err := c.checkpointInChild(ctx, last, m)
 			switch {
-			case c.last.Load() != last: // also if another model was loaded meanwhile
+			case c.last.Load() != last: // a checkpoint was written, or another model was loaded meanwhile
 				return nil
 			case ctx.Err() != nil:
 				return err
@@ -54,7 +61,9 @@ func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 	}
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	if c.last.Load() != last { // such as of an adopted model, which may be too large to copy again
+
+	// Another checkpoint was written meanwhile, as of an adopted model, which may be too large to copy again.
+	if c.last.Load() != last {
 		return nil
 	}
 	return c.checkpoint(ctx)
@@ -63,8 +72,8 @@ func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 // maxMixWait is how long a checkpoint waits for a MIX to end.
 const maxMixWait = 30 * time.Second
 
-// awaitMix waits for a MIX to end, if there is one: the journal does not lead from a model in the middle of it
-// to the one after it.
+// awaitMix waits until the MIX in progress, if any, has ended. A checkpoint does not record which diff was sent, so the
+// result of that MIX could not be replayed after it.
 func (c *checkpointer) awaitMix(ctx context.Context) {
 	limit := time.Now().Add(maxMixWait)
 	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.mustSave() {
@@ -72,7 +81,8 @@ func (c *checkpointer) awaitMix(ctx context.Context) {
 	}
 }
 
-// checkpointInChild lets another process write a checkpoint with all changes until now.
+// checkpointInChild lets a child process write a checkpoint with all changes until now. last is the previous
+// checkpoint.
 func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
 	defer os.RemoveAll(c.childDir()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
@@ -87,7 +97,8 @@ func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointIn
 	return c.adoptChildCheckpoint(x, last, start)
 }
 
-// adoptChildCheckpoint takes over the checkpoint that the other process has written since start.
+// adoptChildCheckpoint verifies the checkpoint that the child process has written, and links it into the state
+// directory. x describes the cut of the journal, and start is when the work began.
 func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
@@ -121,7 +132,8 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 	return err
 }
 
-// prepareChildDir ends a segment of the journal and prepares the other process's directory.
+// prepareChildDir starts a new segment of the journal, and links the checkpoint last and the segments since then into
+// childDir.
 func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
@@ -141,7 +153,8 @@ func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo
 	return x, journal.Link(c.Dir, last.next, x.next, dir)
 }
 
-// runChild waits for the other process. It stops it if its checkpoint is no longer wanted.
+// runChild runs the child process and waits for it. It stops the child if that is too slow, or if the model is replaced
+// meanwhile.
 func (c *checkpointer) runChild(ctx context.Context, last *checkpointInfo) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

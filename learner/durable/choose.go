@@ -17,13 +17,15 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 )
 
-// The default directories of a cluster's servers on one machine share a folder. Each is named after
-// the address of the server that used it last, but a server is its directory, not its address.
+// The default state directories of a cluster's servers on one machine share a folder. Each is named after the address
+// of the server that used it last. But a server's identity is its directory, so it can continue with one that has
+// another name.
 
-// retiredSuffix ends the name of a directory that no server uses anymore.
+// retiredSuffix ends the name of a directory that was set aside, and that no server uses anymore.
 const retiredSuffix = ".old"
 
-// chooseAndLock locks the state directory. With Default, it first moves the best free one of the folder there.
+// chooseAndLock locks the state directory. With Options.Default, it first moves the best free directory of the folder
+// to that path.
 func (d *directory) chooseAndLock() error {
 	if !d.Default {
 		return d.createAndLock()
@@ -32,6 +34,8 @@ func (d *directory) chooseAndLock() error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
+
+	// Lock the folder, so that two starting servers do not take over the same directory.
 	choosing, err := lockDir(folder, os.O_CREATE)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return errors.New("another server is choosing its directory")
@@ -65,7 +69,7 @@ func (d *directory) chooseAndLock() error {
 	return d.createAndLock()
 }
 
-// recoveryHint ends messages about a directory that was set aside.
+// recoveryHint returns the advice that ends each message about a directory that was set aside.
 func (d *directory) recoveryHint() string {
 	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
@@ -73,7 +77,8 @@ func (d *directory) recoveryHint() string {
 	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
 }
 
-// rank ranks a default directory. Those of release e1f43a6 only have the id in their lock.
+// rank says how well the default directory dir suits this server. Directories of release e1f43a6 can only be judged by
+// the cluster id in their lock file.
 func (d *directory) rank(dir string) member.Rank {
 	if d.Rank != nil {
 		if r := d.Rank(dir); r != member.Unknown {
@@ -89,9 +94,9 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// inheritFree takes over the directory of a server that does not run: one in the roster if possible,
-// and of these the one that was written last. If this server has a directory, which is not in the
-// roster, it only swaps it for one that is.
+// inheritFree takes over the directory of a server that is not running. It prefers one in the roster, and then the one
+// that was written last. swap is set if this server has a directory that is not in the roster, which it only exchanges
+// for one that is.
 func (d *directory) inheritFree(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // create reports what is wrong
@@ -109,8 +114,8 @@ func (d *directory) inheritFree(swap bool) {
 	}
 }
 
-// takeOver makes a directory that of this server unless a process uses it. With swap, the present one
-// gets the other's name.
+// takeOver renames dir to this server's directory, unless a process uses it, and reports whether it did. If swap is
+// set, the present directory gets the name of dir.
 func (d *directory) takeOver(dir string, swap bool) bool {
 	f, err := lockDir(dir, 0)
 	if err != nil {
@@ -130,7 +135,7 @@ func (d *directory) takeOver(dir string, swap bool) bool {
 	return os.Rename(between, dir) == nil && dir != d.Dir
 }
 
-// listStateDirs returns the state directories in a folder, the one that was written last first.
+// listStateDirs returns the state directories in folder that are not retired, the most recently written first.
 func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 	entries, err := os.ReadDir(folder)
 	for _, e := range entries {
@@ -162,9 +167,10 @@ func (d *directory) retire() (path, until string, err error) {
 	return path, retention.Rule, nil
 }
 
-// replaceWithEmpty sets the directory aside, because its model does not fit the configuration, and creates an empty one.
+// replaceWithEmpty retires the directory, whose model does not fit the configuration as reason says, and creates an
+// empty one.
 func (d *directory) replaceWithEmpty(reason *configError) error {
-	defer d.lock.Close() // of the old files
+	defer d.lock.Close() // the lock of the retired directory
 	old, until, err := d.retire()
 	if err == nil {
 		err = d.createAndLock()
@@ -183,8 +189,8 @@ func (d *directory) replaceWithEmpty(reason *configError) error {
 	return nil
 }
 
-// findRetiredMatch returns the last directory of the folder that was set aside with a model for this cluster and
-// configuration, or nothing. It prefers those of this server's address.
+// findRetiredMatch returns the latest retired directory in the folder whose model fits this cluster and configuration,
+// or "". It prefers those that had this server's address.
 func (d *directory) findRetiredMatch() (found string) {
 	folder := filepath.Dir(d.Dir)
 	entries, _ := os.ReadDir(folder) //nolint:errcheck // nothing is found then

@@ -23,8 +23,8 @@ type directory struct {
 	lock *os.File
 }
 
-// Prepare makes the folder of a default state directory. It returns an error if a server cannot use
-// that directory, which may not exist yet.
+// Prepare creates the parent folder of the default state directory dir. It returns an error if a server could not use
+// dir, which need not exist yet.
 //
 // Deprecated: Open waits until a default directory can be used.
 func Prepare(dir string) error {
@@ -51,10 +51,10 @@ func Prepare(dir string) error {
 // address may still be writing its last checkpoint, or another server may be taking over the directory.
 const lockLimit = 10 * time.Second
 
-// isDiskError reports whether an error is one of the disk, which may be full, read-only or not mounted yet.
+// isDiskError reports whether err comes from the file system, which may be full, read-only or not mounted yet.
 func isDiskError(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
 
-// acquire locks the directory, until the process ends.
+// acquire chooses and locks the directory. It waits for a default directory that another process holds.
 func (d *directory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
@@ -94,8 +94,8 @@ func (d *directory) createAndLock() (err error) {
 
 const lockName = "lock"
 
-// lockDir locks a directory. flags can demand that the file for that is created. In default directories,
-// the file contains Options.ID.
+// lockDir takes the exclusive lock of dir, which lasts until the returned file is closed. If flags has os.O_CREATE, the
+// lock file is created if necessary. In a default directory, that file contains Options.ID.
 func lockDir(dir string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(filepath.Join(dir, lockName), flags|os.O_RDWR, files.Private)
 	if err != nil {
@@ -108,7 +108,7 @@ func lockDir(dir string, flags int) (*os.File, error) {
 	return f, nil
 }
 
-// lockID returns the cluster's id in a default directory, or nothing.
+// lockID returns the cluster id in the lock file of the default directory dir, or "" if there is none.
 func lockID(dir string) string {
 	id, _ := files.Read(filepath.Join(dir, lockName), 1<<10) //nolint:errcheck // the id is then unknown
 	return string(id)

@@ -1,14 +1,3 @@
-// Package durable keeps what a server learns in a state directory, so that it survives the end
-// of the process. A recorder appends each change of the model to a journal: the part of a call that
-// was applied, and the values that came from elsewhere, such as new ids. A checkpointer writes
-// copies of the model. After a restart, a restorer loads the last one and replays the calls after it.
-// Each uses only those before it, and a Store combines them.
-//
-// Locks are taken in this order: the checkpointer's, the recorder's gate, Options.Model. The restorer
-// has none: it runs before the store is open, or while the first two are held.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package durable
 
 import (
@@ -37,8 +26,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Sync is what changes survive once Commit has returned: the end of the process (Process), also
-// a power failure except for the last second (Second), or also that (Always).
+// Sync says which failures a change survives once Commit has returned. With Process, it survives a crash of the
+// process. With Second, it also survives a power failure, unless it was made in the last second. With Always, it
+// survives both.
 type Sync = journal.Sync
 
 // The values of Sync.
@@ -48,17 +38,22 @@ const (
 	Always  = journal.Always
 )
 
-// Options are the settings of a Store and the server that it belongs to.
+// Options configure a Store, and connect it to its server.
 type Options struct {
-	Dir    string // is created if it does not exist
-	Sync   Sync
-	Period time.Duration // between checkpoints if anything has changed; 0 means 5 minutes
+	// Dir is the path of the state directory, which is created if necessary.
+	Dir  string
+	Sync Sync
+
+	// Period is the time between checkpoints of a model that changes. Zero means five minutes.
+	Period time.Duration
 
 	// Default is set if the user has not chosen Dir. Its folder then has the directories of other
 	// servers of the cluster on this machine, too: a new server can take over one of these. A
 	// model that does not fit the configuration is replaced by an empty one.
 	Default bool
-	ID      string // of the cluster, with Default
+
+	// ID is the cluster's id. It is only used with Default.
+	ID string
 	// Rank, if it is not nil, decides which default directory the server prefers.
 	Rank func(dir string) member.Rank
 	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
@@ -68,37 +63,42 @@ type Options struct {
 
 	Service *service.Service
 	Engine  engine.Engine
-	Model   *sync.RWMutex // guards the engine
-	Config  *config.Value // of the engine
-	Text    string        // of the configuration
-	Now     func() time.Time
-	Log     *slog.Logger
 
-	// Cluster is that of the server, "" if it is standalone.
+	// Model guards Engine and Shared.
+	Model *sync.RWMutex
+
+	// Config is the engine's configuration, and Text its JSON text.
+	Config *config.Value
+	Text   string
+	Now    func() time.Time
+	Log    *slog.Logger
+
+	// Cluster is the name of the server's cluster, or empty if it is standalone.
 	Cluster string
-	// Foreign is as in engine.Env.
+	// Foreign is the value of engine.Env.Foreign, which is recorded in each checkpoint.
 	Foreign bool
-	// Mixing returns what repeats the work of the linear mixer on an engine.
+	// Mixing returns the functions that replay the linear mixer's changes of an engine.
 	Mixing func(engine.Engine) Mixing
 	// Ring returns the server's id in the manifest, and the present placement if the manifest has a ring. Ring itself
 	// is nil if the server uses no manifest.
 	Ring func() (server string, placement *manifest.Placement)
 	// Shared describes the model that the servers of the cluster have in common. Model guards it.
 	Shared *changes.Model
-	// Floor returns what all models of the cluster must contain. If it is nil, the journal only
-	// reaches back to the oldest checkpoint.
+	// Floor returns the changes that all models of the cluster must contain. The journal is kept for the changes above
+	// it. If Floor is nil, the journal only reaches back to the oldest checkpoint.
 	Floor func(ctx context.Context) (changes.Floor, error)
-	// First describes the empty model with which the server begins in a new directory. It is nil if
-	// the model is never replaced by that of another server.
+	// First returns the version of the empty model with which the server begins in a new directory. It is nil if the
+	// model is never replaced by that of another server.
 	First func(ctx context.Context) (changes.Model, error)
 
-	// Build returns an engine with another configuration, for a directory that has one. If it
+	// Build returns an engine for an earlier configuration, with which the journal in the directory was written. If it
 	// is nil, the configuration must not change.
 	Build func(*config.Value) (engine.Engine, error)
-	// Checkpoint calls Repeat for another Store with the directory dir, in a process of its
-	// own. If it is nil, calls wait while large models are copied.
+	// Checkpoint runs a child process that calls Repeat on a Store with the directory dir. If it is nil, calls wait
+	// while large models are copied.
 	Checkpoint func(ctx context.Context, dir string) error
-	// Arrays is set if copying the model costs much less than replaying the journal. Only Snapshot then uses Checkpoint.
+	// Arrays is set if the model consists of flat arrays, so that copying it costs much less than replaying the
+	// journal. Only Snapshot then uses Checkpoint.
 	Arrays bool
 }
 
@@ -110,11 +110,14 @@ type Store struct {
 	restorer  restorer
 	directory directory
 
-	restored  atomic.Bool           // whether the server can answer calls
-	openError atomic.Pointer[error] // why Open waits; it no longer does once there is a last checkpoint
+	// restored is set once Open has succeeded, and the server can answer calls.
+	restored atomic.Bool
+
+	// openError is why Open is waiting for the disk. It is outdated once the store has a checkpoint.
+	openError atomic.Pointer[error]
 }
 
-// New returns a store, to be opened.
+// New returns a store with the options o. It does not touch the directory until Open, Restore or Repeat.
 func New(o Options) *Store {
 	o.Period, o.Shared = cmp.Or(o.Period, checkpointPeriod), cmp.Or(o.Shared, new(changes.Model))
 	if o.Locked == nil {
@@ -135,7 +138,7 @@ func New(o Options) *Store {
 	return s
 }
 
-// Records reports whether calls of a method are recorded: those that may change the model.
+// Records reports whether calls of m are journaled, which is so if they may change the model.
 func Records(m *service.Method) bool { return m.Role != service.Read }
 
 // Open restores the model, and then records all changes. If the directory is new, it begins
@@ -198,9 +201,10 @@ func (s *Store) Restore(ctx context.Context) error {
 	return err
 }
 
-// Repeat restores the model from the directory and writes a checkpoint of it. The store cannot
-// be opened afterwards. If a MIX has not ended, the checkpoint has the model before it: models do
-// not say what was sent. Repeat fails if a call does that succeeded when it was made.
+// Repeat restores the model from the directory, and writes a checkpoint of it. The store cannot be opened afterwards.
+//
+// If the journal ends within a MIX, the checkpoint has the model from before that, because a model does not record
+// which diff was sent. Repeat fails if a call fails in the replay that had succeeded when it was made.
 func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, toCheckpoint) }
 
 // restoreOffline restores the model without opening the store.
@@ -215,8 +219,8 @@ func (s *Store) restoreOffline(ctx context.Context, p purpose) error {
 	return errors.Join(err, s.directory.lock.Close())
 }
 
-// Close writes a last checkpoint, without which the next start takes longer. No call may change
-// the model anymore.
+// Close writes a last checkpoint, which shortens the next start, and unlocks the directory. No call may change the
+// model anymore.
 func (s *Store) Close() error {
 	if !s.restored.Load() {
 		return nil
@@ -224,8 +228,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.checkpointer.stop(), s.recorder.journal.Close(), s.directory.lock.Close())
 }
 
-// Clear empties the model for an epoch that the cluster has begun. On a full disk, the record of
-// that is written later.
+// Clear empties the model, because the cluster has begun the given epoch. If the disk is full, that is journaled later.
 func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.clear(ctx, epoch) })
 }
@@ -242,8 +245,8 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.dropEarlierEpoch(ctx) })
 }
 
-// Take calls replace, which replaces the model and Options.Shared by those of another server. Then it
-// repeats the changes of this server that the new model lacks, and returns their number.
+// Take calls replace, which installs another server's model and its version in Options.Shared. It then replays this
+// server's changes that the new model lacks, and returns their number.
 func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
 	err = s.checkpointer.adoptAndCheckpoint(ctx, func() (err error) {
 		repeated, err = s.recorder.adopt(context.WithoutCancel(ctx), replace, s.restorer.replayMissing)

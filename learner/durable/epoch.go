@@ -12,11 +12,11 @@ import (
 
 // This file records that the model was cleared or replaced.
 
-// clearMethod is the method that clears the model.
+// clearMethod is the name under which the clearing of the model is journaled.
 const clearMethod = "clear"
 
-// recordClear records the beginning of the present epoch, so that earlier changes are never
-// replayed. reset reports whether the versions of the mixables were reset, too. The model is locked.
+// recordClear journals c as the beginning of the present epoch, so that earlier changes are never replayed into a later
+// model. reset is set if the versions of the mixables were reset, too. The model is locked.
 func (r *recorder) recordClear(c engine.Change, reset bool) {
 	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Shared.Clears)
 	if reset {
@@ -30,9 +30,10 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 	r.record(c)
 }
 
-// replayClear follows the replay of a record that recordClear has written. The model is locked.
+// replayClear restores the epoch and the declarations from c, the record with the given number, which recordClear has
+// written. The engine has already been cleared. The model is locked.
 func (r *recorder) replayClear(number uint64, c engine.Change) error {
-	learned := r.declarations.Present() // which earlier releases have kept
+	learned := r.declarations.Present() // earlier releases record none, and keep these
 	if c.N == 0 && len(c.Args) > 0 {
 		var err error
 		if learned, err = r.declarations.Exactly(string(c.Args)); err != nil {
@@ -51,21 +52,21 @@ func (r *recorder) replayClear(number uint64, c engine.Change) error {
 	return err
 }
 
-// reset calls commit, unless it is nil, to replace the model by one with a version that was last
-// cleared at the record since. The model is locked.
+// reset installs a model by calling commit, unless that is nil, and gives it version. since is the record at which that
+// model's epoch began. The model is locked.
 func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
 }
 
-// resetFlags drops what was known about the model before it was cleared or replaced.
+// resetFlags clears the flags that describe the model from before it was cleared or replaced.
 func (r *recorder) resetFlags() {
 	r.imported.Store(false)
 	r.diffSent.Store(false)
 	r.incomplete.Store(false)
 }
 
-// clear empties the model for an epoch. The gate is shut.
+// clear empties the model for the given epoch, and journals that. The gate is shut.
 func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 	err := r.replica.Clear(ctx, epoch, func() {
 		r.replica.ResetVersions()
@@ -88,20 +89,23 @@ func (r *recorder) replace(commit func()) {
 	r.epochStart = r.journal.Stats().Next
 }
 
-// adopt calls replace, which replaces the model by that of another server. If that may lack changes
-// in the journal, it then calls replay, and returns their number. The gate is shut.
+// adopt calls replace, which installs another server's model. If that model may lack changes in this server's journal,
+// it then calls replay, and returns the number of replayed changes. The gate is shut.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
-	if err := r.unlessBestEffort(r.journal.Flush()); err != nil { // so that all changes can be read
+	// The replay reads the journal from its files, so they must be complete.
+	if err := r.unlessBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
 	}
 	clears := r.Shared.Clears
+
+	// Until the replay has succeeded, a checkpoint would store a model that lacks acknowledged changes.
 	r.incomplete.Store(true)
 	r.detours.Add(1)
 	r.imported.Store(false)
 	r.replica.Adopt(replace)
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
-	case rejoin.Keeps && rejoin.Compare != nil: // which finds out itself what was cleared
+	case rejoin.Keeps && rejoin.Compare != nil: // the comparison with other servers finds out what was cleared
 	case rejoin.Keeps && r.bestEffort && r.joined.Load():
 		// A running server has missed no clear. Another one has only loaded its own part.
 	case r.Shared.Clears != clears:
@@ -116,8 +120,8 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	return replayed, nil
 }
 
-// dropEarlierEpoch records that the model was cleared, so that earlier changes are never repeated. It also
-// clears what the engine has kept. The gate is shut.
+// dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that its earlier
+// changes are never replayed. It also clears the data that the engine has kept through the adoption. The gate is shut.
 func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()

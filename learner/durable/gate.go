@@ -13,37 +13,47 @@ import (
 // gate separates calls that change the model from checkpoints, which must contain all of a
 // call or nothing. For example, data are counted while they are converted, and learned later.
 //
-// Calls wait at the gate only for a limited time, because one that is inside may take long. While
-// they wait, they give their threads to others: calls that read, and those that are inside.
+// Calls wait at the gate only for a limited time, because a call that is inside may take long. While they wait, they
+// give their threads to reads and to the calls that are inside.
 type gate struct {
-	inside  sync.RWMutex
-	closer  waitlock.Mutex               // held by who closes the gate
-	closing atomic.Pointer[closeAttempt] // nil while the gate is open
+	// inside is read-locked by each call that is inside, and write-locked while the gate is shut.
+	inside sync.RWMutex
+
+	// closer is held by the goroutine that is closing the gate, or has shut it.
+	closer waitlock.Mutex
+
+	// closing is the attempt in progress or the one that has succeeded. It is nil while the gate is open.
+	closing atomic.Pointer[closeAttempt]
 }
 
 // closeAttempt is an attempt to close the gate.
 type closeAttempt struct {
-	opened       chan struct{} // closed when the gate is open again
-	limit        time.Time     // calls that arrive later than that enter anyway, if it is not shut yet
-	betweenParts bool          // calls in parts may leave between two of them
+	// opened is closed when the gate is open again.
+	opened chan struct{}
+
+	// limit is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
+	limit time.Time
+
+	// betweenParts is set if a call that is executed in parts should step outside between two of them.
+	betweenParts bool
 }
 
 const (
-	// firstCloseTimeout is how long the first attempt takes.
+	// firstCloseTimeout is how long the first attempt to close the gate lasts. Each further one lasts twice as long.
 	firstCloseTimeout = 10 * time.Millisecond
-	// maxCloseTimeout is how long an attempt takes at most.
+	// maxCloseTimeout limits the duration of an attempt.
 	maxCloseTimeout = 2 * time.Second
-	// closePollInterval is the time between looks whether calls are inside.
+	// closePollInterval is how often an attempt checks whether all calls have left.
 	closePollInterval = 50 * time.Microsecond
 )
 
-// Pauser gives the thread of a call to others while wait waits. An rpc.Request is one.
+// Pauser lets a call give up its thread while it blocks in wait. *rpc.Request implements it.
 type Pauser interface {
 	Pause(wait func()) error
 }
 
-// enter waits until the gate is open. leave must follow, also after an error: the call should
-// end.
+// enter waits until the gate is open, and enters it. The caller must call leave, also after an error, which means that
+// the call should end.
 func (g *gate) enter(call Pauser) error {
 	if g.closing.Load() == nil && g.inside.TryRLock() {
 		return nil
@@ -58,7 +68,8 @@ func (g *gate) enter(call Pauser) error {
 
 func (g *gate) leave() { g.inside.RUnlock() }
 
-// yieldBetweenParts lets a call in parts leave between two of them, if that is wanted, and enter again.
+// yieldBetweenParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves, waits,
+// and enters again.
 func (g *gate) yieldBetweenParts() {
 	if c := g.closing.Load(); c != nil && c.betweenParts {
 		g.leave()
@@ -77,9 +88,9 @@ func (c *closeAttempt) wait() {
 	}
 }
 
-// shut waits until no call is inside, and keeps others from entering until open is called.
-// While calls stay inside, others continue between attempts, which take longer each time. With
-// parts, a call in parts can be outside although it has not ended.
+// shut waits until no call is inside, and keeps others out until open is called. If calls stay inside, it lets traffic
+// continue between its attempts, so that one long call does not block all others. If parts is set, a call that is
+// executed in parts may be outside although it has not ended.
 func (g *gate) shut(ctx context.Context, parts bool) error {
 	for attempt := firstCloseTimeout; ; attempt = min(2*attempt, maxCloseTimeout) {
 		if g.tryShut(attempt, parts) {

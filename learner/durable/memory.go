@@ -15,9 +15,10 @@ import (
 // the checkpoint is skipped: the journal grows, but nothing is lost.
 
 const (
-	// maxGrowth limits the expected growth of a checkpoint, for each byte of the journal and of the heap.
+	// maxGrowth limits the expected growth of a checkpoint, in bytes for each byte that the journal or the heap has
+	// grown.
 	maxGrowth = 10
-	// childMemoryFactor is how much memory another process needs for a checkpoint, as a multiple of the model's.
+	// childMemoryFactor is how much memory a child process needs for a checkpoint, as a multiple of the model's.
 	childMemoryFactor = 3
 )
 
@@ -25,8 +26,11 @@ var errMemory = errors.New("there is no memory for a copy of the model")
 
 // memoryUsage is the memory of the process, in bytes.
 type memoryUsage struct {
-	limit int64 // math.MaxInt64 if there is none
-	used  int64 // by the live heap
+	// limit is the Go runtime's memory limit, or math.MaxInt64 if there is none.
+	limit int64
+
+	// used is the size of the live heap.
+	used int64
 }
 
 // lastMemory returns the memory as of the last garbage collection.
@@ -50,19 +54,21 @@ func readMetric(name string) int64 {
 
 func (m memoryUsage) limited() bool { return m.limit < math.MaxInt64 }
 
-// fits reports whether a checkpoint of a size can be written, and loaded again. Both need temporary
-// memory besides the model and its copy.
+// fits reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary memory besides
+// the model and its copy.
 func (m memoryUsage) fits(size int64) bool { return m.used+size+max(m.used/2, size/4) <= m.limit }
 
-// fitsChild reports whether another process can write a checkpoint of a size. It builds the whole
-// model again.
+// fitsChild reports whether there is memory for a child process that writes a checkpoint of size bytes. The child
+// builds the whole model again.
 func (m memoryUsage) fitsChild(size int64) bool {
 	return m.used+childMemoryFactor*max(m.used, size) <= m.limit
 }
 
-// estimateNextSize estimates the size of the next checkpoint from above, when the journal has written bytes. The
-// model is assumed to grow at least as much as the heap has. It grows more if it repeats names that the
-// heap shares, which the last checkpoint or the size of the journal shows.
+// estimateNextSize returns an upper estimate of the size of the checkpoint after c. written is the journal's total
+// number of bytes, and m the present memory.
+//
+// The model is assumed to grow at least as much as the heap has. It grows more if it repeats names that the heap
+// shares, which shows in the size of c or of the journal.
 func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
@@ -71,20 +77,21 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	return c.size + int64(max(byHeap, byJournal))
 }
 
-// isMemoryTight reports whether a checkpoint should be written early, because the estimate is growing
-// towards the limit. That replaces the estimate by the true size while there is memory to find it.
+// isMemoryTight reports whether the next checkpoint should be written early, because its estimated size is growing
+// towards the limit. That replaces the estimate by the true size while there is still memory to find it out.
 func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 	size := c.estimateNextSize(written, m)
 	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
-// suitsChild reports whether another process should write the next checkpoint.
+// suitsChild reports whether a child process should write the checkpoint after c: the model is large, and there is
+// enough memory.
 func (c *checkpointInfo) suitsChild(written int64, m memoryUsage) bool {
 	likely := min(c.size+int64(c.growth*float64(written-c.journalBytes)), m.used)
 	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))
 }
 
-// measureGrowth sets the growth since the checkpoint before.
+// measureGrowth sets c.growth from the difference to last, the previous checkpoint.
 func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 	c.growth = last.growth
 	if c.journalBytes > last.journalBytes {
@@ -92,7 +99,7 @@ func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 	}
 }
 
-// bufferSize returns how much memory to reserve for a copy of the expected size. A copy that outgrows it is
+// bufferSize returns how much memory to reserve for the next copy of the model. A copy that outgrows its buffer is
 // moved, which needs memory for both and keeps the garbage collector waiting.
 func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
 	if !m.limited() { // the heap may belong to other models

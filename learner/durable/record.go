@@ -12,10 +12,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A record is a change: its time, the method's name, the number that identifies the call, the
-// number of arguments, their size and the arguments themselves, followed by the values from outside.
-// A record without a method ends a call that was recorded in parts, or reports that a call has
-// failed (see package replay).
+// A record of the journal encodes one engine.Change: its time, the method's name, the number that identifies the call,
+// the number of arguments, their size and the arguments themselves. The values that did not come from the client
+// follow, such as new ids. A record without a method ends a call that was recorded in parts, reports that a call has
+// failed, or has the ring (see package replay).
 //
 // Release e1f43a6 did not record failures. Its records are recognized by the number of arguments,
 // which it wrote in the shortest form: later releases write it as a uint8, which it can read, too.
@@ -27,7 +27,7 @@ const (
 	uint8Code     = 0xcc // in MessagePack
 )
 
-// appendHead appends a record without its arguments and the values from outside.
+// appendHead appends the beginning of the record for c to b. The caller appends c.Args and c.Outside.
 func appendHead(b []byte, c *engine.Change) []byte {
 	b = mpack.AppendInt(b, c.Time)
 	b = mpack.AppendRaw(b, c.Method)
@@ -41,13 +41,13 @@ func appendHead(b []byte, c *engine.Change) []byte {
 
 var errRecord = errors.New("a record is not valid")
 
-// ReadRecord returns the change in a record of the journal. It refers to content.
+// ReadRecord decodes content, a record of the journal. The result aliases content.
 func ReadRecord(content []byte) (c engine.Change, err error) {
 	c, _, err = readRecord(content)
 	return c, err
 }
 
-// readRecord is like ReadRecord, and also reports whether the record's writer recorded failures.
+// readRecord is like ReadRecord. audited is set if the release that has written the record also records failed calls.
 func readRecord(content []byte) (c engine.Change, audited bool, err error) {
 	r := mpack.NewReader(content)
 	d := mpack.Decode(&r)
@@ -72,24 +72,30 @@ func invalidRecord(content []byte) error {
 	return cmp.Or(format.Check("the record", version, recordVersion), errRecord)
 }
 
-// MIX changes the model as well. The journal has these changes as calls of get_diff and put_diff, so
-// that it leads from a checkpoint to the present model. A model that was taken from another server
-// is not in the journal. The results of MIX after that do not fit the model that the journal leads
-// to, and are left out when they are repeated, until there is a checkpoint of the new model.
+// MIX changes the model as well. The journal has these changes as calls of get_diff and put_diff, so that it leads from
+// a checkpoint to the present model.
+//
+// A model that was taken from another server is not in the journal. Until there is a checkpoint of it, later results of
+// MIX do not fit the model that the journal leads to, so a replay skips them.
 
 const (
 	getDiff = "get_diff"
 	putDiff = "put_diff"
 )
 
-// IsMix reports whether a record with this method is of a MIX.
+// IsMix reports whether a record whose method is method belongs to a MIX.
 func IsMix(method string) bool { return method == getDiff || method == putDiff }
 
-// mixRecord is what Committed has recorded besides the result of the MIX.
+// mixRecord is what recorder.Committed journals besides the mixed diff.
 type mixRecord struct {
+	// includesOwnDiff is set if the mixed diff contains the diff that this server has sent last.
 	includesOwnDiff bool
-	before, after   changes.Model
-	calls           []engine.Change
+
+	// before and after are the model's versions before and after the MIX.
+	before, after changes.Model
+
+	// calls are the calls for all servers that the MIX has carried.
+	calls []engine.Change
 }
 
 func readMixRecord(c engine.Change) (x mixRecord, err error) {
@@ -102,7 +108,7 @@ func readMixRecord(c engine.Change) (x mixRecord, err error) {
 	return x, d.Err()
 }
 
-// Carried returns the calls for all servers that are in a record of a MIX.
+// Carried returns the calls for all servers that c carries if it is the record of a MIX, and otherwise nil.
 func Carried(c engine.Change) []engine.Change {
 	if c.Method != putDiff {
 		return nil

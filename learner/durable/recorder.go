@@ -25,41 +25,63 @@ type recorder struct {
 	*Options
 	replica      *replica.Replica
 	declarations *declarations.State
-	dependent    owning.Dependent // the engine, if its changes depend on the ring
-	ring         replay.RingTracker
-	gate         gate
-	calls        atomic.Uint64 // the number of the last one; the first is random, so that each is unique
-	changed      chan struct{} // wakes a resting checkpointer
 
-	// bestEffort is set for the directory of an agent. While that cannot be written, changes are accepted without
-	// records, and a checkpoint catches up with them later.
+	// dependent is the engine if its changes depend on the ring, and otherwise nil.
+	dependent owning.Dependent
+	ring      replay.RingTracker
+	gate      gate
+
+	// calls is the number of the last call. It starts at a random value, so that numbers are unique across restarts.
+	calls atomic.Uint64
+
+	// changed wakes an idle checkpointer.
+	changed chan struct{}
+
+	// bestEffort is set for a directory that an agent has provided. While that cannot be written, changes are accepted
+	// without records, and a later checkpoint catches up with them.
 	bestEffort bool
 
-	// Set by open.
-	journal  *journal.Log
-	runs     []run  // the earlier ones
-	run      uint64 // the id of this one
-	runStart uint64 // the first change of this run
+	// journal and the following three fields are set by open.
+	journal *journal.Log
 
-	// Guarded by Model.
-	head       []byte // memory of record
-	clock      batchClock
-	epochStart uint64 // the first change after the model was cleared last
+	// runs are the earlier runs of the server that the journal still has.
+	runs []run
 
-	afterLastUpdate atomic.Uint64 // the record after the last call of this run; changed under Model
+	// run is the id of the present run, and runStart the number of its first record.
+	run      uint64
+	runStart uint64
 
-	diffSent atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
-	joined   atomic.Bool // whether this run has received the result of a MIX
-	imported atomic.Bool // see Imported
-	// detours counts the changes of the model to which the journal does not lead from the checkpoint before.
+	// head, clock and epochStart are guarded by Model. head is a buffer that record reuses.
+	head  []byte
+	clock batchClock
+
+	// epochStart is the number of the first record since the model was last cleared or replaced.
+	epochStart uint64
+
+	// afterLastUpdate is the number of the record after this run's last call. It changes only under Model.
+	afterLastUpdate atomic.Uint64
+
+	// diffSent is set from sending a diff until the result of that MIX is in the model.
+	diffSent atomic.Bool
+
+	// joined is set once this run has received the result of a MIX.
+	joined atomic.Bool
+
+	// imported is the result of Imported.
+	imported atomic.Bool
+	// detours counts the changes of the model that cannot be replayed from the previous checkpoint. Each makes a new
+	// one necessary.
 	detours atomic.Uint64
 	// incomplete is set if adopt has failed: the model is not what the journal leads to, so there are
 	// no checkpoints until another model replaces it.
 	incomplete atomic.Bool
-	unsaved    atomic.Pointer[error] // see setUnsaved
+
+	// unsaved is the error for changes while the present model is not on disk, or nil; see setUnsaved.
+	unsaved atomic.Pointer[error]
 }
 
-// open continues the journal of a restored model with the record next.
+// open continues the journal of a restored model with the record next. sent and imported are the states of the flags
+// after the replay.
 func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	r.runStart = next
 	r.diffSent.Store(sent)
@@ -80,7 +102,8 @@ func (r *recorder) Fresh() bool { return r.runStart <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *recorder) Begin(call Pauser) error {
-	if err := r.unlessBestEffort(r.journal.Err()); err != nil { // also if the gate is shut
+	// Check the journal before the gate, so that a full disk refuses calls at once even while the gate is shut.
+	if err := r.unlessBestEffort(r.journal.Err()); err != nil {
 		return notExecutedError(err)
 	}
 	err := r.gate.enter(call)
@@ -94,7 +117,7 @@ func (r *recorder) Begin(call Pauser) error {
 	return err
 }
 
-// unlessBestEffort returns an error of the disk, unless the server continues in spite of these.
+// unlessBestEffort returns err, an error of the disk, or nil if the server continues in spite of such errors.
 func (r *recorder) unlessBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
@@ -102,7 +125,8 @@ func (r *recorder) unlessBestEffort(err error) error {
 	return err
 }
 
-// suspend stops a best-effort journal until the next checkpoint if reason is not nil, and reports whether it is stopped.
+// suspend stops a best-effort journal until the next checkpoint, because of reason, and reports whether it is stopped.
+// It does nothing if reason is nil.
 func (r *recorder) suspend(reason error) bool {
 	if !r.bestEffort || reason == nil {
 		return false
@@ -147,8 +171,8 @@ func (r *recorder) mustSave() bool { return r.unsaved.Load() != nil || r.journal
 // NextCall returns a number that identifies a call.
 func (r *recorder) NextCall() uint64 { return max(r.calls.Add(1), 1) }
 
-// End is called after a call for which Begin was called. Its reply must not be sent before
-// Commit has been called.
+// End must follow each successful Begin. The call's reply must not be sent before Commit has returned, or a crash could
+// lose an acknowledged update.
 func (r *recorder) End() { r.gate.leave() }
 
 // Changed implements engine.Recorder.
@@ -159,19 +183,19 @@ func (r *recorder) Changed(c engine.Change) {
 	} else {
 		r.record(c)
 	}
-	if c.Method != "" { // so the model is locked
+	if c.Method != "" { // only a change with a method is recorded under the model's lock
 		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
 }
 
-// record appends a change to the journal.
+// record appends c to the journal, after a record of the ring if that is needed.
 func (r *recorder) record(c engine.Change) {
 	if r.suspend(r.failure()) {
 		return
 	}
 
 	wait.Wake(r.changed)
-	if c.Method == "" { // the model is not locked
+	if c.Method == "" { // the model is not locked, so r.head and r.clock must not be used
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendHead(nil, &c), c.Args)
 		return
@@ -204,8 +228,8 @@ func (r *recorder) Sent() {
 	r.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
 }
 
-// Mixed records that the result of a MIX was added to the model. with reports whether it has what
-// this server sent last, and before is the description of the model before that. The model is locked.
+// Mixed journals that result, a mixed diff, was added to the model. with is set if it contains the diff that this
+// server has sent last. before is the model's version before that. The model is locked.
 func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
 	r.Committed(result, with, before, nil)
 }
@@ -215,7 +239,9 @@ func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
 func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.joined.Store(true)
-	if r.failure() != nil { // the results would fill the memory until the disk has space
+
+	// Do not buffer the record, because results would fill the memory until the disk has space again.
+	if r.failure() != nil {
 		r.detours.Add(1)
 		return
 	}
@@ -230,11 +256,13 @@ func (r *recorder) Committed(result []byte, with bool, before changes.Model, cal
 // Between implements engine.Recorder.
 func (r *recorder) Between() { r.gate.yieldBetweenParts() }
 
-// batchClock returns the times of changes. Those that are committed together share one, because
-// reading the system's clock takes as long as the rest of Changed for a short call.
+// batchClock provides the times of records. Records that are committed together share one time, because reading the
+// system's clock takes as long as the rest of Changed for a short call.
 type batchClock struct {
-	time  int64
-	reads int // that are left for time
+	time int64
+
+	// reads is how many more records may use time.
+	reads int
 }
 
 func (c *batchClock) read(now func() time.Time, committed bool) int64 {
@@ -261,9 +289,9 @@ func (r *recorder) Commit() error {
 // longestPause is how long Pause waits for calls to end.
 const longestPause = 500 * time.Millisecond
 
-// Pause waits until no call is changing the model, so that the model has exactly the changes
-// that Own returns, and keeps others from it until resume is called. Otherwise, data could be
-// counted already that are learned later. If a call takes too long, Pause returns all the same.
+// Pause waits until no call is changing the model, and keeps others from starting until resume is called. The model
+// then has exactly the changes that Own returns. Otherwise, a diff could count data that are only learned later. If a
+// call takes too long, Pause returns anyway.
 func (r *recorder) Pause(ctx context.Context) (resume func()) {
 	ctx, cancel := context.WithTimeout(ctx, longestPause)
 	defer cancel()
@@ -273,7 +301,8 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 	return r.gate.open
 }
 
-// cut begins a segment of the journal for a checkpoint. last is the number of the one before. The gate is shut.
+// cut starts a new segment of the journal, and returns the description of a checkpoint at that point. last is the
+// record number of the previous checkpoint. The gate is shut.
 func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {
@@ -289,8 +318,9 @@ func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	return x, err
 }
 
-// noteCut is called where a checkpoint begins, and returns the detours that it contains. It does
-// not record what was sent for a MIX, so the result of that cannot be replayed after it.
+// noteCut is called at the point of a checkpoint, and returns the number of detours that it includes. A checkpoint does
+// not record a diff that was sent, so the result of that MIX cannot be replayed after it, and counts as a further
+// detour.
 func (r *recorder) noteCut() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {

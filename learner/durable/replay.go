@@ -13,24 +13,24 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Mixing repeats what a MIX has done to the model, which is locked.
+// Mixing replays the changes that MIX has made to a model. Its functions are called with the model locked.
 type Mixing struct {
-	// Send marks as sent what the server has learned.
+	// Send marks what the server has learned as sent, as making a diff does.
 	Send func()
-	// Put adds the result of a MIX, as in the arguments of Store.Mixed. It returns false if the
-	// result does not fit the model.
+	// Put adds a mixed diff to the model. Its arguments are those of Store.Mixed. It returns false if the diff does not
+	// fit the model.
 	Put func(result []byte, with bool) (bool, error)
 }
 
-// journalSurvey is what must be known about the records of a journal before they are repeated.
+// journalSurvey is what a first pass over the journal has found. The replay needs it to know which records to skip.
 type journalSurvey struct {
-	// ended are the calls that were recorded in parts and have ended. Others were not answered, and
-	// are not repeated.
+	// ended is the set of the calls that were recorded in parts and have ended. The others were never answered, and are
+	// not replayed.
 	ended map[uint64]bool
-	// unfinishedMix is the number of the first record of a MIX whose result is not in the journal, or 0. Its
-	// diff was sent.
+	// unfinishedMix is the number of the record at which a diff was sent for a MIX whose result is not in the journal,
+	// or 0.
 	unfinishedMix uint64
-	// audit knows the calls that have failed.
+	// audit knows which calls had failed when they were made, and collects those that fail only in the replay.
 	audit replay.Audit
 }
 
@@ -52,10 +52,10 @@ func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) e
 	return nil
 }
 
-// errUnfinishedMix ends reading at survey.unmixed.
+// errUnfinishedMix stops a replay at journalSurvey.unfinishedMix.
 var errUnfinishedMix = errors.New("the result of a MIX is missing")
 
-// recordedMethod returns a method of the engine whose calls are recorded.
+// recordedMethod returns the engine's method with the given name, and whether its calls are journaled.
 func (r *restorer) recordedMethod(name string) (*service.Method, bool) {
 	if name == positions.Set.Name {
 		return &positions.Set, true
@@ -64,8 +64,8 @@ func (r *restorer) recordedMethod(name string) (*service.Method, bool) {
 	return m, ok && Records(m) && r.handlers[name] != nil
 }
 
-// replayRecord makes a recorded change again, unless it is a part of a call that has not ended. If the
-// call fails, the audit of the survey receives the error.
+// replayRecord applies the record content, which has the given number, to the model. It skips the parts of a call that
+// has not ended. If the call fails, that is noted in calls.audit, and is not an error.
 func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalSurvey) error {
 	change, audited, err := readRecord(content)
 	switch {
@@ -101,7 +101,7 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 	return nil
 }
 
-// replayRing makes the following changes use the ring in a record.
+// replayRing makes the following changes use the ring in the record c.
 func (r *restorer) replayRing(c *engine.Change) error {
 	keys, err := replay.ReadRing(c)
 	if err == nil {
@@ -110,7 +110,8 @@ func (r *restorer) replayRing(c *engine.Change) error {
 	return err
 }
 
-// assumeKeys calls the engine's AssumeKeys, if it has that method.
+// assumeKeys makes the engine act as if it owned the keys in past, if its changes depend on the ring. nil returns it to
+// the present ring.
 func (r *restorer) assumeKeys(past owning.Keys) {
 	if r.rec.dependent == nil {
 		return
@@ -120,7 +121,8 @@ func (r *restorer) assumeKeys(past owning.Keys) {
 	r.rec.dependent.AssumeKeys(past)
 }
 
-// replayRingBefore repeats the last record of the ring before the record with a number.
+// replayRingBefore applies the last record of the ring in v that precedes the record number. A replay that starts in
+// the middle of the journal needs it.
 func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	if r.rec.dependent == nil {
 		return nil
@@ -146,7 +148,7 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 // errReached ends reading in replayRingBefore.
 var errReached = errors.New("the record has been reached")
 
-// replayMix repeats a change that Sent or Mixed has recorded.
+// replayMix replays c, a record that Sent or Mixed has written.
 func (r *restorer) replayMix(c engine.Change) error {
 	r.Model.Lock()
 	defer r.Model.Unlock()
@@ -159,8 +161,10 @@ func (r *restorer) replayMix(c engine.Change) error {
 	if err != nil {
 		return err
 	}
+
+	// The result was added to another model than the replay has, as after one was adopted, so it must be skipped.
 	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
-		if r.purpose == toRead { // records before this one were left out, but not the calls of clients in it
+		if r.purpose == toRead { // the calls of clients that the MIX has carried still count
 			return r.rec.replica.Replay(x.calls)
 		}
 		return nil
@@ -180,8 +184,8 @@ func (r *restorer) replayMix(c engine.Change) error {
 	return nil
 }
 
-// replayMissing repeats the changes of this server that its model lacks. Those that proxies make
-// on all servers are left out: the model has them already, or was changed again since.
+// replayMissing replays this server's changes that its newly adopted model lacks, and returns their number. It skips
+// the calls that proxies send to all servers: the model has them already, or was changed again since.
 func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) {
 	has, runs := r.Shared.Changes, r.rec.runsUntil(r.rec.journal.Stats().Next)
 	from, ok := firstMissingRecord(runs, has)
@@ -194,7 +198,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		return 0, err
 	}
 	defer v.Close()
-	if first := v.First(); from < first { // the floor had allowed that, and was lowered since
+	if first := v.First(); from < first { // the floor had allowed deleting them, and was lowered since
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first
 	}
@@ -226,8 +230,8 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 	return repeated, errors.Join(err, r.reportLosses(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
 
-// readAll reads all records from a number on. It continues after one that was left out, because
-// the journal could not be written then.
+// readAll calls do for each record in v, starting with the number from. It continues past a single missing number,
+// which saveWithoutJournal leaves.
 func readAll(v *journal.View, from uint64, do func(number uint64, content []byte, _ journal.Progress) error) error {
 	for {
 		end, err := v.Read(from, do)
@@ -239,13 +243,15 @@ func readAll(v *journal.View, from uint64, do func(number uint64, content []byte
 	}
 }
 
-// reportLosses counts and logs the calls that have failed only when they were replayed, in a journal
-// whose next record is next. The model lacks them, so their records are protected from deletion.
+// reportLosses counts and logs losses, the calls that had succeeded but have failed in the replay. The model lacks
+// them, so it also preserves the journal before the record next.
 func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	if len(losses) == 0 {
 		return nil
 	}
-	if r.purpose == toCheckpoint { // the server's model has them, and is copied instead
+
+	// The live server's model has these calls, so fail, and let the server copy that instead.
+	if r.purpose == toCheckpoint {
 		return errors.New(losses[0].String())
 	}
 	for _, l := range losses {

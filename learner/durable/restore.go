@@ -23,13 +23,22 @@ type restorer struct {
 	handlers    map[string]engine.Handler
 	mixing      Mixing
 
-	purpose        purpose
-	call           engine.Call // memory of repeat
-	origin         string      // the cluster to which the last checkpoint belongs
-	sent, imported bool        // as in recorder, which continues with them
+	purpose purpose
 
-	progress  atomic.Pointer[journal.Progress] // nil until a record has been read, so its Total is never 0
-	lostCalls atomic.Int64                     // calls that have failed only when they were replayed
+	// call is reused for each replayed call.
+	call engine.Call
+
+	// origin is the cluster that has written the loaded checkpoint.
+	origin string
+
+	// sent and imported are the values with which recorder.diffSent and recorder.imported start.
+	sent, imported bool
+
+	// progress is nil until a record has been read, so its Total is never 0.
+	progress atomic.Pointer[journal.Progress]
+
+	// lostCalls counts the calls that had succeeded, but have failed in the replay.
+	lostCalls atomic.Int64
 }
 
 // purpose is why a store restores its model.
@@ -41,15 +50,17 @@ const (
 	toCheckpoint                // see Repeat
 )
 
-// reportPeriod is the time between lines in the log about the progress.
+// reportPeriod is the time between two log lines about the progress of a replay.
 const reportPeriod = 5 * time.Second
 
-// restore loads the last checkpoint that is intact, repeats the calls after it, and returns
-// the number of the next record. In a new directory, it writes the first checkpoint.
+// restore loads the last intact checkpoint, replays the journal after it, and returns the number of the next record. In
+// a new directory, it writes the first checkpoint.
 func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err error) {
 	r.purpose = why
 	start := time.Now()
-	v, err := journal.Look(r.Dir) // fails if a segment has a later format
+
+	// Refuse a journal with a later format before anything in the directory is changed.
+	v, err := journal.Look(r.Dir)
 	if err != nil {
 		return 0, err
 	}
@@ -103,6 +114,8 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	if err := r.reportLosses(calls.audit.Losses(), end.Next); err != nil {
 		return 0, err
 	}
+
+	// Move damaged checkpoints away only now, so that a failed start leaves them where they were.
 	for _, from := range damaged {
 		if err := checkpoint.SetAside(r.Dir, from); err != nil {
 			return 0, err
@@ -117,7 +130,7 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	return end.Next, nil
 }
 
-// progressError returns an error that describes the progress.
+// progressError returns the error with which calls are refused during the replay. It includes the progress.
 func (r *restorer) progressError() error {
 	if p := r.progress.Load(); p != nil {
 		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
@@ -125,8 +138,8 @@ func (r *restorer) progressError() error {
 	return errors.New(service.Restoring)
 }
 
-// loadNewest loads the first checkpoint of a list that can be loaded, and returns those before it.
-// The list is not empty.
+// loadNewest loads the first checkpoint in list that is intact, and returns the damaged ones before it. list is sorted
+// from the newest to the oldest, and is not empty.
 func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
 	for i := 0; ; i++ {
 		r.origin, err = r.checkpoints.load(list[i], r.Text)
@@ -140,8 +153,8 @@ func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
 	}
 }
 
-// writeFirstCheckpoint writes the first checkpoint: the present model, and the random generators, whose
-// seeds may depend on the time.
+// writeFirstCheckpoint initializes a new directory. Even an empty model needs a checkpoint, because a replay must start
+// with the same random generators, whose seeds may depend on the time.
 func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err error) {
 	end, err := journal.Read(r.Dir, 1, func(uint64, []byte, journal.Progress) error { return nil })
 	if err != nil || end.Next > 1 {
@@ -159,7 +172,7 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 	return 1, r.checkpoints.writeAt(1)
 }
 
-// resetVersion gives the model the version of an empty one, as of a record.
+// resetVersion gives the model the version of an empty one, whose epoch begins at the record since.
 func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	var version changes.Model
 	if r.First != nil {
@@ -173,8 +186,9 @@ func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	return nil
 }
 
-// importForeignModel takes over the model of a server that belonged to another cluster or to none, and now
-// begins a new journal, whose next record is next. What it had in common with others is its own.
+// importForeignModel takes over a model that was written in another cluster, or by a standalone server. It writes a
+// checkpoint before the record next, in which the whole model counts as this server's own. It does nothing if the model
+// is from this cluster.
 func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 	if r.origin == r.Cluster {
 		return nil

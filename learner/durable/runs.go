@@ -9,16 +9,16 @@ import (
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
 
-// The journal is kept as long as another server's model may lack changes in it: this server
-// can replace its model by that one, and repeats these changes.
+// The journal is kept for as long as another server's model may lack changes in it. This server may have to adopt that
+// model, and then replays these changes into it.
 
-// run is a start of this server, and the range of its changes in the journal.
+// run is one lifetime of the server's process. Its records have the numbers from first up to, but not including, next.
 type run struct{ id, first, next uint64 }
 
-// changes returns how many there are. In a changes.Set, the first one has the number 1.
+// changes returns the number of the run's records. In a changes.Set, they are numbered from 1.
 func (r run) changes() uint64 { return r.next - r.first }
 
-// runsBefore returns the runs in the journal, whose next record is next.
+// runsBefore returns the runs in the journal in dir. next is the number after its last record.
 func runsBefore(dir string, next uint64) ([]run, error) {
 	v, err := journal.Look(dir)
 	if err != nil {
@@ -37,7 +37,7 @@ func runsBefore(dir string, next uint64) ([]run, error) {
 	return runs, err
 }
 
-// firstMissingRecord returns the first record of runs that is not in has, if there is one.
+// firstMissingRecord returns the number of the first record of runs that the set has does not contain, if there is one.
 func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 	for _, r := range runs {
 		if n := has[r.id]; n < r.changes() {
@@ -71,9 +71,10 @@ func (r *recorder) Updates() changes.Set {
 	return changesOf(r.runsUntil(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
-// firstNeededRecord returns the first record that must be kept, if the oldest checkpoint needs those from
-// a number on: the first that a model may lack which this server takes in the future, or that
-// its present model has only as the server's own. kept is what all checkpoints have.
+// firstNeededRecord returns the number of the first record that must stay in the journal. from is the first that the
+// oldest checkpoint needs, and kept are the mixed changes that all checkpoints have.
+//
+// An earlier record must stay if a model that this server may adopt could lack it, or if no MIX has shared it yet.
 func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil

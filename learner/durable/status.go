@@ -46,7 +46,7 @@ func (s *Store) blockedError() error {
 	return nil
 }
 
-// Status reports the keys of get_status.
+// Status calls set with the store's entries of get_status.
 func (s *Store) Status(set func(key, value string)) {
 	set("state", s.Dir)
 	set("sync", string(s.Sync))
@@ -72,7 +72,7 @@ func (s *Store) Status(set func(key, value string)) {
 	set("journal_sync_seconds", strconv.FormatFloat(stats.Took.Seconds(), 'f', 3, 64))
 }
 
-// Metrics reports the figures for Prometheus.
+// Metrics reports the store's metrics to Prometheus.
 func (s *Store) Metrics(set metrics.Set) {
 	if !s.restored.Load() {
 		ratio := 0.0

@@ -10,11 +10,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// This file replaces the model. The journal does not lead to the new one, so that needs a checkpoint. If that fails, the
-// server learns nothing until it works.
+// This file replaces the whole model. The journal does not lead to the new one, so it needs a checkpoint. If that
+// cannot be written, the server refuses updates until it can.
 
-// Replace calls commit, which replaces the model with another one of the given size, with the
-// model locked, and writes a checkpoint.
+// Replace calls commit with the model locked, and then writes a checkpoint. commit installs another model, which has
+// about size bytes.
 func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) error {
 	return c.ReplaceAfter(ctx, size, func() error { return nil }, commit)
 }
@@ -25,7 +25,8 @@ func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func()
 	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
 }
 
-// Switch is like Replace, and returns the model that it has set aside. A failure of that does not prevent it.
+// Switch is like Replace for the switch s. If s asks for it, it first sets the old model aside, and returns where. A
+// failure of that does not prevent the switch.
 func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
 	if s.Keep != 0 {
 		c.flushForAside(ctx)
@@ -67,7 +68,8 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 	})
 }
 
-// adoptFile is like save for a file that has the present model.
+// adoptFile is like saveWithoutJournal, but turns the file at path, which already has the present model, into the
+// checkpoint.
 func (c *checkpointer) adoptFile(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
