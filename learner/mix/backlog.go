@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxDelay is the time within which a node should share an update.
-const maxDelay = 10 * time.Second
+// maxShareDelay is the time within which a node should share an update.
+const maxShareDelay = 10 * time.Second
 
 // backlog measures how long a node's updates wait until they are shared.
 type backlog struct {
@@ -15,12 +15,12 @@ type backlog struct {
 	oldest time.Time // of the updates that are not shared; zero if there is none
 	unsent time.Time // likewise, of those after the last call of send
 
-	waited [3]time.Duration // by the oldest updates of the latest rounds; one stall can delay two rounds
-	ended  time.Time        // the latest of these rounds
+	recentDelays [3]time.Duration // by the oldest updates of the latest rounds; one stall can delay two rounds
+	lastShared   time.Time        // the latest of these rounds
 }
 
-// add records an update.
-func (b *backlog) add() {
+// noteUpdate records an update.
+func (b *backlog) noteUpdate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.unsent.IsZero() {
@@ -31,20 +31,20 @@ func (b *backlog) add() {
 	}
 }
 
-// send records that a round has all updates so far. It may still fail.
-func (b *backlog) send() {
+// noteSent records that a round has all updates so far. It may still fail.
+func (b *backlog) noteSent() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.unsent = time.Time{}
 }
 
-// shared records that the updates before the last call of send are shared.
-func (b *backlog) shared() {
+// noteShared records that the updates before the last call of send are shared.
+func (b *backlog) noteShared() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.oldest.Equal(b.unsent) {
-		b.ended = time.Now()
-		b.waited = [...]time.Duration{b.ended.Sub(b.oldest), b.waited[0], b.waited[1]}
+		b.lastShared = time.Now()
+		b.recentDelays = [...]time.Duration{b.lastShared.Sub(b.oldest), b.recentDelays[0], b.recentDelays[1]}
 		b.oldest = b.unsent
 	}
 }
@@ -61,12 +61,12 @@ func (b *backlog) clear() {
 func (b *backlog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	idle := time.Since(b.ended)
+	idle := time.Since(b.lastShared)
 	if !b.oldest.IsZero() {
-		age, idle = time.Since(b.oldest), b.oldest.Sub(b.ended)
+		age, idle = time.Since(b.oldest), b.oldest.Sub(b.lastShared)
 	}
-	if idle > maxDelay {
+	if idle > maxShareDelay {
 		return age, 0
 	}
-	return age, slices.Min(b.waited[:])
+	return age, slices.Min(b.recentDelays[:])
 }

@@ -9,27 +9,27 @@ import (
 func TestBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b backlog
-		round := func() { b.send(); b.shared() }
-		again := func() { round(); b.add() }
+		round := func() { b.noteSent(); b.noteShared() }
+		again := func() { round(); b.noteUpdate() }
 		for _, step := range []struct {
 			name                  string
 			do                    func()
 			sleep, age, sustained time.Duration // in seconds
 		}{
 			{"no update", round, 5, 0, 0},
-			{"an update", b.add, 2, 2, 0},
-			{"another one", b.add, 1, 3, 0},
-			{"a round that fails", b.send, 1, 4, 0},
-			{"an update after it", b.add, 1, 5, 0},
-			{"the next round begins", b.send, 1, 6, 0},
-			{"an update during it", b.add, 20, 26, 0},
-			{"it ends", b.shared, 1, 21, 0},
+			{"an update", b.noteUpdate, 2, 2, 0},
+			{"another one", b.noteUpdate, 1, 3, 0},
+			{"a round that fails", b.noteSent, 1, 4, 0},
+			{"an update after it", b.noteUpdate, 1, 5, 0},
+			{"the next round begins", b.noteSent, 1, 6, 0},
+			{"an update during it", b.noteUpdate, 20, 26, 0},
+			{"it ends", b.noteShared, 1, 21, 0},
 			{"the second late round", again, 12, 12, 0},
 			{"the third", again, 1, 1, 12},
 			{"a stall", func() {}, 29, 30, 12},
 			{"all is shared", round, 10, 0, 12},
 			{"learning has stopped", round, 1, 0, 0},
-			{"and begins again", b.add, 1, 1, 0},
+			{"and begins again", b.noteUpdate, 1, 1, 0},
 			{"a quick round", again, 1, 1, 1},
 			{"the model is cleared", b.clear, 1, 0, 1},
 		} {

@@ -97,13 +97,13 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 // Model returns a packed copy of a node's model.
 func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_model", nil, nil)
-	return model, supported(err)
+	return model, translateUnsupported(err)
 }
 
 // Checkpoint is like Model, but the node writes a checkpoint and sends that, so that its calls hardly wait.
 func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
-	return model, supported(err)
+	return model, translateUnsupported(err)
 }
 
 // Previous is like Checkpoint for the model that a node had in the epoch before the present one.
@@ -121,7 +121,7 @@ func NewGeneration(now time.Time) changes.Model {
 // Load replaces a node's model with that of a model file, which is size bytes long. It returns the
 // description that the model has then. All nodes must get the same, and no MIX may run meanwhile.
 func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
-	result, err := c.send(ctx, addr, "load_model", as.Append(nil), file, size)
+	result, err := c.sendFile(ctx, addr, "load_model", as.Append(nil), file, size)
 	if err != nil {
 		return as, err
 	}
@@ -134,25 +134,25 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 // Stage lets a node of a cluster with a manifest prepare a Load while its model answers. That then needs no file.
 // Nodes before release 1.5.0 return ErrMixer.
 func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
-	_, err := c.send(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
+	_, err := c.sendFile(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
 	return err
 }
 
-// send calls a method whose argument is a head and a file.
-func (c *Client) send(ctx context.Context, addr, method string, head []byte, file io.Reader, size int64) ([]byte, error) {
+// sendFile calls a method whose argument is a head and a file.
+func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte, file io.Reader, size int64) ([]byte, error) {
 	argument := make([]byte, int64(len(head))+size)
 	copy(argument, head)
 	if _, err := io.ReadFull(file, argument[len(head):]); err != nil {
 		return nil, fmt.Errorf("read the model: %w", err)
 	}
 	result, err := c.transfers.call(ctx, c.pool, addr, method, argument, nil)
-	return result, supported(err)
+	return result, translateUnsupported(err)
 }
 
 // ErrMixer is the error for nodes with another mixer, which do not copy whole models.
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
-func supported(err error) error {
+func translateUnsupported(err error) error {
 	if outcome.Has(err, outcome.NoMethod) { // put_part exists, but not the method that it calls
 		return ErrMixer
 	}

@@ -19,28 +19,28 @@ import (
 type versionError struct{ got uint64 }
 
 func (e *versionError) Error() string {
-	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocol, e.got)
+	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocolVersion, e.got)
 }
 
 // catchUp copies the model of another node, if there is one, and mixes to find
 // out whether that model is the latest. This node is the master.
 func (m *linear) catchUp(ctx context.Context) error {
-	err := m.adopt(ctx)
+	err := m.copyFromDonor(ctx)
 	if !errors.Is(err, membership.ErrFloor) {
 		return err
 	}
 	if err := m.server.Floor.Lower(ctx); err != nil {
 		return err
 	}
-	return m.adopt(ctx)
+	return m.copyFromDonor(ctx)
 }
 
-// adopt is catchUp with the present floor.
-func (m *linear) adopt(ctx context.Context) error {
+// copyFromDonor is catchUp with the present floor.
+func (m *linear) copyFromDonor(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
 	}
-	list, err := m.master.nodes(ctx)
+	list, err := m.master.listNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (m *linear) adopt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	from := donors(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
+	from := orderDonors(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	if len(from) == 0 {
 		if err := m.server.Floor.Start(ctx); err != nil {
 			return err
@@ -59,10 +59,10 @@ func (m *linear) adopt(ctx context.Context) error {
 	}
 	below, failure := 0, errors.New("no server has a model to give")
 	for _, donor := range from {
-		if err := m.master.certain(ctx); err != nil {
+		if err := m.master.checkStillMaster(ctx); err != nil {
 			return err
 		}
-		err := m.transfer(ctx, donor)
+		err := m.copyModelFrom(ctx, donor)
 		if err == nil || errors.Is(err, membership.ErrNotNewer) {
 			return m.mix(ctx)
 		}
@@ -86,9 +86,9 @@ func (m *linear) adopt(ctx context.Context) error {
 	return failure
 }
 
-// transfer replaces this node's model with that of another node.
-func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) {
-	defer catch(&err)
+// copyModelFrom replaces this node's model with that of another node.
+func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err error) {
+	defer recoverAsError(&err)
 	pool := m.newPool()
 	defer pool.Close()
 	model, err := m.transfers.fetch(ctx, pool, from.Addr(), "get_model", nil, parseModel)
@@ -109,7 +109,7 @@ func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) 
 	if err != nil {
 		return fmt.Errorf("get the model's declarations: %w", err)
 	}
-	return m.participant.take(ctx, described, func() {
+	return m.participant.adoptModel(ctx, described, func() {
 		commit()
 		m.participant.stored.Declarations.Use(own)
 	})
@@ -145,7 +145,7 @@ func (m *linear) activeEpoch(ctx context.Context) uint64 {
 
 	pool := m.newPool()
 	defer pool.Close()
-	for _, id := range others(actives, m.Self) {
+	for _, id := range otherNodes(actives, m.Self) {
 		model, err := m.transfers.call(ctx, pool, id.Addr(), "get_model", compactDiff, nil)
 		if err != nil {
 			continue // it has stopped, or is the original's
@@ -167,17 +167,17 @@ func parseModel(result []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if version != protocol {
+	if version != protocolVersion {
 		return nil, &versionError{version}
 	}
 	return r.Raw()
 }
 
-// donors returns the nodes from which a node can copy a model, in the order in
+// orderDonors returns the nodes from which a node can copy a model, in the order in
 // which to try them: first the active ones, which have the latest model, then
 // the others, both in random order.
-func donors(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
-	all := others(nodes, self)
+func orderDonors(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
+	all := otherNodes(nodes, self)
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	rank := func(id coord.Identity) int {
 		if slices.Contains(actives, id) {

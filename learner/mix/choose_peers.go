@@ -7,18 +7,18 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// strategy chooses, among the sorted nodes, those that a node exchanges rows
+// peerStrategy chooses, among the sorted nodes, those that a node exchanges rows
 // with in one round of a push mixer. self may be missing from the list.
-type strategy func(nodes []coord.Identity, self coord.Identity) []coord.Identity
+type peerStrategy func(nodes []coord.Identity, self coord.Identity) []coord.Identity
 
-// others chooses all other nodes.
-func others(nodes []coord.Identity, self coord.Identity) []coord.Identity {
+// otherNodes chooses all other nodes.
+func otherNodes(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id coord.Identity) bool { return id == self })
 }
 
-// skip chooses the nodes at a distance of 1/2, 1/4, 1/8… of the list from the
+// skipPeers chooses the nodes at a distance of 1/2, 1/4, 1/8… of the list from the
 // node itself, so that an update reaches all n nodes in log n rounds.
-func skip(nodes []coord.Identity, self coord.Identity) []coord.Identity {
+func skipPeers(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	n := len(nodes)
 	at := slices.Index(nodes, self)
 	if at < 0 {
@@ -33,9 +33,9 @@ func skip(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	return peers
 }
 
-// random chooses one other node uniformly.
-func random(nodes []coord.Identity, self coord.Identity) []coord.Identity {
-	all := others(nodes, self)
+// randomPeer chooses one other node uniformly.
+func randomPeer(nodes []coord.Identity, self coord.Identity) []coord.Identity {
+	all := otherNodes(nodes, self)
 	if len(all) == 0 {
 		return nil
 	}

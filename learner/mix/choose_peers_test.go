@@ -25,21 +25,21 @@ func TestPeers(t *testing.T) {
 	four := ids(1111, 1112, 1113, 1114)
 	tests := []struct {
 		name   string
-		choose strategy
+		choose peerStrategy
 		nodes  []coord.Identity
 		self   int
 		want   []coord.Identity
 	}{
-		{"skip of two", skip, four[:2], 1112, ids(1111)},
-		{"skip of four", skip, four, 1112, ids(1114, 1113)},
-		{"skip of one", skip, four[:1], 1111, nil},
-		{"skip of another node", skip, four[:3], 9999, ids(1112)},
-		{"skip of none", skip, nil, 1111, nil},
-		{"others", others, four, 1113, ids(1111, 1112, 1114)},
-		{"others of another node", others, four[:2], 9999, four[:2]},
-		{"others of one", others, four[:1], 1111, nil},
-		{"random of one", random, four[:1], 1111, nil},
-		{"random of two", random, four[:2], 1111, ids(1112)},
+		{"skip of two", skipPeers, four[:2], 1112, ids(1111)},
+		{"skip of four", skipPeers, four, 1112, ids(1114, 1113)},
+		{"skip of one", skipPeers, four[:1], 1111, nil},
+		{"skip of another node", skipPeers, four[:3], 9999, ids(1112)},
+		{"skip of none", skipPeers, nil, 1111, nil},
+		{"others", otherNodes, four, 1113, ids(1111, 1112, 1114)},
+		{"others of another node", otherNodes, four[:2], 9999, four[:2]},
+		{"others of one", otherNodes, four[:1], 1111, nil},
+		{"random of one", randomPeer, four[:1], 1111, nil},
+		{"random of two", randomPeer, four[:2], 1111, ids(1112)},
 	}
 	for _, tt := range tests {
 		if diff := cmp.Diff(tt.want, tt.choose(tt.nodes, ids(tt.self)[0]), cmpopts.EquateEmpty()); diff != "" {
@@ -48,7 +48,7 @@ func TestPeers(t *testing.T) {
 	}
 	counts := map[int]int{}
 	for range 3000 {
-		for _, m := range random(four, four[1]) {
+		for _, m := range randomPeer(four, four[1]) {
 			counts[m.Port]++
 		}
 	}
@@ -68,7 +68,7 @@ func TestSkipAlwaysFindsPeers(t *testing.T) {
 			nodes = append(nodes, ids(1000+i)...)
 		}
 		for _, self := range nodes {
-			peers := skip(nodes, self)
+			peers := skipPeers(nodes, self)
 			if len(peers) == 0 || slices.Contains(peers, self) {
 				rt.Fatalf("%s of %d has the peers %v", self, n, peers)
 			}

@@ -16,10 +16,10 @@ import (
 // the result that the node receives then.
 var compactDiff = []byte("compact")
 
-var magic = []byte{0x28, 0xb5, 0x2f, 0xfd} // no MessagePack array starts like this
+var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd} // no MessagePack array starts like this
 
-// compressed reports whether a payload is compressed.
-func compressed(b []byte) bool { return bytes.HasPrefix(b, magic) }
+// isCompressed reports whether a payload is compressed.
+func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 
 // encoder compresses payloads. Its methods may return their argument.
 type encoder struct {
@@ -65,24 +65,24 @@ func (e encoder) encodeResult(b []byte) []byte {
 	return e.compress(b)
 }
 
-// expanded limits the size of an expanded payload, so that a small one cannot occupy all
+// maxExpandedSize limits the size of an expanded payload, so that a small one cannot occupy all
 // memory.
-func expanded(size int) int { return 1<<20 + 100*size }
+func maxExpandedSize(size int) int { return 1<<20 + 100*size }
 
 // compress compresses a payload, unless expand would refuse it.
 func (e encoder) compress(b []byte) []byte {
-	if c := e.zstd().EncodeAll(b, nil); len(b) <= expanded(len(c)) {
+	if c := e.zstd().EncodeAll(b, nil); len(b) <= maxExpandedSize(len(c)) {
 		return c
 	}
 	return b
 }
 
-// expand reverses compress.
-func expand(b []byte) ([]byte, error) {
-	if !compressed(b) {
+// decompress reverses compress.
+func decompress(b []byte) ([]byte, error) {
+	if !isCompressed(b) {
 		return b, nil
 	}
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(uint64(expanded(len(b)))))
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(uint64(maxExpandedSize(len(b)))))
 	if err != nil {
 		return nil, fmt.Errorf("expanding a payload: %w", err)
 	}

@@ -93,19 +93,19 @@ func TestCompress(t *testing.T) {
 			b[i] ^= byte(i * i >> 8)
 		}
 		c := m.compress(b)
-		if got, err := expand(c); err != nil || !bytes.Equal(got, b) {
+		if got, err := decompress(c); err != nil || !bytes.Equal(got, b) {
 			t.Errorf("%d bytes became %d, then %d, %v", size, len(c), len(got), err)
 		}
 	}
 	// What is extremely repetitive stays as it is, because it would be refused.
 	zeros := make([]byte, 10<<20)
-	if c := m.compress(zeros); compressed(c) {
+	if c := m.compress(zeros); isCompressed(c) {
 		t.Errorf("%d bytes became %d", len(zeros), len(c))
 	}
-	if b, err := expand(m.zstd().EncodeAll(zeros, nil)); err == nil {
+	if b, err := decompress(m.zstd().EncodeAll(zeros, nil)); err == nil {
 		t.Errorf("a small payload became %d bytes", len(b))
 	}
-	if _, err := expand(magic); err == nil {
+	if _, err := decompress(zstdMagic); err == nil {
 		t.Error("half a payload was expanded")
 	}
 }
@@ -115,12 +115,12 @@ func TestDenseResults(t *testing.T) {
 	e := newEncoder(nil)
 	e.dense = true
 	small, large := make([]byte, smallResult), make([]byte, smallResult+1)
-	if compressed(e.encodeDiff(small)) || compressed(e.encodeResult(large)) {
+	if isCompressed(e.encodeDiff(small)) || isCompressed(e.encodeResult(large)) {
 		t.Error("a diff or a large result is compressed")
 	}
 
 	sent := e.encodeResult(small)
-	if received, err := expand(sent); !compressed(sent) || err != nil || !bytes.Equal(received, small) {
+	if received, err := decompress(sent); !isCompressed(sent) || err != nil || !bytes.Equal(received, small) {
 		t.Errorf("a small result has %d bytes, and %d after expanding: %v", len(sent), len(received), err)
 	}
 }

@@ -14,13 +14,13 @@ func (m *linear) Drain(ctx context.Context) {
 	if !m.running.Load() || !m.Coordinator.Session().Valid {
 		return
 	}
-	if !m.inactive(ctx, m.server.Status.Report(membership.Drain).Listed) {
+	if !m.awaitInactive(ctx, m.server.Status.Report(membership.Drain).Listed) {
 		return
 	}
-	list, err := m.master.nodes(ctx)
+	list, err := m.master.listNodes(ctx)
 	if err == nil && len(list) > 1 {
 		m.FinishUpdates(ctx)
-		err = m.last(ctx)
+		err = m.shareBeforeExit(ctx)
 	}
 	if err != nil {
 		m.Log.Warn("error in last mix: " + err.Error())
@@ -31,9 +31,9 @@ func (m *linear) Drain(ctx context.Context) {
 // service, which may be stopping, too.
 const serviceTimeout = 2 * time.Second
 
-// inactive waits until the node is removed from the list of active nodes. It
+// awaitInactive waits until the node is removed from the list of active nodes. It
 // returns false if that fails, because then other nodes cannot be found either.
-func (m *mixer) inactive(ctx context.Context, removed <-chan struct{}) bool {
+func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool {
 	select {
 	case <-removed:
 		return true
@@ -43,18 +43,18 @@ func (m *mixer) inactive(ctx context.Context, removed <-chan struct{}) bool {
 	return false
 }
 
-// last mixes until there is nothing left to share. A round may fail, for example
+// shareBeforeExit mixes until there is nothing left to share. A round may fail, for example
 // because another node is shut down at the same time. If the node has missed a MIX, it
 // first has to copy another model and make its changes again, if it keeps them.
-func (m *linear) last(ctx context.Context) error {
+func (m *linear) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()
 	unshared := func() bool {
 		updates, _ := m.counter.state()
-		return updates > 0 && (m.current() || m.State != nil)
+		return updates > 0 && (m.isCurrent() || m.State != nil)
 	}
 	share := func(ctx context.Context) error {
-		if m.current() {
+		if m.isCurrent() {
 			return m.mix(ctx)
 		}
 		return m.catchUp(ctx)
@@ -64,7 +64,7 @@ func (m *linear) last(ctx context.Context) error {
 		if !unshared() || waiting.Err() != nil {
 			return err
 		}
-		if !wait.Sleep(waiting, othersPause) {
+		if !wait.Sleep(waiting, peerRetryDelay) {
 			return errors.Join(err, waiting.Err())
 		}
 	}

@@ -15,10 +15,10 @@ import (
 // mixable.
 var errShape = errors.New("conversion failed")
 
-// split checks that a payload is an array of n objects and returns these, which
+// splitArray checks that a payload is an array of n objects and returns these, which
 // alias it. If it is another object, split returns the error shape. It ignores
 // data after the array.
-func split(payload []byte, n int, shape error) ([][]byte, error) {
+func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 	r := mpack.NewReader(payload)
 	whole, err := r.Object()
 	if err != nil {
@@ -37,12 +37,12 @@ func split(payload []byte, n int, shape error) ([][]byte, error) {
 	return parts, nil
 }
 
-// fold combines the diffs of nodes, in the order of the nodes. get yields a diff or an error
+// foldDiffs combines the diffs of nodes, in the order of the nodes. get yields a diff or an error
 // for each of the given nodes. Each diff is dropped before the next one is received. fold
 // leaves out nodes without a diff or with an invalid one, and calls reject with the latter.
 // If part of an invalid diff is already in the result, it gets the others again. It returns
 // the nodes whose diffs are in the result, which is nil if there are none.
-func fold(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
+func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
 	reject func(coord.Identity, error)) (*accumulator, []coord.Identity) {
 	for {
 		a, added, partial := newAccumulator(mixables), 0, false
@@ -97,7 +97,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	defer catch(&err)
+	defer recoverAsError(&err)
 	partial = true // if a fold panics
 	for i, f := range a.folds {
 		if parts[i] == nil {
@@ -115,7 +115,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 
 // append appends the mixed diff, without its trailing parts.
 func (a *accumulator) append(b []byte, compact bool) []byte {
-	folds := a.folds[:leading(a.mixables)]
+	folds := a.folds[:countLeading(a.mixables)]
 	b = mpack.AppendArrayHeader(b, len(folds))
 	for _, f := range folds {
 		if c, ok := f.(engine.Compact); ok && compact {
@@ -129,7 +129,7 @@ func (a *accumulator) append(b []byte, compact bool) []byte {
 
 // appendTrailing appends the trailing parts of the mixed diff, if it has any.
 func (a *accumulator) appendTrailing(b []byte) []byte {
-	folds := a.folds[leading(a.mixables):]
+	folds := a.folds[countLeading(a.mixables):]
 	if len(folds) > 0 {
 		b = appendTrailingHeader(b, len(folds))
 	}
@@ -139,9 +139,9 @@ func (a *accumulator) appendTrailing(b []byte) []byte {
 	return b
 }
 
-// diff appends the payload of get_diff. The model must be locked for reading.
-func diff(mixables []engine.Mixable, b []byte, compact bool) []byte {
-	n := leading(mixables)
+// appendDiffs appends the payload of get_diff. The model must be locked for reading.
+func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
+	n := countLeading(mixables)
 	b = mpack.AppendArrayHeader(b, n)
 	for i, m := range mixables {
 		if i == n {
@@ -156,14 +156,14 @@ func diff(mixables []engine.Mixable, b []byte, compact bool) []byte {
 	return b
 }
 
-// put applies the parts of a mixed diff, even if one of them fails. The model
+// applyDiffs applies the parts of a mixed diff, even if one of them fails. The model
 // must be locked for writing. accepted is false if the model now differs from
 // the cluster's, because a part failed or had another version than its mixable.
 // touched is false if nothing has changed.
-func put(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err error) {
+func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err error) {
 	accepted = true
 	for i, m := range mixables {
-		if t, ok := m.(trailing); ok && parts[i] == nil {
+		if t, ok := m.(trailingMixable); ok && parts[i] == nil {
 			t.Requeue()
 			continue
 		}
@@ -183,7 +183,7 @@ func put(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err
 // modelVersions returns the versions of the mixables that are not trailing. The model must be locked
 // for reading.
 func modelVersions(mixables []engine.Mixable) []uint64 {
-	mixables = mixables[:leading(mixables)]
+	mixables = mixables[:countLeading(mixables)]
 	vs := make([]uint64, len(mixables))
 	for i, m := range mixables {
 		vs[i] = m.Version()
@@ -191,9 +191,9 @@ func modelVersions(mixables []engine.Mixable) []uint64 {
 	return vs
 }
 
-// requeue keeps what the mixables have sent for the next MIX. The model must be
+// requeueDiffs keeps what the mixables have sent for the next MIX. The model must be
 // locked for writing.
-func requeue(mixables []engine.Mixable) {
+func requeueDiffs(mixables []engine.Mixable) {
 	for _, m := range mixables {
 		if r, ok := m.(engine.Requeuer); ok {
 			r.Requeue()

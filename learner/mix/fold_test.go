@@ -63,7 +63,7 @@ func TestSplit(t *testing.T) {
 		{"deep", strings.Repeat("\x91", 100) + "\x01", nil, mpack.ErrSyntax},
 	}
 	for _, tt := range tests {
-		parts, err := split([]byte(tt.payload), 2, errShape)
+		parts, err := splitArray([]byte(tt.payload), 2, errShape)
 		var got []string
 		for _, p := range parts {
 			got = append(got, string(p))
@@ -81,7 +81,7 @@ func foldAll(mixables []engine.Mixable, diffs [][]byte) (mixed []byte, rejected 
 		nodes[i].Port = i
 	}
 	rejected = make([]error, len(diffs))
-	a, _ := fold(mixables, nodes, func(nodes []coord.Identity) iter.Seq2[[]byte, error] {
+	a, _ := foldDiffs(mixables, nodes, func(nodes []coord.Identity) iter.Seq2[[]byte, error] {
 		return func(yield func([]byte, error) bool) {
 			for _, id := range nodes {
 				// A diff is only valid until the next one.
@@ -126,7 +126,7 @@ func TestFoldLeavesOut(t *testing.T) {
 				continue
 			}
 			labels := rapid.SliceOf(label).Draw(rt, "labels")
-			d := diff(newModel(labels...).mixables(), nil, false)
+			d := appendDiffs(newModel(labels...).mixables(), nil, false)
 			all, good, bad = append(all, d), append(good, d), append(bad, false)
 			for _, l := range labels {
 				sums[0].Add([]byte(l))
@@ -155,11 +155,11 @@ func TestFoldLeavesOut(t *testing.T) {
 			return
 		}
 		receiver := newModel()
-		parts, err := split(mixed, 2, errShape)
+		parts, err := splitArray(mixed, 2, errShape)
 		if err != nil {
 			rt.Fatal(err)
 		}
-		accepted, touched, err := put(receiver.mixables(), parts)
+		accepted, touched, err := applyDiffs(receiver.mixables(), parts)
 		if !accepted || !touched || err != nil {
 			rt.Fatalf("put: %v, %v, %v", accepted, touched, err)
 		}
@@ -197,7 +197,7 @@ func TestPut(t *testing.T) {
 	for _, tt := range tests {
 		calls := 0
 		tt.first.put, tt.second.put = &calls, &calls
-		accepted, touched, err := put([]engine.Mixable{tt.first, tt.second}, [][]byte{{0xc0}, {0xc0}})
+		accepted, touched, err := applyDiffs([]engine.Mixable{tt.first, tt.second}, [][]byte{{0xc0}, {0xc0}})
 		if accepted != tt.accepted || touched != tt.touched || err != tt.err || calls != 2 {
 			t.Errorf("%s: %v, %v, %v after %d calls", tt.name, accepted, touched, err, calls)
 		}
@@ -208,21 +208,21 @@ func TestPut(t *testing.T) {
 func TestKeep(t *testing.T) {
 	m := newModel("a", "b")
 	mixables := m.mixables()
-	first := diff(mixables, nil, false)
+	first := appendDiffs(mixables, nil, false)
 	m[0].Add([]byte("a"))
-	requeue(mixables)
+	requeueDiffs(mixables)
 	// The others' diff mentions the same labels, as if ours were in it.
-	parts, err := split(first, 2, errShape)
+	parts, err := splitArray(first, 2, errShape)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if ok, _, err := put(mixables, parts); !ok || err != nil {
+	if ok, _, err := applyDiffs(mixables, parts); !ok || err != nil {
 		t.Fatal(ok, err)
 	}
 	if got, want := m.String(), "[{a 3} {b 2}][{A 2} {B 2}]"; got != want {
 		t.Errorf("model %s, want %s", got, want)
 	}
-	if got, want := goldentest.Show(decode(diff(mixables, nil, false))), "[[{a 2} {b 1}] [{A 1} {B 1}]]"; got != want {
+	if got, want := goldentest.Show(decode(appendDiffs(mixables, nil, false))), "[[{a 2} {b 1}] [{A 1} {B 1}]]"; got != want {
 		t.Errorf("diff %s, want %s", got, want)
 	}
 }
@@ -231,18 +231,18 @@ func FuzzFold(f *testing.F) {
 	for _, u := range useless {
 		f.Add([]byte(u))
 	}
-	f.Add(diff(newModel("a").mixables(), nil, false))
+	f.Add(appendDiffs(newModel("a").mixables(), nil, false))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		good := diff(newModel("a", "b").mixables(), nil, false)
+		good := appendDiffs(newModel("a", "b").mixables(), nil, false)
 		mixed, rejected := foldAll(newModel().mixables(), [][]byte{good, payload, good})
 		if rejected[0] != nil || rejected[2] != nil || mixed == nil {
 			t.Fatalf("rejected: %v", rejected)
 		}
-		parts, err := split(mixed, 2, errShape)
+		parts, err := splitArray(mixed, 2, errShape)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := put(newModel().mixables(), parts); err != nil {
+		if _, _, err := applyDiffs(newModel().mixables(), parts); err != nil {
 			t.Fatal(err)
 		}
 	})

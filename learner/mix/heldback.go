@@ -14,8 +14,8 @@ import (
 // followUpDelay is how long after the last round that round begins. Updates that come more often never cause it.
 const followUpDelay = 5 * time.Second
 
-// heldBack reports whether some node may have held back a part of its diff. The model is locked.
-func heldBack(mixables []engine.Mixable) bool {
+// anyHeldBack reports whether some node may have held back a part of its diff. The model is locked.
+func anyHeldBack(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
 		holder, ok := m.(interface{ HeldBack() bool })
 		return ok && holder.HeldBack()
@@ -30,8 +30,8 @@ func (m *linear) mixCompletely(ctx context.Context) error {
 	return m.mix(ctx)
 }
 
-// isHeldBack is heldBack for this node's model, which it locks.
+// isHeldBack is anyHeldBack for this node's model, which it locks.
 func (m *linear) isHeldBack() (held bool) {
-	m.read(func() { held = heldBack(m.rounds.mixables) })
+	m.withReadLock(func() { held = anyHeldBack(m.rounds.mixables) })
 	return held
 }

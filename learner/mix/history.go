@@ -54,8 +54,8 @@ func (h *history) stats() Stats {
 	return s
 }
 
-// took adds a round whose result this node has received.
-func (h *history) took(r Round) {
+// addRound adds a round whose result this node has received.
+func (h *history) addRound(r Round) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.s.Rounds++
@@ -67,8 +67,8 @@ func (h *history) took(r Round) {
 	h.s.Recent = append(h.s.Recent, r)
 }
 
-// led counts a round that this node has led.
-func (h *history) led(err error) {
+// countLed counts a round that this node has led.
+func (h *history) countLed(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if err == nil {
@@ -78,8 +78,8 @@ func (h *history) led(err error) {
 	}
 }
 
-// leftOut counts a diff that is missing in a round.
-func (h *history) leftOut() {
+// countLeftOut counts a diff that is missing in a round.
+func (h *history) countLeftOut() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.s.LeftOut++

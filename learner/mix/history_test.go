@@ -11,11 +11,11 @@ func TestHistory(t *testing.T) {
 	var h history
 	const rounds = recentRounds + 2
 	for i := range rounds {
-		h.took(Round{Version: uint64(i), Took: time.Second, Bytes: 10})
+		h.addRound(Round{Version: uint64(i), Took: time.Second, Bytes: 10})
 	}
-	h.led(nil)
-	h.led(errors.New("no"))
-	h.leftOut()
+	h.countLed(nil)
+	h.countLed(errors.New("no"))
+	h.countLeftOut()
 	s := h.stats()
 	if s.Rounds != rounds || s.Took != rounds*time.Second || s.Bytes != 10*rounds || s.Led != 1 || s.Failed != 1 || s.LeftOut != 1 {
 		t.Errorf("%+v", s)
@@ -36,14 +36,14 @@ func TestUnshared(t *testing.T) {
 		}
 	}
 	c.updated(30)
-	c.send(time.Now())
+	c.noteSent(time.Now())
 	c.updated(5)
 	check("during a MIX", 35)
-	if n, _ := c.mixed(false); n != 0 {
+	if n, _ := c.noteMixed(false); n != 0 {
 		t.Errorf("a MIX without this node covers %d examples", n)
 	}
 	check("after a MIX without this node", 35)
-	if n, _ := c.mixed(true); n != 30 {
+	if n, _ := c.noteMixed(true); n != 30 {
 		t.Errorf("the MIX covers %d examples", n)
 	}
 	check("after the MIX", 5)

@@ -17,23 +17,23 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// protocol is the version of the results of get_model.
-const protocol = 1
+// protocolVersion is the version of the results of get_model.
+const protocolVersion = 1
 
-// othersPause is the delay before a node retries what other nodes have
+// peerRetryDelay is the delay before a node retries what other nodes have
 // prevented.
-const othersPause = 50 * time.Millisecond
+const peerRetryDelay = 50 * time.Millisecond
 
 // linear is the linear mixer. It decides when this node leads a round, copies a model or commits.
 type linear struct {
 	*mixer
 	master      *master
-	rounds      *rounds
+	rounds      *roundRunner
 	participant *participant
 
-	sessions <-chan struct{}        // changes of the session, for the mixer's goroutine
-	tenure   atomic.Pointer[tenure] // the latest one, or nil
-	complete bool                   // see tenureFacts; of the latest round that this node has led; guarded by roundLock
+	sessions          <-chan struct{}        // changes of the session, for the mixer's goroutine
+	tenure            atomic.Pointer[tenure] // the latest one, or nil
+	lastRoundComplete bool                   // see tenureFacts; of the latest round that this node has led; guarded by roundLock
 }
 
 func newLinear(s Settings, n Node) *linear {
@@ -43,16 +43,16 @@ func newLinear(s Settings, n Node) *linear {
 	m := &linear{mixer: base, participant: p}
 	m.master = &master{mixer: base, lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name))}
 	m.master.lock.Waiting = func() {
-		if !m.current() {
+		if !m.isCurrent() {
 			m.Log.Info("failed to get ZooKeeper lock, waiting")
 		}
 	}
-	m.rounds = &rounds{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.routine, n.Self, m.callSelf}
+	m.rounds = &roundRunner{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.logRoutine, n.Self, m.callSelf}
 	parts := member.Mixer{
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
-		Running: m.running.Load, Changed: m.changed, FinishUpdates: n.FinishUpdates,
-		Exchange: &m.exchange, Settle: func() error { return settle(p.mixables) }, Reset: p.reset,
-		SettleScratch: func(e engine.Engine) error { return settle(e.Mixables()) },
+		Running: m.running.Load, Changed: m.onStateChange, FinishUpdates: n.FinishUpdates,
+		Exchange: &m.exchange, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.reset,
+		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
 		Master:        m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
 	}
 	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
@@ -63,12 +63,12 @@ func newLinear(s Settings, n Node) *linear {
 	m.server.ActiveEpoch = m.activeEpoch
 	m.handleDoMix(m.mixOnce)
 	m.Server.HandleUnbounded(methodTenure, m.answerRequest)
-	p.serve()
+	p.registerMethods()
 	return m
 }
 
-// changed is called after the state of the node's membership has changed.
-func (m *linear) changed(check bool) {
+// onStateChange is called after the state of the node's membership has changed.
+func (m *linear) onStateChange(check bool) {
 	m.master.reconsider()
 	if check || !m.atRest() {
 		m.counter.wake()
@@ -95,7 +95,7 @@ func (m *linear) Start(ctx context.Context) error {
 	}
 	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
 	if m.restoredUpdates() {
-		m.backlog.add() // their age counts from now
+		m.backlog.noteUpdate() // their age counts from now
 	}
 	if m.isHeldBack() {
 		m.counter.planRound(followUpDelay)
@@ -110,7 +110,7 @@ func (m *linear) Start(ctx context.Context) error {
 // restoredUpdates reports whether the journal has updates that no MIX has included.
 func (m *linear) restoredUpdates() (found bool) {
 	if m.State != nil {
-		m.read(func() {
+		m.withReadLock(func() {
 			for run, last := range m.State.Updates() {
 				found = found || !m.replica.Version().Changes.Has(run, last)
 			}
@@ -132,7 +132,7 @@ func (m *linear) Status(set func(key, value string)) {
 	flag := map[bool]string{false: "0", true: "1"}
 	set("linear_mixer.count", fmt.Sprint(updates))
 	set("linear_mixer.ticktime", fmt.Sprint(last.Unix()))
-	set("linear_mixer.is_obsolete", flag[!m.current()])
+	set("linear_mixer.is_obsolete", flag[!m.isCurrent()])
 	set("linear_mixer.is_running", flag[m.running.Load()])
 
 	var missed []string
@@ -159,7 +159,7 @@ func (m *linear) run() {
 		case <-m.sessions:
 			m.server.Status.Report(membership.SessionChanged)
 		case <-due:
-		case <-m.counter.full:
+		case <-m.counter.wakeups:
 		}
 		due = now
 		if pause := m.step(); pause > 0 {
@@ -172,9 +172,9 @@ func (m *linear) run() {
 			due = nil
 			continue
 		}
-		pause := m.counter.wait()
-		if pause <= 0 && !m.needed() { // the node is draining, and makes its last MIX itself
-			pause = period
+		pause := m.counter.timeUntilCheck()
+		if pause <= 0 && !m.needsLock() { // the node is draining, and makes its last MIX itself
+			pause = checkInterval
 		}
 		if pause > 0 {
 			due = time.After(pause)
@@ -193,27 +193,27 @@ func (m *linear) atRest() bool {
 // next attempt.
 func (m *linear) step() time.Duration {
 	if !m.Coordinator.Session().Valid {
-		return period
+		return checkInterval
 	}
 	if m.roundLock.LockContext(m.ctx) != nil {
 		return 0
 	}
-	err := m.master.try(m.ctx, m.ctx, task{needed: m.needed, do: m.doWhatIsDue, delegable: m.needsOnlyRounds()})
+	err := m.master.try(m.ctx, m.ctx, task{needed: m.needsLock, do: m.doWhatIsDue, delegable: m.needsOnlyRounds()})
 	m.roundLock.Unlock()
 
 	switch {
 	case err == nil || m.ctx.Err() != nil:
 		return 0
-	case errors.Is(err, errMissing), errors.Is(err, membership.ErrEpoch):
-		return othersPause
+	case errors.Is(err, errNodesMissing), errors.Is(err, membership.ErrEpoch):
+		return peerRetryDelay
 	case errors.Is(err, membership.ErrFloor):
 		if t := m.server.Status.Report(membership.BelowFloor); t.After.Stuck && !t.Before.Stuck {
 			m.Log.Error(membership.ErrFloor.Error())
 		}
-		return period
+		return checkInterval
 	default:
 		m.Log.Warn("error in mix thread: " + err.Error())
-		return period
+		return checkInterval
 	}
 }
 
@@ -225,33 +225,33 @@ func (m *linear) doWhatIsDue(ctx context.Context) error {
 
 	began := time.Now()
 	followsClosely := began.Sub(m.counter.lastRound()) < tenureIdle
-	if m.due() {
+	if m.isMixDue() {
 		err := m.mix(ctx)
-		if err == nil && followsClosely && m.current() {
+		if err == nil && followsClosely && m.isCurrent() {
 			return m.keepLock(ctx, began)
 		}
 		// A node that must catch up anyway has no use for a MIX without an admissible model.
-		if err != nil && (m.current() || !errors.Is(err, membership.ErrFloor)) {
+		if err != nil && (m.isCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}
 	}
 
-	if !m.current() {
+	if !m.isCurrent() {
 		return m.catchUp(ctx)
 	}
 	return nil
 }
 
-func (m *linear) current() bool { return m.server.Status.State().Current }
+func (m *linear) isCurrent() bool { return m.server.Status.State().Current }
 
-// due reports whether it is time for a MIX.
-func (m *linear) due() bool { return m.server.Status.State().Missed || m.counter.due() }
+// isMixDue reports whether it is time for a MIX.
+func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.counter.isDue() }
 
-// needed reports whether this node has a reason to be the master, apart from
+// needsLock reports whether this node has a reason to be the master, apart from
 // do_mix and the last MIX of a node that is shut down.
-func (m *linear) needed() bool {
+func (m *linear) needsLock() bool {
 	s := m.server.Status.State()
-	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.due() || m.server.Protocol.CommitDue())
+	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.isDue() || m.server.Protocol.CommitDue())
 }
 
 // mixOnce handles do_mix. It waits for the lock until ctx is done.
@@ -265,28 +265,28 @@ func (m *linear) mix(ctx context.Context) error {
 
 // mixWith makes a MIX, which is part of a commit if there is a seal.
 func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
-	if r.Nodes, err = m.master.nodes(ctx); err != nil {
+	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err
 	}
-	m.routine("got ZooKeeper lock, starting mix")
-	defer m.counter.led(time.Now())
-	err = m.lead(ctx, &r, seal)
-	m.history.led(err)
+	m.logRoutine("got ZooKeeper lock, starting mix")
+	defer m.counter.noteLed(time.Now())
+	err = m.leadRound(ctx, &r, seal)
+	m.history.countLed(err)
 	var vs []uint64
-	m.read(func() { vs = modelVersions(m.rounds.mixables) })
-	m.routine(".... mix done. versions" + versions(vs))
+	m.withReadLock(func() { vs = modelVersions(m.rounds.mixables) })
+	m.logRoutine(".... mix done. versions" + formatVersions(vs))
 	return r, err
 }
 
-// lead leads a round of the nodes with admissible models, and completes r.
-func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
-	if err := m.master.certain(ctx); err != nil {
+// leadRound leads a round of the nodes with admissible models, and completes r.
+func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
+	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err
 	}
 	if r.Reading, err = m.server.Floor.Read(ctx); err != nil {
 		return err
 	}
-	p := plan{filter: r.Reading, nodes: r.Nodes, certain: m.master.certain}
+	p := roundPlan{modelFilter: r.Reading, nodes: r.Nodes, certain: m.master.checkStillMaster}
 	if seal != nil {
 		p.seal = func(o roundResult) []engine.Change {
 			r.From, r.Result = o.from, o.result
@@ -296,21 +296,21 @@ func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Rou
 	m.participant.stragglers.beginRound()
 	o, err := m.rounds.run(ctx, p)
 	m.participant.stragglers.endRound(err == nil, o.missed)
-	m.complete = err == nil && len(o.diffs) == len(r.Nodes)
+	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
 	case errors.Is(err, membership.ErrEpoch): // which passes, unlike the other reasons
 		return membership.ErrEpoch
 	case err != nil:
 		return err
-	case seal == nil && m.complete:
+	case seal == nil && m.lastRoundComplete:
 		m.server.Floor.Raise(ctx, r.Reading, o.diffs)
 	}
-	return m.master.certain(ctx)
+	return m.master.checkStillMaster(ctx)
 }
 
-// routine logs what happens in every round. With prompt sharing there can be one
+// logRoutine logs what happens in every round. With prompt sharing there can be one
 // every second.
-func (m *mixer) routine(text string) {
+func (m *mixer) logRoutine(text string) {
 	level := slog.LevelInfo
 	if m.Prompt {
 		level = slog.LevelDebug

@@ -17,7 +17,7 @@ func (t *transfers) callLocal(ctx context.Context, method string, argument []byt
 	x := &transfer{working: make(chan struct{}), done: make(chan struct{})}
 	started := t.inBackground(func() {
 		defer close(x.done)
-		defer catch(&x.panicked)
+		defer recoverAsError(&x.panicked)
 		x.result, x.err = t.services[method].do(argument, sync.OnceFunc(func() { close(x.working) }))
 	})
 	if !started {

@@ -23,7 +23,7 @@ func TestCallLocal(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			node := newTransfers()
 			defer node.close()
-			node.services = map[string]*service{"echo": {do: func(argument []byte, working func()) (payload, error) {
+			node.services = map[string]*partsMethod{"echo": {do: func(argument []byte, working func()) (payload, error) {
 				time.Sleep(test.waits)
 				working()
 				time.Sleep(test.works)

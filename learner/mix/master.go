@@ -21,9 +21,9 @@ type master struct {
 
 	contenders atomic.Int32 // tasks of this process that wait for roundLock
 
-	mu      sync.Mutex
-	waiting bool   // for other nodes to register again, which was logged
-	recheck func() // while this node waits for the lock: gives up if that is no longer needed
+	mu            sync.Mutex
+	loggedMissing bool   // for other nodes to register again, which was logged
+	recheck       func() // while this node waits for the lock: gives up if that is no longer needed
 }
 
 // Try implements member.Master.
@@ -52,7 +52,7 @@ type task struct {
 // try does a task with the lock, as long as it is needed. The lock is released even if the task panics. The caller
 // holds roundLock.
 func (m *master) try(waiting, working context.Context, t task) (err error) {
-	defer catch(&err)
+	defer recoverAsError(&err)
 	if m.Prompt && t.needed() {
 		m.askKeeper(waiting, t.delegable)
 	}
@@ -64,13 +64,13 @@ func (m *master) try(waiting, working context.Context, t task) (err error) {
 	}
 	// If this fails, do would fail, too. Check it before writing to the
 	// service.
-	if _, err := m.nodes(waiting); err != nil {
+	if _, err := m.listNodes(waiting); err != nil {
 		return err
 	}
-	if got, err := m.queue(waiting, t.needed); !got {
+	if got, err := m.waitForLock(waiting, t.needed); !got {
 		return err
 	}
-	return m.hold(working, func(ctx context.Context) error {
+	return m.runWithLock(working, func(ctx context.Context) error {
 		if !t.needed() {
 			return nil
 		}
@@ -86,18 +86,18 @@ func (m *master) Lead(ctx context.Context, do func(context.Context) error) error
 	always := func() bool { return true }
 	for {
 		err := m.Try(ctx, m.ctx, always, do)
-		if !errors.Is(err, errMissing) {
+		if !errors.Is(err, errNodesMissing) {
 			return err
 		}
-		if !wait.Sleep(ctx, othersPause) {
+		if !wait.Sleep(ctx, peerRetryDelay) {
 			return ctx.Err()
 		}
 	}
 }
 
-// hold runs do while this node has the lock, and releases the lock. The context
+// runWithLock runs do while this node has the lock, and releases the lock. The context
 // of do is canceled with its parent, or as soon as the lock may be lost.
-func (m *master) hold(parent context.Context, do func(ctx context.Context) error) error {
+func (m *master) runWithLock(parent context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	stop := wait.Go(ctx, func(ctx context.Context) {
 		wait.Each(ctx, m.Coordinator.SessionChanges(ctx), func() {
@@ -119,9 +119,9 @@ func (m *master) hold(parent context.Context, do func(ctx context.Context) error
 	return do(ctx)
 }
 
-// queue waits for the lock. It returns false without an error if the lock is no
+// waitForLock waits for the lock. It returns false without an error if the lock is no
 // longer needed.
-func (m *master) queue(ctx context.Context, needed func() bool) (bool, error) {
+func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	m.setRecheck(func() {
@@ -162,8 +162,8 @@ func (m *master) reconsider() {
 // errLockLost stops a master that may no longer be the only one.
 var errLockLost = errors.New("the lock for MIX is lost")
 
-// certain returns an error unless this node is certain to still be the master.
-func (m *master) certain(ctx context.Context) error {
+// checkStillMaster returns an error unless this node is certain to still be the master.
+func (m *master) checkStillMaster(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -173,14 +173,14 @@ func (m *master) certain(ctx context.Context) error {
 	return nil
 }
 
-var errMissing = errors.New("servers are not registered again yet")
+var errNodesMissing = errors.New("servers are not registered again yet")
 
-// nodes returns the cluster's nodes, sorted by name. It returns an error if
+// listNodes returns the cluster's nodes, sorted by name. It returns an error if
 // some are known to be missing, because a node that is left out of a MIX
 // becomes obsolete and loses what only it has learned. The list must therefore
 // contain this node and, after an outage of the coordination service, the nodes
 // from before, which register again.
-func (m *master) nodes(ctx context.Context) ([]coord.Identity, error) {
+func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	draining := m.server.Status.State().Draining
 	if draining {
 		var cancel context.CancelFunc
@@ -205,14 +205,14 @@ func (m *master) nodes(ctx context.Context) ([]coord.Identity, error) {
 	}
 	missing := slices.DeleteFunc(slices.Clone(known), func(id coord.Identity) bool { return slices.Contains(list, id) })
 	m.mu.Lock()
-	begins := len(missing) > 0 && !m.waiting
-	m.waiting = len(missing) > 0
+	begins := len(missing) > 0 && !m.loggedMissing
+	m.loggedMissing = len(missing) > 0
 	m.mu.Unlock()
 	if begins {
 		m.Log.Info("waiting for servers to be registered again", "servers", missing)
 	}
 	if len(missing) > 0 {
-		return nil, errMissing
+		return nil, errNodesMissing
 	}
 	return list, nil
 }

@@ -170,11 +170,11 @@ func New(s Settings, n Node) (Mixer, error) {
 	case LinearMixer:
 		return newLinear(s, n), nil
 	case RandomMixer:
-		return newPush(s, n, random)
+		return newPush(s, n, randomPeer)
 	case BroadcastMixer:
-		return newPush(s, n, others)
+		return newPush(s, n, otherNodes)
 	case SkipMixer:
-		return newPush(s, n, skip)
+		return newPush(s, n, skipPeers)
 	default:
 		return nil, Known(s.Mixer)
 	}
@@ -184,14 +184,14 @@ func New(s Settings, n Node) (Mixer, error) {
 type mixer struct {
 	Settings
 	Node
-	replica   *replica.Replica
-	server    *member.Server
-	counter   *counter
-	backlog   backlog
-	history   history
-	transfers *transfers
-	conns     connections
-	versions  atomic.Uint64 // how often what the nodes have in common has changed
+	replica      *replica.Replica
+	server       *member.Server
+	counter      *mixScheduler
+	backlog      backlog
+	history      history
+	transfers    *transfers
+	conns        connections
+	modelChanges atomic.Uint64 // how often what the nodes have in common has changed
 
 	roundLock waitlock.Mutex // held during a round; only one runs at a time in this process
 	running   atomic.Bool
@@ -244,12 +244,12 @@ func (m *mixer) Stop() {
 
 // Updated implements Mixer.
 func (m *mixer) Updated(examples int) {
-	m.backlog.add()
+	m.backlog.noteUpdate()
 	m.counter.updated(uint64(examples))
 }
 
 // Replaced implements Mixer.
-func (m *mixer) Replaced() { m.versions.Add(1) }
+func (m *mixer) Replaced() { m.modelChanges.Add(1) }
 
 // Stats implements Mixer.
 func (m *mixer) Stats() Stats {
@@ -273,8 +273,8 @@ func (m *mixer) setActive(active bool) <-chan struct{} {
 
 func (m *mixer) activePath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
 
-// read calls f with the model held for reading.
-func (m *mixer) read(f func()) {
+// withReadLock calls f with the model held for reading.
+func (m *mixer) withReadLock(f func()) {
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	f()
@@ -304,9 +304,9 @@ func (m *mixer) newPool() *rpc.Pool {
 	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(tenureIdle, client.TLS)})
 }
 
-// integer reads and ignores the argument of methods that have an unused one.
-func integer(req *rpc.Request) error {
-	args, _, err := arguments(req, 1)
+// skipIntegerArgument reads and ignores the argument of methods that have an unused one.
+func skipIntegerArgument(req *rpc.Request) error {
+	args, _, err := readArguments(req, 1)
 	if err != nil {
 		return err
 	}
@@ -314,11 +314,11 @@ func integer(req *rpc.Request) error {
 	return err
 }
 
-// ignored are the params for such methods.
-var ignored = []byte{0x91, 0x00}
+// unusedArgument are the params for such methods.
+var unusedArgument = []byte{0x91, 0x00}
 
-// arguments returns the arguments of a call that needs at least n.
-func arguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err error) {
+// readArguments returns the arguments of a call that needs at least n.
+func readArguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err error) {
 	args = mpack.NewReader(req.Params)
 	argc, err = args.ArrayHeader()
 	if err == nil && argc < n {
@@ -330,18 +330,18 @@ func arguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err error)
 // appendRaw appends a payload to a message of the original's methods.
 func appendRaw(b, payload []byte) ([]byte, error) {
 	if len(payload) > math.MaxUint32 {
-		return nil, tooLarge(len(payload))
+		return nil, tooLargeError(len(payload))
 	}
 	return mpack.AppendRaw(b, payload), nil
 }
 
-// tooLarge returns the error for a payload that no single message can contain.
-func tooLarge(size int) error {
+// tooLargeError returns the error for a payload that no single message can contain.
+func tooLargeError(size int) error {
 	return fmt.Errorf("%d bytes are too many for a server that does not receive them in parts (at most %d)", size, math.MaxUint32)
 }
 
-// catch, when deferred, turns a panic into an error that contains the stack.
-func catch(err *error) {
+// recoverAsError, when deferred, turns a panic into an error that contains the stack.
+func recoverAsError(err *error) {
 	if cause := recover(); cause != nil {
 		*err = fmt.Errorf("panic: %v stack=%q", cause, debug.Stack())
 	}

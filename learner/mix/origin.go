@@ -15,13 +15,13 @@ import (
 // Payloads between nodes of this implementation begin with nil and a description. Those of others
 // are arrays.
 
-// origin is what a node learns about a mixed diff besides its content: the nodes whose diffs are
+// diffOrigin is what a node learns about a mixed diff besides its content: the nodes whose diffs are
 // in it, and the description of the result. Other implementations send neither, and earlier
 // versions only the nodes.
-type origin struct {
-	with   bool            // whether this node's diff is in it
-	result *changes.Result // nil if it is not known
-	calls  []engine.Change // that a commit carries; they follow the description
+type diffOrigin struct {
+	includesOwn bool            // whether this node's diff is in it
+	result      *changes.Result // nil if it is not known
+	calls       []engine.Change // that a commit carries; they follow the description
 
 	positions positions.Map // of the nodes in topics; they follow the calls
 }
@@ -39,14 +39,14 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 }
 
 // readOrigin reads what appendOrigin has written for a node, if anything.
-func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
+func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	reached, _ := positions.ReadTrailer(args.Rest()) // every MIX carries all of them
 	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {
-		from.with = string(d.Raw()) == self || from.with
+		from.includesOwn = string(d.Raw()) == self || from.includesOwn
 	}
 	if d.Err() != nil {
-		return origin{with: true}
+		return diffOrigin{includesOwn: true}
 	}
 	r := new(changes.Result)
 	r.Read(d)
@@ -60,10 +60,10 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
 	return from
 }
 
-// newest returns the newest model that can be used, the nodes whose diffs belong to it, and those
+// chooseBaseModel returns the newest model that can be used, the nodes whose diffs belong to it, and those
 // without a description. It also returns nodes that have missed a MIX and keep no changes, because
 // they could not make them again: a part of their diffs may fit all the same.
-func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, f filter) (model changes.Model, current []coord.Identity) {
+func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
 	model.Foreign = true      // which every other is newer than
 	nodes := map[uint64]int{} // by the name of their model
 	for _, id := range from {
@@ -82,7 +82,7 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, f 
 			model = d.Of
 		}
 	}
-	if f.Strict() && !slices.ContainsFunc(belongingTo(from, described), func(d changes.Diff) bool { return f.Check(d.Of) == nil }) {
+	if f.Strict() && !slices.ContainsFunc(descriptionsOf(from, described), func(d changes.Diff) bool { return f.Check(d.Of) == nil }) {
 		return model, nil
 	}
 	for _, id := range from {
@@ -95,8 +95,8 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, f 
 	return model, current
 }
 
-// belongingTo returns the descriptions of these nodes' diffs, of those that have one.
-func belongingTo(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
+// descriptionsOf returns the descriptions of these nodes' diffs, of those that have one.
+func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
 	for _, id := range from {
 		if d, ok := described[id]; ok {
 			diffs = append(diffs, d)
@@ -105,9 +105,9 @@ func belongingTo(from []coord.Identity, described map[coord.Identity]changes.Dif
 	return diffs
 }
 
-// describe returns the description of the result of adding these diffs to a model, or nil if there
+// describeResult returns the description of the result of adding these diffs to a model, or nil if there
 // are none. The model contains the floor, even if its description is not reliable.
-func describe(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
+func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
 	}
@@ -120,16 +120,16 @@ func describe(model changes.Model, diffs []changes.Diff, floor changes.Floor) *c
 
 // readDiff splits a diff from its description, which is nil if it has none.
 func readDiff(b []byte) (described *changes.Diff, diff []byte, err error) {
-	return separate(b, (*changes.Diff).Read)
+	return splitDescription(b, (*changes.Diff).Read)
 }
 
 // readModel splits a model from its description, which is nil if it has none.
 func readModel(b []byte) (described *changes.Model, model []byte, err error) {
-	return separate(b, (*changes.Model).Read)
+	return splitDescription(b, (*changes.Model).Read)
 }
 
-// separate splits a payload from its description.
-func separate[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
+// splitDescription splits a payload from its description.
+func splitDescription[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
 	r := mpack.NewReader(b)
 	if !r.SkipNil() {
 		return nil, b, nil

@@ -37,7 +37,7 @@ func TestNewest(t *testing.T) {
 			id := coord.Identity{Port: i + 1}
 			from, described[id] = append(from, id), d
 		}
-		model, current := newest(described, from, membership.Unmanaged{Record: manifest.Manifest{Legacy: true, Floor: test.floor.Changes}})
+		model, current := chooseBaseModel(described, from, membership.Unmanaged{Record: manifest.Manifest{Legacy: true, Floor: test.floor.Changes}})
 		var nodes []int
 		for _, id := range current {
 			nodes = append(nodes, id.Port)

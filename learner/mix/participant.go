@@ -34,9 +34,9 @@ type participant struct {
 	stragglers stragglers
 
 	// What was sent since the last result; guarded by exchange.
-	sent    []uint64    // the ids of the diffs
-	sentOwn changes.Set // this node's changes that the model has together with the last one
-	sentIn  string      // the session in which the last one was read
+	sentIDs       []uint64    // the ids of the diffs
+	sentOwn       changes.Set // this node's changes that the model has together with the last one
+	sentInSession string      // the session in which the last one was read
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -52,25 +52,25 @@ func newParticipant(m *mixer) *participant {
 	// this node will share that.
 	p.copies = packed.Copies{
 		Model: m.Model, Pack: func(b []byte) []byte { return m.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
-		Max: 2, Stamp: m.versions.Load,
+		Max: 2, Stamp: m.modelChanges.Load,
 	}
 	return p
 }
 
-// serve registers the methods for other nodes. A node that waits for others must still answer them, so
+// registerMethods registers the methods for other nodes. A node that waits for others must still answer them, so
 // these do not wait for a thread.
-func (p *participant) serve() {
-	services := map[string]*service{
+func (p *participant) registerMethods() {
+	services := map[string]*partsMethod{
 		"get_diff": {do: func(format []byte, working func()) (payload, error) {
 			compact := bytes.Equal(format, compactDiff)
-			b, err := p.diff(compact, working)
+			b, err := p.makeDiff(compact, working)
 			if compact && err == nil {
 				b = p.encoder.encodeDiff(b)
 			}
 			return payload{bytes: b}, err
 		}},
 		"put_diff": {do: func(result []byte, working func()) (payload, error) {
-			b, err := expand(result)
+			b, err := decompress(result)
 			if err != nil {
 				return payload{}, err
 			}
@@ -79,23 +79,23 @@ func (p *participant) serve() {
 			if err != nil {
 				return payload{}, err
 			}
-			return payload{}, p.receive(diff, b, result, readOrigin(&r, p.Self), working)
+			return payload{}, p.receiveResult(diff, b, result, readOrigin(&r, p.Self), working)
 		}},
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
-			return p.model(p.ctx, bytes.Equal(format, compactDiff), working)
+			return p.packedModel(p.ctx, bytes.Equal(format, compactDiff), working)
 		}},
 		"load_model":     {do: p.loadModel},
 		"get_checkpoint": {do: p.getCheckpoint},
 	}
 	for name, handle := range p.server.Protocol.Methods() {
-		services[name] = &service{do: func(argument []byte, working func()) (payload, error) {
+		services[name] = &partsMethod{do: func(argument []byte, working func()) (payload, error) {
 			b, err := handle(argument, working)
 			return payload{bytes: b}, err
 		}}
 	}
 	if p.server.Member.Epochs {
-		services["sync_model"] = &service{do: p.syncModel}
-		services["get_previous"] = &service{do: p.getPrevious}
+		services["sync_model"] = &partsMethod{do: p.syncModel}
+		services["get_previous"] = &partsMethod{do: p.getPrevious}
 		services["get_previous"].long.Store(true)
 		services["stage_backup"].long.Store(true)
 		services["stage_model"].long.Store(true)
@@ -110,8 +110,8 @@ func (p *participant) serve() {
 	p.Server.HandleUnbounded("get_model", p.getModel)
 }
 
-// ready returns an error while this node must not take part in a MIX.
-func (p *participant) ready() error {
+// checkReady returns an error while this node must not take part in a MIX.
+func (p *participant) checkReady() error {
 	if err := p.server.Status.State().Barred; err != nil || p.Ready == nil {
 		return err
 	}
@@ -120,10 +120,10 @@ func (p *participant) ready() error {
 
 // getDiff handles the method get_diff, which ignores its argument and returns the diff in a raw.
 func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	if err := integer(req); err != nil {
+	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
 	}
-	diff, err := p.diff(false, func() {})
+	diff, err := p.makeDiff(false, func() {})
 	if err != nil {
 		return nil, err
 	}
@@ -133,30 +133,30 @@ func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) (
 // maxSent limits the number of ids in participant.sent: a client can call get_diff without a MIX.
 const maxSent = 64
 
-// diff returns what this node has learned since the last MIX.
-func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
+// makeDiff returns what this node has learned since the last MIX.
+func (p *participant) makeDiff(compact bool, working func()) (b []byte, err error) {
 	if len(p.mixables) == 0 {
 		return nil, errConfigNotSet
 	}
 	began := time.Now()
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
-	if err := p.ready(); err != nil {
+	if err := p.checkReady(); err != nil {
 		return nil, err
 	}
 	defer p.journal.Pause(p.ctx)()
-	p.read(func() {
+	p.withReadLock(func() {
 		working()
-		p.counter.send(began)
-		p.backlog.send()
+		p.counter.noteSent(began)
+		p.backlog.noteSent()
 		p.journal.Sent()
 		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
-		p.sent, p.sentOwn = append(p.sent[max(0, len(p.sent)-maxSent):], d.ID), d.Own
-		p.sentIn = p.Coordinator.Session().ID
+		p.sentIDs, p.sentOwn = append(p.sentIDs[max(0, len(p.sentIDs)-maxSent):], d.ID), d.Own
+		p.sentInSession = p.Coordinator.Session().ID
 		if compact {
 			b = d.Append(mpack.AppendNil(nil))
 		}
-		b = diff(p.mixables, b, compact)
+		b = appendDiffs(p.mixables, b, compact)
 		if compact {
 			b = p.stored.Positions.AppendTrailer(b)
 		}
@@ -173,7 +173,7 @@ func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
 // putDiff handles the method put_diff. Nodes of this implementation send two more
 // arguments, which the original ignores; see origin.
 func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	args, _, err := arguments(req, 1)
+	args, _, err := readArguments(req, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -181,26 +181,26 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	if err != nil {
 		return nil, err
 	}
-	if err := p.receive(diff, diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
+	if err := p.receiveResult(diff, diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
 		return nil, err
 	}
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receive adds a mixed diff to the model. whole is the diff with all that follows it. message is what expand has returned that
+// receiveResult adds a mixed diff to the model. whole is the diff with all that follows it. message is what expand has returned that
 // from, or the same.
-func (p *participant) receive(diff, whole, message []byte, from origin, working func()) error {
+func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) error {
 	if len(p.mixables) == 0 {
 		return errConfigNotSet
 	}
-	if err := p.ready(); err != nil {
+	if err := p.checkReady(); err != nil {
 		return err
 	}
 	parts, err := splitDiffs(whole, p.mixables)
 	if err != nil {
 		return err
 	}
-	t, vs, err := p.put(diff, message, parts, from, working)
+	t, vs, err := p.applyResult(diff, message, parts, from, working)
 	if errors.Is(err, errRepeated) {
 		return nil
 	}
@@ -208,7 +208,7 @@ func (p *participant) receive(diff, whole, message []byte, from origin, working 
 		p.Log.Warn(fmt.Sprintf("put_diff with %d bytes failed: %v", len(message), err))
 		return err
 	}
-	p.routine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), verdict(t), versions(vs)))
+	p.logRoutine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
 	p.journal.Commit() //nolint:errcheck // the state reports it, and others have the result, too
 	// The caller expects the list of active nodes to be up to date, but must
 	// not wait for an unresponsive service.
@@ -224,24 +224,24 @@ func (p *participant) receive(diff, whole, message []byte, from origin, working 
 // the last time when the model was cleared.
 var errRepeated = errors.New("the model has this diff already")
 
-// put applies a mixed diff, unless it does not fit the model.
-func (p *participant) put(diff, message []byte, parts [][]byte, from origin, working func()) (t member.Transition, vs []uint64, err error) {
+// applyResult applies a mixed diff, unless it does not fit the model.
+func (p *participant) applyResult(diff, message []byte, parts [][]byte, from diffOrigin, working func()) (t member.Transition, vs []uint64, err error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
 	var accepted, touched, again, incomplete bool
 	var verdict changes.Verdict
-	p.change(func() {
+	p.changeModel(func() {
 		working()
-		switch verdict = p.judge(from); verdict {
+		switch verdict = p.judgeResult(from); verdict {
 		case changes.Ignore:
 			err = errRepeated
 		case changes.Add:
-			requeue(p.mixables)
+			requeueDiffs(p.mixables)
 			fallthrough
 		case changes.AddOwn:
 			was := p.replica.Version()
-			p.replica.Mix(p.after(from, verdict), func() bool {
-				accepted, touched, err = put(p.mixables, parts)
+			p.replica.Mix(p.versionAfter(from, verdict), func() bool {
+				accepted, touched, err = applyDiffs(p.mixables, parts)
 				return touched
 			})
 			if accepted {
@@ -251,20 +251,20 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 				p.server.Protocol.Executed(p.replica.Version().Name, outcomes)
 			}
 		}
-		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, unsettled)
-		incomplete = heldBack(p.mixables)
+		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, isUnsettled)
+		incomplete = anyHeldBack(p.mixables)
 	})
 	if err != nil && !touched {
 		return t, nil, err
 	}
-	p.sent = nil
+	p.sentIDs = nil
 	p.counter.planRound(0)
 	p.stragglers.received()
-	examples, took := p.counter.mixed(verdict == changes.AddOwn)
+	examples, took := p.counter.noteMixed(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
-		p.backlog.shared()
+		p.backlog.noteShared()
 	}
-	p.history.took(Round{
+	p.history.addRound(Round{
 		ID: crc32.Checksum(diff, castagnoli), At: time.Now(), Took: took,
 		Bytes: len(message), Version: slices.Max(vs), Examples: examples,
 	})
@@ -272,7 +272,7 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 	event := membership.Event{Kind: membership.Rejected}
 	if accepted && err == nil {
 		event.Kind = membership.Accepted
-		event.Delayed = verdict != changes.AddOwn || p.sentIn != p.Coordinator.Session().ID
+		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
 	t = p.server.Status.Step(event)
 	if err != nil || touched && !accepted { // a part is missing
@@ -287,22 +287,22 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 	return t, vs, err
 }
 
-// unsettled reports whether a mixable would gain from another MIX without further updates.
-func unsettled(m engine.Mixable) bool {
+// isUnsettled reports whether a mixable would gain from another MIX without further updates.
+func isUnsettled(m engine.Mixable) bool {
 	s, ok := m.(interface{ Unsettled() bool })
 	return ok && s.Unsettled()
 }
 
-// judge decides what to do with a mixed diff. The model is locked.
-func (p *participant) judge(from origin) changes.Verdict {
+// judgeResult decides what to do with a mixed diff. The model is locked.
+func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
-		verdict = p.replica.Version().Judge(*from.result, p.sent)
+		verdict = p.replica.Version().Judge(*from.result, p.sentIDs)
 	}
 	if verdict == changes.Add && p.hasEarlierDiff(from) {
 		return changes.Refuse
 	}
-	if verdict == changes.Add && from.with { // the diff was sent without a description
+	if verdict == changes.Add && from.includesOwn { // the diff was sent without a description
 		verdict = changes.AddOwn
 	}
 	return verdict
@@ -310,12 +310,12 @@ func (p *participant) judge(from origin) changes.Verdict {
 
 // hasEarlierDiff reports whether a result has a diff that this node has sent before it was restarted. The replay has
 // made those changes unshared again, so they would count twice.
-func (p *participant) hasEarlierDiff(from origin) bool {
-	return from.with && from.result != nil && len(p.sent) == 0 && p.State != nil
+func (p *participant) hasEarlierDiff(from diffOrigin) bool {
+	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
-// after returns the description of the model after a mixed diff was added. The model is locked.
-func (p *participant) after(from origin, verdict changes.Verdict) changes.Model {
+// versionAfter returns the description of the model after a mixed diff was added. The model is locked.
+func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
 	}
@@ -337,7 +337,7 @@ func (p *participant) syncModel(argument []byte, working func()) (payload, error
 	if d.Err() != nil {
 		return payload{}, d.Err()
 	}
-	if err := p.ready(); err != nil {
+	if err := p.checkReady(); err != nil {
 		return payload{}, err
 	}
 	p.exchange.Lock()
@@ -349,8 +349,8 @@ func (p *participant) syncModel(argument []byte, working func()) (payload, error
 	return payload{}, p.journal.Flush(p.ctx)
 }
 
-// verdict returns the log line for the effect of a diff.
-func verdict(t member.Transition) string {
+// describeTransition returns the log line for the effect of a diff.
+func describeTransition(t member.Transition) string {
 	switch {
 	case !t.Before.Current && t.After.Current:
 		return "I got latest model. So I become active."
@@ -363,18 +363,18 @@ func verdict(t member.Transition) string {
 	}
 }
 
-// change calls f with the model locked for writing. If f panics, the model may
+// changeModel calls f with the model locked for writing. If f panics, the model may
 // be inconsistent and must be copied from another node.
-func (p *participant) change(f func()) {
+func (p *participant) changeModel(f func()) {
 	complete := false
 	defer func() {
 		if !complete {
-			p.Log.Error("the model may have changed only in part: " + verdict(p.server.Status.Report(membership.Damaged)))
+			p.Log.Error("the model may have changed only in part: " + describeTransition(p.server.Status.Report(membership.Damaged)))
 		}
 	}()
 	p.Model.Lock()
 	defer p.Model.Unlock()
 	f()
-	p.versions.Add(1)
+	p.modelChanges.Add(1)
 	complete = true
 }

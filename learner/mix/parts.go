@@ -70,8 +70,8 @@ type payload struct {
 	mapped  bool // whether the bytes cannot even be read after release
 }
 
-// service is a method that other nodes call with an argument of any size.
-type service struct {
+// partsMethod is a method that other nodes call with an argument of any size.
+type partsMethod struct {
 	// do calls working when it has the model and continues without waiting for others:
 	// from then on, the caller waits for as long as it takes.
 	do func(argument []byte, working func()) (payload, error)
@@ -83,7 +83,7 @@ type service struct {
 
 // transfers are the calls in parts that a node answers.
 type transfers struct {
-	services map[string]*service
+	services map[string]*partsMethod
 	size     int           // of a part
 	expiry   time.Duration // see transferExpiry
 	watched  member.Watcher
@@ -97,12 +97,12 @@ type transfers struct {
 
 // transfer is one call. Only the request that it serves, or transfers.open, has it.
 type transfer struct {
-	argument      buffer
+	argument      partBuffer
 	working, done chan struct{} // of the service; nil until the argument is complete
 	result        payload
 	rest          []byte // of the result, not sent yet
 	err, panicked error
-	asked         time.Time // when the latest request was answered
+	lastRequest   time.Time // when the latest request was answered
 }
 
 var (
@@ -116,7 +116,7 @@ func newTransfers() *transfers {
 }
 
 // serve answers calls of services. The server may be running, so all that they use must be complete.
-func (t *transfers) serve(s *rpc.Server, services map[string]*service) {
+func (t *transfers) serve(s *rpc.Server, services map[string]*partsMethod) {
 	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
@@ -142,7 +142,7 @@ func (t *transfers) close() {
 // putPart handles the method put_part: the next part of an argument, and after the last
 // one the first part of the result.
 func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	args, _, err := arguments(req, 5)
+	args, _, err := readArguments(req, 5)
 	if err != nil {
 		return nil, err
 	}
@@ -155,9 +155,9 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	if s == nil {
 		return nil, rpc.ErrMethodNotFound
 	}
-	x := &transfer{argument: buffer{size: size}}
+	x := &transfer{argument: partBuffer{size: size}}
 	if offset > 0 {
-		if x = t.take(id); x == nil {
+		if x = t.takeOpen(id); x == nil {
 			return nil, errExpired
 		}
 	}
@@ -169,16 +169,16 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 		return nil, err
 	}
 	if !x.argument.complete() {
-		return mpack.AppendNil(out), t.keep(id, x)
+		return mpack.AppendNil(out), t.keepOpen(id, x)
 	}
 	t.start(x, s)
-	return t.answer(req, id, x, uint64(t.size), out)
+	return t.appendNextPart(req, id, x, uint64(t.size), out)
 }
 
 // getPart handles the method get_part: the next part of the result, of at most the given
 // size. If that is 0, the transfer only stays open.
 func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	args, _, err := arguments(req, 2)
+	args, _, err := readArguments(req, 2)
 	if err != nil {
 		return nil, err
 	}
@@ -187,26 +187,26 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	if err := d.Err(); err != nil {
 		return nil, err
 	}
-	x := t.take(id)
+	x := t.takeOpen(id)
 	switch {
 	case x == nil:
 		return nil, errExpired
 	case x.done == nil:
 		return nil, errParts
 	}
-	return t.answer(req, id, x, size, out)
+	return t.appendNextPart(req, id, x, size, out)
 }
 
 // start runs a service.
-func (t *transfers) start(x *transfer, s *service) {
+func (t *transfers) start(x *transfer, s *partsMethod) {
 	x.working, x.done = make(chan struct{}), make(chan struct{})
 	long := s.long.Load() || len(x.argument.bytes) > t.size
 	run := func() {
 		defer close(x.done)
-		defer catch(&x.panicked)
+		defer recoverAsError(&x.panicked)
 		began := time.Now()
 		x.result, x.err = s.do(x.argument.bytes, sync.OnceFunc(func() { close(x.working) }))
-		x.rest, x.argument = x.result.bytes, buffer{}
+		x.rest, x.argument = x.result.bytes, partBuffer{}
 		if time.Since(began) > workingInterval {
 			s.long.Store(true)
 		}
@@ -226,16 +226,16 @@ func (t *transfers) inBackground(run func()) bool {
 	return !t.closed
 }
 
-// answer appends the next part of a result, of at most the given size: [size of the whole
+// appendNextPart appends the next part of a result, of at most the given size: [size of the whole
 // result, part], or nil if the service is still working.
-func (t *transfers) answer(req *rpc.Request, id uint64, x *transfer, size uint64, out []byte) ([]byte, error) {
-	if x.running() {
+func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, size uint64, out []byte) ([]byte, error) {
+	if x.isRunning() {
 		select {
 		case <-x.working:
 			select {
 			case <-x.done:
 			case <-time.After(workingInterval):
-				return mpack.AppendNil(out), t.keep(id, x)
+				return mpack.AppendNil(out), t.keepOpen(id, x)
 			}
 		case <-x.done:
 		}
@@ -255,7 +255,7 @@ func (t *transfers) answer(req *rpc.Request, id uint64, x *transfer, size uint64
 	sent := func() {}
 	if len(x.rest) == 0 {
 		sent = x.release
-	} else if err := t.keep(id, x); err != nil {
+	} else if err := t.keepOpen(id, x); err != nil {
 		return nil, err
 	}
 	if len(part) <= smallPart {
@@ -266,8 +266,8 @@ func (t *transfers) answer(req *rpc.Request, id uint64, x *transfer, size uint64
 	return mpack.AppendRawHeader(out, len(part)), nil
 }
 
-// take returns an open transfer, or nil.
-func (t *transfers) take(id uint64) *transfer {
+// takeOpen returns an open transfer, or nil.
+func (t *transfers) takeOpen(id uint64) *transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	x := t.open[id]
@@ -275,8 +275,8 @@ func (t *transfers) take(id uint64) *transfer {
 	return x
 }
 
-// keep keeps a transfer until the next request.
-func (t *transfers) keep(id uint64, x *transfer) error {
+// keepOpen keeps a transfer until the next request.
+func (t *transfers) keepOpen(id uint64, x *transfer) error {
 	t.mu.Lock()
 	if t.closed || t.open[id] != nil || len(t.open) >= maxTransfers {
 		t.mu.Unlock()
@@ -284,7 +284,7 @@ func (t *transfers) keep(id uint64, x *transfer) error {
 		return errTransfers
 	}
 	defer t.mu.Unlock()
-	x.asked = time.Now()
+	x.lastRequest = time.Now()
 	t.open[id] = x
 	if t.sweep == nil {
 		t.sweep = time.AfterFunc(t.expiry, t.expire)
@@ -297,7 +297,7 @@ func (t *transfers) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, x := range t.open {
-		if time.Since(x.asked) >= t.expiry && !x.running() {
+		if time.Since(x.lastRequest) >= t.expiry && !x.isRunning() {
 			delete(t.open, id)
 			x.release()
 		}
@@ -308,7 +308,7 @@ func (t *transfers) expire() {
 	}
 }
 
-func (x *transfer) running() bool {
+func (x *transfer) isRunning() bool {
 	return x.done != nil && !wait.Closed(x.done)
 }
 
@@ -323,17 +323,17 @@ func (x *transfer) release() {
 	}
 }
 
-// buffer is a payload that arrives in parts.
-type buffer struct {
+// partBuffer is a payload that arrives in parts.
+type partBuffer struct {
 	size  uint64 // of all parts
 	bytes []byte
 }
 
-func (b *buffer) complete() bool { return uint64(len(b.bytes)) == b.size }
+func (b *partBuffer) complete() bool { return uint64(len(b.bytes)) == b.size }
 
 // add adds a part. It allocates at most a few times what has arrived, because the size may
 // be wrong, and no more than the first part until there is another.
-func (b *buffer) add(part []byte) error {
+func (b *partBuffer) add(part []byte) error {
 	n := uint64(len(b.bytes) + len(part))
 	switch {
 	case n > b.size:
@@ -371,7 +371,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 			return nil, err
 		}
 	}
-	var result *buffer
+	var result *partBuffer
 	for {
 		if r := mpack.NewReader(reply); !r.SkipNil() {
 			d := mpack.Decode(&r)
@@ -381,7 +381,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 				return nil, err
 			}
 			if result == nil && uint64(len(part)) <= size {
-				result = &buffer{size, slices.Clip(part)} // nothing else uses the reply
+				result = &partBuffer{size, slices.Clip(part)} // nothing else uses the reply
 			} else if result == nil {
 				return nil, errParts
 			} else if err := result.add(part); err != nil {
@@ -418,7 +418,7 @@ func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method stri
 	if turn != nil && !wait.For(ctx, turn) {
 		return nil, ctx.Err()
 	}
-	reply, err := pool.Call(ctx, addr, 0, method, ignored)
+	reply, err := pool.Call(ctx, addr, 0, method, unusedArgument)
 	if err != nil {
 		return nil, err
 	}

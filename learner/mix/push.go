@@ -18,18 +18,18 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// push is a mixer that exchanges rows with chosen peers: each sends the other
+// pushMixer is a mixer that exchanges rows with chosen peers: each sends the other
 // the rows that it lacks.
-type push struct {
+type pushMixer struct {
 	*mixer
 	pushers  []engine.Pusher
-	peers    strategy
+	peers    peerStrategy
 	draining atomic.Bool
 }
 
 // newPush returns an error if no part of the model consists of rows of a table,
 // because such a model would never be shared.
-func newPush(s Settings, n Node, peers strategy) (Mixer, error) {
+func newPush(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	var pushers []engine.Pusher
 	for _, m := range n.Engine.Mixables() {
 		if p, ok := m.(engine.Pusher); ok {
@@ -39,18 +39,18 @@ func newPush(s Settings, n Node, peers strategy) (Mixer, error) {
 	if len(pushers) == 0 {
 		return nil, config.RuntimeError(s.Mixer + " does not support this configuration")
 	}
-	m := &push{mixer: newMixer(s, n), pushers: pushers, peers: peers}
-	m.counter.trigger.idle = true
+	m := &pushMixer{mixer: newMixer(s, n), pushers: pushers, peers: peers}
+	m.counter.trigger.evenIfIdle = true
 	m.Server.HandleUnbounded("get_pull_argument", m.getPullArgument)
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
 	m.handleDoMix(m.exchangeOnce)
-	m.transfers.serve(m.Server, map[string]*service{
+	m.transfers.serve(m.Server, map[string]*partsMethod{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
-			return payload{bytes: m.argument(working)}, nil
+			return payload{bytes: m.pullArgument(working)}, nil
 		}},
 		"pull": {do: func(argument []byte, working func()) (payload, error) {
-			b, err := m.lacking(argument, working)
+			b, err := m.rowsMissingFrom(argument, working)
 			return payload{bytes: b}, err
 		}},
 		"push": {do: func(rows []byte, working func()) (payload, error) { return payload{}, m.receive(rows, working) }},
@@ -60,7 +60,7 @@ func newPush(s Settings, n Node, peers strategy) (Mixer, error) {
 
 // Start implements Mixer. It makes one round at once, in which the node
 // receives what its peers have learned, and then lists the node as active.
-func (m *push) Start(ctx context.Context) error {
+func (m *pushMixer) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
@@ -70,18 +70,18 @@ func (m *push) Start(ctx context.Context) error {
 }
 
 // Drain implements Mixer.
-func (m *push) Drain(ctx context.Context) {
+func (m *pushMixer) Drain(ctx context.Context) {
 	if !m.running.Load() || !m.Coordinator.Session().Valid {
 		return
 	}
 	m.draining.Store(true)
-	if !m.inactive(ctx, m.setActive(false)) {
+	if !m.awaitInactive(ctx, m.setActive(false)) {
 		return
 	}
 	asking, cancel := context.WithTimeout(ctx, serviceTimeout)
 	defer cancel()
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
-	if err == nil && len(others(list, m.Self)) > 0 {
+	if err == nil && len(otherNodes(list, m.Self)) > 0 {
 		m.FinishUpdates(ctx)
 		if updates, _ := m.counter.state(); updates > 0 {
 			err = m.exchangeOnce(ctx)
@@ -93,35 +93,35 @@ func (m *push) Drain(ctx context.Context) {
 }
 
 // Status implements Mixer.
-func (m *push) Status(set func(key, value string)) {
+func (m *pushMixer) Status(set func(key, value string)) {
 	updates, last := m.counter.state()
 	set("push_mixer.count", fmt.Sprint(updates))
 	set("push_mixer.ticktime", fmt.Sprint(last.Unix()))
 }
 
 // run exchanges rows when that is due.
-func (m *push) run() {
+func (m *pushMixer) run() {
 	first := true
 	for m.ctx.Err() == nil {
-		if (first || m.counter.due()) && m.Coordinator.Session().Valid {
+		if (first || m.counter.isDue()) && m.Coordinator.Session().Valid {
 			err := m.exchangeOnce(m.ctx)
 			first = first && err != nil
 			if err != nil && m.ctx.Err() == nil {
 				m.Log.Warn("error in mix process: " + err.Error())
-				wait.Sleep(m.ctx, period) // do not retry at once because of updates
+				wait.Sleep(m.ctx, checkInterval) // do not retry at once because of updates
 			}
 		}
 		select {
 		case <-m.ctx.Done():
-		case <-time.After(period):
-		case <-m.counter.full:
+		case <-time.After(checkInterval):
+		case <-m.counter.wakeups:
 		}
 	}
 }
 
 // exchangeOnce makes a round as soon as no other is running.
-func (m *push) exchangeOnce(ctx context.Context) (err error) {
-	defer catch(&err)
+func (m *pushMixer) exchangeOnce(ctx context.Context) (err error) {
+	defer recoverAsError(&err)
 	if err := m.roundLock.LockContext(ctx); err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (m *push) exchangeOnce(ctx context.Context) (err error) {
 }
 
 // round exchanges rows with every peer that the strategy chooses.
-func (m *push) round(ctx context.Context) error {
+func (m *pushMixer) round(ctx context.Context) error {
 	start := time.Now()
 	list, err := coord.FetchNodes(ctx, m.Coordinator, coord.NodesPath(m.Type, m.Name))
 	if err != nil {
@@ -151,22 +151,22 @@ func (m *push) round(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		method, in, out, err := m.swap(ctx, peer.Addr())
+		method, in, out, err := m.exchangeWith(ctx, peer.Addr())
 		pulled += in
 		pushed += out
 		if err != nil {
-			m.history.leftOut()
+			m.history.countLeftOut()
 			m.Log.Warn(fmt.Sprintf("%s failed at %s : %v", method, peer.Addr(), err))
 		}
 	}
 	m.Log.InfoContext(activity.Routine, fmt.Sprintf("%g time elapsed %d pulled  %d pushed", time.Since(start).Seconds(), pulled, pushed))
-	m.history.took(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
-	m.history.led(nil)
+	m.history.addRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
+	m.history.countLed(nil)
 	return m.activate(ctx)
 }
 
 // activate lists the node as active permanently.
-func (m *push) activate(ctx context.Context) error {
+func (m *pushMixer) activate(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil
 	}
@@ -179,18 +179,18 @@ func (m *push) activate(ctx context.Context) error {
 	return nil
 }
 
-// swap gets the rows that this node lacks from a peer and sends those that the
+// exchangeWith gets the rows that this node lacks from a peer and sends those that the
 // peer lacks. It returns the method that failed, if any, and the number of
 // bytes exchanged.
-func (m *push) swap(ctx context.Context, addr string) (method string, pulled, pushed int, err error) {
-	defer catch(&err)
+func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method string, pulled, pushed int, err error) {
+	defer recoverAsError(&err)
 	pool := m.newPool()
 	defer pool.Close()
 	ask := func(name string, argument []byte) ([]byte, error) {
 		method = name
-		return m.ask(ctx, pool, addr, name, argument)
+		return m.callPeer(ctx, pool, addr, name, argument)
 	}
-	theirs, err := ask("pull", m.argument(func() {}))
+	theirs, err := ask("pull", m.pullArgument(func() {}))
 	if err != nil {
 		return method, 0, 0, err
 	}
@@ -199,16 +199,16 @@ func (m *push) swap(ctx context.Context, addr string) (method string, pulled, pu
 		return method, 0, 0, err
 	}
 	method = "pull"
-	ours, err := m.lacking(argument, func() {})
+	ours, err := m.rowsMissingFrom(argument, func() {})
 	if err != nil {
 		return method, 0, 0, err
 	}
 	if _, err = ask("push", ours); err == nil {
 		pushed = len(ours)
-		m.backlog.shared()
+		m.backlog.noteShared()
 	}
 	// Use the peer's rows even if sending ours failed.
-	if failed := m.take(theirs, func() {}); failed == nil {
+	if failed := m.addRows(theirs, func() {}); failed == nil {
 		pulled = len(theirs)
 	} else if err == nil {
 		method, err = "pull", failed
@@ -216,13 +216,13 @@ func (m *push) swap(ctx context.Context, addr string) (method string, pulled, pu
 	return method, pulled, pushed, err
 }
 
-// ask calls a method of a peer. Without an argument, the original's method has a number.
-func (m *push) ask(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte) ([]byte, error) {
+// callPeer calls a method of a peer. Without an argument, the original's method has a number.
+func (m *pushMixer) callPeer(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte) ([]byte, error) {
 	result, err := m.transfers.call(ctx, pool, addr, method, argument, nil)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		return result, err
 	}
-	params := ignored
+	params := unusedArgument
 	if argument != nil {
 		if params, err = appendRaw([]byte{0x91}, argument); err != nil {
 			return nil, err

@@ -16,20 +16,20 @@ var (
 )
 
 // getPullArgument handles the method get_pull_argument.
-func (m *push) getPullArgument(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	if err := integer(req); err != nil {
+func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
 	}
-	return appendRaw(out, m.argument(func() {}))
+	return appendRaw(out, m.pullArgument(func() {}))
 }
 
 // pull handles the method pull.
-func (m *push) pull(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	argument, err := rawArgument(req)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := m.lacking(argument, func() {})
+	rows, err := m.rowsMissingFrom(argument, func() {})
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (m *push) pull(_ context.Context, req *rpc.Request, out []byte) ([]byte, er
 }
 
 // push handles the method push.
-func (m *push) push(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (m *pushMixer) push(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	rows, err := rawArgument(req)
 	if err != nil {
 		return nil, err
@@ -49,19 +49,19 @@ func (m *push) push(_ context.Context, req *rpc.Request, out []byte) ([]byte, er
 }
 
 // receive adds the rows that a peer has pushed to the model.
-func (m *push) receive(rows []byte, working func()) error {
-	if err := m.take(rows, working); err != nil {
+func (m *pushMixer) receive(rows []byte, working func()) error {
+	if err := m.addRows(rows, working); err != nil {
 		return err
 	}
 	m.counter.reset()
-	m.backlog.shared() // a peer pulls before it pushes
+	m.backlog.noteShared() // a peer pulls before it pushes
 	return nil
 }
 
 // rawArgument reads a raw argument. A missing argument is reported as an
 // argument error, one of another type as a different error.
 func rawArgument(req *rpc.Request) ([]byte, error) {
-	args, _, err := arguments(req, 1)
+	args, _, err := readArguments(req, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +72,8 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 	return b, nil
 }
 
-// argument describes the rows that this node has.
-func (m *push) argument(working func()) []byte {
+// pullArgument describes the rows that this node has.
+func (m *pushMixer) pullArgument(working func()) []byte {
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
 	m.Model.RLock()
@@ -86,9 +86,9 @@ func (m *push) argument(working func()) []byte {
 	return b
 }
 
-// lacking returns the rows that the sender of the argument lacks.
-func (m *push) lacking(argument []byte, working func()) ([]byte, error) {
-	parts, err := split(argument, len(m.pushers), errPullShape)
+// rowsMissingFrom returns the rows that the sender of the argument lacks.
+func (m *pushMixer) rowsMissingFrom(argument []byte, working func()) ([]byte, error) {
+	parts, err := splitArray(argument, len(m.pushers), errPullShape)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (m *push) lacking(argument []byte, working func()) ([]byte, error) {
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	working()
-	m.backlog.send()
+	m.backlog.noteSent()
 	b := mpack.AppendArrayHeader(nil, len(m.pushers))
 	for i, p := range m.pushers {
 		r := mpack.NewReader(parts[i])
@@ -108,9 +108,9 @@ func (m *push) lacking(argument []byte, working func()) ([]byte, error) {
 	return b, nil
 }
 
-// take adds the rows that a peer has sent to the model.
-func (m *push) take(diff []byte, working func()) error {
-	parts, err := split(diff, len(m.pushers), errPushShape)
+// addRows adds the rows that a peer has sent to the model.
+func (m *pushMixer) addRows(diff []byte, working func()) error {
+	parts, err := splitArray(diff, len(m.pushers), errPushShape)
 	if err != nil {
 		return err
 	}

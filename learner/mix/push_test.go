@@ -150,7 +150,7 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 	switch m := n.mixer.(type) {
 	case *linear:
 		m.transfers.size = size
-	case *push:
+	case *pushMixer:
 		m.transfers.size = size
 	}
 	server := serving(n.Server)

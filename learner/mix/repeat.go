@@ -12,10 +12,10 @@ func Repeating(e engine.Engine) durable.Mixing {
 	mixables := e.Mixables()
 	stored := positioned.Wrap(e)
 	return durable.Mixing{
-		Send: func() { diff(mixables, nil, true) },
+		Send: func() { appendDiffs(mixables, nil, true) },
 		Put: func(message []byte, with bool) (ok bool, err error) {
-			defer catch(&err)
-			b, err := expand(message)
+			defer recoverAsError(&err)
+			b, err := decompress(message)
 			if err != nil {
 				return false, err
 			}
@@ -24,9 +24,9 @@ func Repeating(e engine.Engine) durable.Mixing {
 				return false, err
 			}
 			if !with {
-				requeue(mixables)
+				requeueDiffs(mixables)
 			}
-			accepted, _, err := put(mixables, parts)
+			accepted, _, err := applyDiffs(mixables, parts)
 			if !accepted {
 				return false, err
 			}

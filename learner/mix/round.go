@@ -22,9 +22,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// rounds collects, folds and distributes diffs. It knows nothing of membership: a plan says which nodes
+// roundRunner collects, folds and distributes diffs. It knows nothing of membership: a plan says which nodes
 // and models take part.
-type rounds struct {
+type roundRunner struct {
 	typ       string // of the cluster
 	mixables  []engine.Mixable
 	transfers *transfers
@@ -39,10 +39,12 @@ type rounds struct {
 }
 
 // isAlone reports whether this node is the only one in a list. It then needs no connection.
-func (r *rounds) isAlone(nodes []coord.Identity) bool { return len(nodes) == 1 && nodes[0] == r.self }
+func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
+	return len(nodes) == 1 && nodes[0] == r.self
+}
 
-// filter selects the models whose diffs a round may use.
-type filter interface {
+// modelFilter selects the models whose diffs a round may use.
+type modelFilter interface {
 	// Check returns why a model must not be used, or nil.
 	Check(v changes.Model) error
 	// Strict reports whether at least one diff must be of a usable model.
@@ -51,9 +53,9 @@ type filter interface {
 	Floor() changes.Floor
 }
 
-// plan is what a round is given.
-type plan struct {
-	filter
+// roundPlan is what a round is given.
+type roundPlan struct {
+	modelFilter
 	nodes   []coord.Identity
 	certain func(context.Context) error // returns an error unless this node is still the master
 	// seal may add to the description of the result, and returns the calls that this carries. It may be nil.
@@ -74,35 +76,35 @@ var (
 )
 
 // run makes a round. Failures of single nodes are only logged; an error means that the round was abandoned.
-func (r *rounds) run(ctx context.Context, p plan) (o roundResult, err error) {
+func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := r.collect(ctx, p.nodes, described, p.filter)
+	mixed, from, model := r.collect(ctx, p.nodes, described, p.modelFilter)
 	if err := p.certain(ctx); err != nil {
 		return o, err
 	}
 	if mixed == nil {
-		return o, unusable(described, p.filter)
+		return o, explainNoUsableDiff(described, p.modelFilter)
 	}
-	o.from, o.diffs = from, belongingTo(from, described)
+	o.from, o.diffs = from, descriptionsOf(from, described)
 	var calls []engine.Change
-	if o.result = describe(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
+	if o.result = describeResult(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
 	}
 	origin := appendOrigin(nil, from, o.result)
-	hasTrailers := len(mixed.positions) > 0 || leading(r.mixables) < len(r.mixables)
+	hasTrailers := len(mixed.positions) > 0 || countLeading(r.mixables) < len(r.mixables)
 	if len(calls) > 0 || hasTrailers && o.result != nil {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailing(replica.AppendCalls(origin, calls)))
 	}
-	sent := newResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
+	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
 	o.missed = r.distribute(ctx, p.nodes, described, sent)
 	r.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.size)))
 	return o, nil
 }
 
-// unusable returns why none of these diffs can be used. It matches all of the filter's reasons.
-func unusable(described map[coord.Identity]changes.Diff, f filter) error {
+// explainNoUsableDiff returns why none of these diffs can be used. It matches all of the filter's reasons.
+func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilter) error {
 	var reasons []error
 	for _, d := range described {
 		if err := f.Check(d.Of); err != nil && !slices.Contains(reasons, err) {
@@ -115,16 +117,16 @@ func unusable(described map[coord.Identity]changes.Diff, f filter) error {
 // collect gets the nodes' diffs and folds the valid ones that belong to the newest model. It
 // returns the nodes that sent these, and the model. mixed is nil if there are none. collect also
 // adds the descriptions of diffs; nodes that send one can receive the compact format.
-func (r *rounds) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f filter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
-	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.diffs(ctx, nodes, described) }
+func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
+	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
-		r.history.leftOut()
+		r.history.countLeftOut()
 		r.log.Warn("the diff of " + id.Addr() + " is left out : " + err.Error())
 	}
 	for {
-		mixed, from = fold(r.mixables, list, get, reject)
+		mixed, from = foldDiffs(r.mixables, list, get, reject)
 		var current []coord.Identity
-		model, current = newest(described, from, f)
+		model, current = chooseBaseModel(described, from, f)
 		if len(current) == len(from) {
 			break
 		}
@@ -136,7 +138,7 @@ func (r *rounds) collect(ctx context.Context, list []coord.Identity, described m
 		list = current
 	}
 	if len(from) > 0 {
-		r.routine("success to get_diff from " + addresses(from))
+		r.routine("success to get_diff from " + formatAddresses(from))
 	}
 	return mixed, from, model
 }
@@ -144,9 +146,9 @@ func (r *rounds) collect(ctx context.Context, list []coord.Identity, described m
 // diffsAhead is how many diffs the master receives while it folds the one before them.
 const diffsAhead = 1
 
-// diffs yields the nodes' diffs, or why there is none, in the order of the nodes. All nodes
+// fetchDiffs yields the nodes' diffs, or why there is none, in the order of the nodes. All nodes
 // make their diffs at once, but send most of them one after another.
-func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
+func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		pool := r.conns.acquire()
@@ -182,7 +184,7 @@ func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described ma
 			a := <-answers[i]
 			if a.err == nil {
 				answered++
-				a.diff, a.err = expand(a.diff)
+				a.diff, a.err = decompress(a.diff)
 			}
 			if a.err == nil {
 				var d *changes.Diff
@@ -194,7 +196,7 @@ func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described ma
 				a.err = finite.Scan(r.typ, a.diff)
 			}
 			if a.err != nil {
-				r.history.leftOut()
+				r.history.countLeftOut()
 				r.log.Warn("get_diff failed at " + id.Addr() + " : " + a.err.Error())
 				a.diff = nil
 			}
@@ -206,24 +208,24 @@ func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described ma
 }
 
 // getDiffFrom gets the diff of one node, most of it not before its turn.
-func (r *rounds) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
+func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
 	return r.transfers.fetch(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
 		return raw.Raw()
 	})
 }
 
-// result is a mixed diff as it is sent to all nodes, from the same memory.
-type result struct {
+// encodedResult is a mixed diff as it is sent to all nodes, from the same memory.
+type encodedResult struct {
 	compact []byte // for nodes that can receive the compact format
 	size    int    // of the diff in the original's format
 	params  []byte // of put_diff: the diff as a raw, and its origin
 	parts   []byte // the part of params after the header of the raw, for nodes that receive parts
 }
 
-// newResult encodes a mixed diff and its origin in the compact format, in the original's, or in
+// newEncodedResult encodes a mixed diff and its origin in the compact format, in the original's, or in
 // both.
-func newResult(e encoder, mixed *accumulator, origin []byte, compact, original bool) (r result) {
+func newEncodedResult(e encoder, mixed *accumulator, origin []byte, compact, original bool) (r encodedResult) {
 	if compact {
 		r.compact = e.encodeResult(append(mixed.append(nil, true), origin...))
 	}
@@ -242,7 +244,7 @@ func newResult(e encoder, mixed *accumulator, origin []byte, compact, original b
 
 // distribute sends a mixed diff to all nodes, including those that did not
 // contribute: their models must stay up to date. It returns the nodes that have not received it.
-func (r *rounds) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent result) (missed []coord.Identity) {
+func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity) {
 	pool := r.conns.acquire()
 	errs := make([]error, len(list))
 	var calls sync.WaitGroup
@@ -267,13 +269,13 @@ func (r *rounds) distribute(ctx context.Context, list []coord.Identity, describe
 		received = append(received, id)
 	}
 	if len(received) > 0 {
-		r.routine("success to put_diff to " + addresses(received))
+		r.routine("success to put_diff to " + formatAddresses(received))
 	}
 	return missed
 }
 
 // putDiffTo sends a mixed diff to one node.
-func (r *rounds) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent result) error {
+func (r *roundRunner) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent encodedResult) error {
 	if compact {
 		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)
 		return err
@@ -283,14 +285,14 @@ func (r *rounds) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, com
 	case !errors.Is(err, rpc.ErrMethodNotFound):
 		return err
 	case sent.size > math.MaxUint32:
-		return tooLarge(sent.size)
+		return tooLargeError(sent.size)
 	}
 	_, err = pool.CallBody(ctx, addr, 0, "put_diff", nil, sent.params)
 	return err
 }
 
-// versions formats versions for the log: [0th, 1st, 2nd].
-func versions(vs []uint64) string {
+// formatVersions formats versions for the log: [0th, 1st, 2nd].
+func formatVersions(vs []uint64) string {
 	list := make([]string, len(vs))
 	for i, v := range vs {
 		suffix := "th"
@@ -302,8 +304,8 @@ func versions(vs []uint64) string {
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-// addresses formats nodes for the log: [ip:port, ip:port].
-func addresses(nodes []coord.Identity) string {
+// formatAddresses formats nodes for the log: [ip:port, ip:port].
+func formatAddresses(nodes []coord.Identity) string {
 	list := make([]string, len(nodes))
 	for i, id := range nodes {
 		list[i] = id.Addr()

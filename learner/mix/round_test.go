@@ -10,7 +10,7 @@ import (
 )
 
 func TestVersions(t *testing.T) {
-	got := versions([]uint64{0, 1, 2, 3, 4, 10, 11, 12, 13, 21, 22, 23, 101, 111, 112, 113, 1011, 1021})
+	got := formatVersions([]uint64{0, 1, 2, 3, 4, 10, 11, 12, 13, 21, 22, 23, 101, 111, 112, 113, 1011, 1021})
 	want := "[0th, 1st, 2nd, 3rd, 4th, 10th, 11th, 12th, 13th, 21st, 22nd, 23rd, 101st, 111th, 112th, 113th, 1011th, 1021st]"
 	if got != want {
 		t.Errorf("got %s", got)
@@ -29,7 +29,7 @@ func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 			l, server, node := nettest.Listen(t, 0), rpc.NewServer(rpc.Options{}), newTransfers()
 			server.HandleUnbounded("get_diff", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 				if tt.starts {
-					node.serve(server, map[string]*service{
+					node.serve(server, map[string]*partsMethod{
 						"get_diff": {do: func([]byte, func()) (payload, error) { return payload{bytes: []byte("described")}, nil }},
 					})
 				}
@@ -45,7 +45,7 @@ func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 			}()
 			turn := make(chan struct{})
 			close(turn)
-			r := rounds{transfers: newTransfers()}
+			r := roundRunner{transfers: newTransfers()}
 			if got, err := r.getDiffFrom(t.Context(), pool, l.Addr().String(), turn); err != nil || string(got) != tt.want {
 				t.Errorf("got %q, %v; want %q", got, err, tt.want)
 			}

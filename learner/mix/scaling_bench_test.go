@@ -86,10 +86,10 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 	all := newAccumulator(models[0])
 	for _, model := range models {
 		var sent []byte
-		s.makes += used(func() { sent = m.compress(diff(model, nil, true)) })
+		s.makes += used(func() { sent = m.compress(appendDiffs(model, nil, true)) })
 		s.diffs += float64(len(sent))
 		s.folds += used(func() {
-			received, err := expand(sent)
+			received, err := decompress(sent)
 			if err == nil {
 				err = finite.Scan("classifier", received)
 			}
@@ -102,20 +102,20 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 		})
 	}
 	var result []byte
-	s.encodes += used(func() { result = newResult(m, all, nil, true, false).compact })
+	s.encodes += used(func() { result = newEncodedResult(m, all, nil, true, false).compact })
 	s.results += float64(len(result))
-	s.originals += float64(newResult(m, all, nil, false, true).size)
+	s.originals += float64(newEncodedResult(m, all, nil, false, true).size)
 	for _, model := range models {
 		s.applies += used(func() {
-			received, err := expand(result)
+			received, err := decompress(result)
 			if err != nil {
 				b.Fatal(err)
 			}
-			parts, err := split(received, len(model), errShape)
+			parts, err := splitArray(received, len(model), errShape)
 			if err != nil {
 				b.Fatal(err)
 			}
-			if ok, _, err := put(model, parts); !ok || err != nil {
+			if ok, _, err := applyDiffs(model, parts); !ok || err != nil {
 				b.Fatal(ok, err)
 			}
 		})
@@ -130,7 +130,7 @@ func BenchmarkNetwork(b *testing.B) {
 	server := rpc.NewServer(rpc.Options{Access: policy})
 	t := newTransfers()
 	defer t.close()
-	t.serve(server, map[string]*service{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
+	t.serve(server, map[string]*partsMethod{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		b.Fatal(err)

@@ -7,54 +7,54 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// period is the interval at which a mixer checks whether a MIX is due, while one may become due.
-const period = 500 * time.Millisecond
+// checkInterval is the interval at which a mixer checks whether a MIX is due, while one may become due.
+const checkInterval = 500 * time.Millisecond
 
-// counter counts a node's updates and decides when a MIX is due.
-type counter struct {
+// mixScheduler counts a node's updates and decides when a MIX is due.
+type mixScheduler struct {
 	mu            sync.Mutex
 	updates       uint64
 	covered, sent uint64
-	examples      examples
+	examples      exampleCounts
 	last          time.Time // of the last MIX
 	trigger       trigger
 	prompt        bool // pace decides instead of trigger
 	pace          pace
 	began         time.Time     // the present round, with this node's diff
-	full          chan struct{} // receives a value when the mixer may have something to do
+	wakeups       chan struct{} // receives a value when the mixer may have something to do
 	requested     bool          // a round is wanted even without updates
 	planned       *time.Timer   // see planRound; may be nil
 }
 
-// examples counts the examples of a node's updates.
-type examples struct {
+// exampleCounts counts the examples of a node's updates.
+type exampleCounts struct {
 	all, covered, sent uint64
-	before             uint64 // the present model began
+	atModelStart       uint64 // the present model began
 }
 
-// young reports whether the examples that no MIX covers are a large share of all that the node has
+// isYoung reports whether the examples that no MIX covers are a large share of all that the node has
 // added to the model. Nodes differ most then, and gain most from a MIX. This holds for a number of
 // rounds that grows with the logarithm of the rate of examples.
-func (e examples) young() bool {
+func (e exampleCounts) isYoung() bool {
 	const few, share = 64, 4
 	unshared := e.all - e.covered
-	return unshared >= few && unshared >= (e.covered-e.before)/share
+	return unshared >= few && unshared >= (e.covered-e.atModelStart)/share
 }
 
-func newCounter(t trigger) *counter {
-	return &counter{trigger: t, last: time.Now(), full: make(chan struct{}, 1)}
+func newCounter(t trigger) *mixScheduler {
+	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
 // updated counts an update with a number of examples.
-func (c *counter) updated(examples uint64) {
+func (c *mixScheduler) updated(examples uint64) {
 	c.mu.Lock()
 	c.updates++
-	wasYoung := c.examples.young()
+	wasYoung := c.examples.isYoung()
 	c.examples.all += examples
 	unshared := c.updates - c.covered
-	sooner := c.trigger.full(unshared)
+	sooner := c.trigger.hasEnoughUpdates(unshared)
 	if c.prompt {
-		sooner = !wasYoung && c.examples.young()
+		sooner = !wasYoung && c.examples.isYoung()
 	}
 	c.mu.Unlock()
 
@@ -64,18 +64,18 @@ func (c *counter) updated(examples uint64) {
 	}
 }
 
-// send records that all updates so far were sent, in a round that began at the
+// noteSent records that all updates so far were sent, in a round that began at the
 // given time.
-func (c *counter) send(began time.Time) {
+func (c *mixScheduler) noteSent(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sent, c.began = c.updates, began
 	c.examples.sent = c.examples.all
 }
 
-// mixed records that a MIX has ended, with or without this node's diff. It
+// noteMixed records that a MIX has ended, with or without this node's diff. It
 // returns the number of this node's examples in the MIX, and how long it took.
-func (c *counter) mixed(with bool) (examples uint64, took time.Duration) {
+func (c *mixScheduler) noteMixed(with bool) (examples uint64, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if with {
@@ -92,31 +92,31 @@ func (c *counter) mixed(with bool) (examples uint64, took time.Duration) {
 	return examples, c.pace.took
 }
 
-// led records that this node has led a round, successful or not.
-func (c *counter) led(began time.Time) {
+// noteLed records that this node has led a round, successful or not.
+func (c *mixScheduler) noteLed(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pace = pace{began: began, took: time.Since(began), led: true}
 }
 
 // lastRound returns when the latest round began in which this node took part, or the zero time.
-func (c *counter) lastRound() time.Time {
+func (c *mixScheduler) lastRound() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.pace.began
 }
 
 // reset marks all updates so far as covered.
-func (c *counter) reset() {
+func (c *mixScheduler) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.covered, c.sent, c.last = c.updates, c.updates, time.Now()
 	all := c.examples.all
-	c.examples = examples{all, all, all, all}
+	c.examples = exampleCounts{all, all, all, all}
 }
 
 // unshared returns the number of examples that no MIX covers yet.
-func (c *counter) unshared() uint64 {
+func (c *mixScheduler) unshared() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.examples.all - c.examples.covered
@@ -124,14 +124,14 @@ func (c *counter) unshared() uint64 {
 
 // state returns the number of updates that are not covered, and the time of the
 // last MIX.
-func (c *counter) state() (updates uint64, last time.Time) {
+func (c *mixScheduler) state() (updates uint64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.updates - c.covered, c.last
 }
 
 // requestRound makes a MIX due as one update would.
-func (c *counter) requestRound() {
+func (c *mixScheduler) requestRound() {
 	c.mu.Lock()
 	c.requested = true
 	c.mu.Unlock()
@@ -139,7 +139,7 @@ func (c *counter) requestRound() {
 }
 
 // planRound calls requestRound after delay, instead of the previous plan. With a delay of 0, it only cancels that plan.
-func (c *counter) planRound(delay time.Duration) {
+func (c *mixScheduler) planRound(delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.planned != nil {
@@ -151,51 +151,51 @@ func (c *counter) planRound(delay time.Duration) {
 }
 
 // wantsRound reports whether there are updates that no MIX covers, or a round has been requested.
-func (c *counter) wantsRound() bool {
+func (c *mixScheduler) wantsRound() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.updates != c.covered || c.requested
 }
 
-// due reports whether it is time for a MIX.
-func (c *counter) due() bool {
+// isDue reports whether it is time for a MIX.
+func (c *mixScheduler) isDue() bool {
 	if c.prompt {
-		return c.wait() <= 0
+		return c.timeUntilCheck() <= 0
 	}
 	updates, last := c.state()
 	if c.wantsRound() {
 		updates = max(updates, 1)
 	}
-	return c.trigger.due(updates, time.Since(last))
+	return c.trigger.isDue(updates, time.Since(last))
 }
 
-// wait returns how long to wait before the next check whether a MIX is due, at
+// timeUntilCheck returns how long to wait before the next check whether a MIX is due, at
 // most period. It is 0 or less only if prompt is set and a MIX is due now.
-func (c *counter) wait() time.Duration {
+func (c *mixScheduler) timeUntilCheck() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	idle := c.updates == c.covered && !c.requested
 	if !c.prompt || idle {
-		return period
+		return checkInterval
 	}
-	return min(period, c.pace.wait(time.Now(), c.examples.young()))
+	return min(checkInterval, c.pace.timeUntilRound(time.Now(), c.examples.isYoung()))
 }
 
 // trigger contains the conditions for a MIX: a number of updates and a time.
 // Zero disables a condition.
 type trigger struct {
-	count    uint64
-	interval time.Duration
-	idle     bool // a MIX is due after the time even without updates
+	count      uint64
+	interval   time.Duration
+	evenIfIdle bool // a MIX is due after the time even without updates
 }
 
-// full reports whether there are enough updates for a MIX right away.
-func (t trigger) full(updates uint64) bool { return t.count > 0 && updates >= t.count }
+// hasEnoughUpdates reports whether there are enough updates for a MIX right away.
+func (t trigger) hasEnoughUpdates(updates uint64) bool { return t.count > 0 && updates >= t.count }
 
-// due reports whether a MIX is due, given the number of updates and the time
+// isDue reports whether a MIX is due, given the number of updates and the time
 // since the last one.
-func (t trigger) due(updates uint64, since time.Duration) bool {
-	return t.full(updates) || (updates > 0 || t.idle) && t.interval > 0 && since > t.interval
+func (t trigger) isDue(updates uint64, since time.Duration) bool {
+	return t.hasEnoughUpdates(updates) || (updates > 0 || t.evenIfIdle) && t.interval > 0 && since > t.interval
 }
 
 // Limits of a node that shares updates at once.
@@ -203,7 +203,7 @@ const (
 	// roundGap is the minimum time between the starts of two rounds, unless the model is young.
 	roundGap = time.Second
 
-	// roundShare limits the time spent on rounds to 1/roundShare, as far as maxDelay allows.
+	// roundShare limits the time spent on rounds to 1/roundShare, as far as maxShareDelay allows.
 	roundShare = 5
 
 	// headStart is how much earlier than the others the node that led the last
@@ -219,15 +219,15 @@ type pace struct {
 	led   bool          // by this node
 }
 
-// wait returns how long a node with updates has to wait. It is 0 or less if it
+// timeUntilRound returns how long a node with updates has to wait. It is 0 or less if it
 // may start a round.
-func (p pace) wait(now time.Time, young bool) time.Duration {
+func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}
 	// An update that just missed the last round waits for the gap and for the next round, which may
 	// be slower. However slow rounds are, a third of the time is left without one.
-	latest := maxDelay - time.Second - p.took*5/4
+	latest := maxShareDelay - time.Second - p.took*5/4
 	gap := min(roundShare*p.took, max(latest, p.took*3/2))
 	if !young {
 		gap = max(gap, roundGap)
@@ -239,4 +239,4 @@ func (p pace) wait(now time.Time, young bool) time.Duration {
 }
 
 // wake makes the mixer check at once what is due.
-func (c *counter) wake() { wait.Wake(c.full) }
+func (c *mixScheduler) wake() { wait.Wake(c.wakeups) }

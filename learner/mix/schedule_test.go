@@ -32,7 +32,7 @@ func TestDue(t *testing.T) {
 		{0, 0, true, 0, time.Hour, false},
 	}
 	for _, tt := range tests {
-		if got := (trigger{tt.count, tt.interval, tt.idle}).due(tt.updates, tt.since); got != tt.want {
+		if got := (trigger{tt.count, tt.interval, tt.idle}).isDue(tt.updates, tt.since); got != tt.want {
 			t.Errorf("%+v: %v", tt, got)
 		}
 	}
@@ -54,7 +54,7 @@ func TestPace(t *testing.T) {
 		{"in time for the next round to end", pace{ago(5 * time.Second), 2 * time.Second, true}, 1500 * time.Millisecond},
 		{"a pause after a round that is too slow", pace{ago(20 * time.Second), 20 * time.Second, true}, 10 * time.Second},
 	} {
-		if got := test.pace.wait(now, false); got != test.want {
+		if got := test.pace.timeUntilRound(now, false); got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}
 	}
@@ -64,7 +64,7 @@ func TestPace(t *testing.T) {
 func TestPaceBoundsDelay(t *testing.T) {
 	now := time.Now()
 	for took := time.Millisecond; took < 3900*time.Millisecond; took += 10 * time.Millisecond {
-		if delay := (pace{began: now, took: took}).wait(now, false) + took; delay > maxDelay {
+		if delay := (pace{began: now, took: took}).timeUntilRound(now, false) + took; delay > maxShareDelay {
 			t.Errorf("rounds of %v delay an update by %v", took, delay)
 		}
 	}
@@ -74,18 +74,18 @@ func TestPaceBoundsDelay(t *testing.T) {
 func TestPromptCounter(t *testing.T) {
 	c := newCounter(trigger{count: 1, interval: time.Nanosecond})
 	c.prompt = true
-	if c.due() || c.wait() != period {
+	if c.isDue() || c.timeUntilCheck() != checkInterval {
 		t.Error("due without an update")
 	}
 	c.updated(1)
-	if len(c.full) != 1 || !c.due() {
+	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("not due at the first update")
 	}
-	c.send(time.Now())
-	c.mixed(true)
-	<-c.full
+	c.noteSent(time.Now())
+	c.noteMixed(true)
+	<-c.wakeups
 	c.updated(1)
-	if len(c.full) != 1 || c.due() || c.wait() <= 0 {
+	if len(c.wakeups) != 1 || c.isDue() || c.timeUntilCheck() <= 0 {
 		t.Error("due right after a MIX, or the mixer is not to look again")
 	}
 }
@@ -99,12 +99,12 @@ func TestYoungModelsMixSooner(t *testing.T) {
 		rounds := func() (n int) {
 			for range 1000 {
 				c.updated(10)
-				began, due := time.Now(), c.due()
+				began, due := time.Now(), c.isDue()
 				time.Sleep(10 * time.Millisecond)
 				if due {
-					c.send(began)
-					c.mixed(true)
-					c.led(began)
+					c.noteSent(began)
+					c.noteMixed(true)
+					c.noteLed(began)
 					n++
 				}
 			}
@@ -128,27 +128,27 @@ func TestCounter(t *testing.T) {
 		}
 	}
 	c.updated(1)
-	if !wait.Woken(c.full) {
+	if !wait.Woken(c.wakeups) {
 		t.Error("the first update does not wake a resting mixer")
 	}
 	c.updated(1)
 	expect("two updates", 2)
-	if len(c.full) != 0 || c.due() {
+	if len(c.wakeups) != 0 || c.isDue() {
 		t.Error("two updates are enough")
 	}
-	c.send(time.Now())
+	c.noteSent(time.Now())
 	c.updated(1)
-	if len(c.full) != 1 || !c.due() {
+	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("three updates are not enough")
 	}
-	c.mixed(false)
+	c.noteMixed(false)
 	expect("a MIX without them", 3)
-	c.mixed(true)
+	c.noteMixed(true)
 	expect("a MIX with two", 1)
-	c.mixed(true)
+	c.noteMixed(true)
 	expect("it has come again", 1)
 	c.reset()
 	expect("a transfer", 0)
-	c.mixed(true)
+	c.noteMixed(true)
 	expect("a MIX after that", 0)
 }

@@ -58,8 +58,8 @@ func (s *stragglers) received() {
 	}
 }
 
-// among returns the stragglers that are in registered. A node that has lost its session catches up by itself.
-func (s *stragglers) among(registered []coord.Identity) []coord.Identity {
+// retainRegistered returns the stragglers that are in registered. A node that has lost its session catches up by itself.
+func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.nodes = slices.DeleteFunc(s.nodes, func(id coord.Identity) bool { return !slices.Contains(registered, id) })
@@ -76,9 +76,9 @@ func (s *stragglers) list() []coord.Identity {
 // pingPause is the time between two pings of a straggler, and the timeout of each.
 const pingPause = time.Second
 
-// retriesAfter reports whether a round is due when stragglers have answered n pings in a row. A node may answer pings
+// isRetryDue reports whether a round is due when stragglers have answered n pings in a row. A node may answer pings
 // and still fail in every round, so the pauses double, and the rounds end after about two minutes.
-func retriesAfter(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
+func isRetryDue(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
 // awaitStragglers requests rounds for the stragglers, until there are none or the mixer stops.
 func (m *linear) awaitStragglers() {
@@ -87,7 +87,7 @@ func (m *linear) awaitStragglers() {
 		if err != nil {
 			continue
 		}
-		nodes := m.participant.stragglers.among(registered)
+		nodes := m.participant.stragglers.retainRegistered(registered)
 		if len(nodes) == 0 {
 			return
 		}
@@ -96,7 +96,7 @@ func (m *linear) awaitStragglers() {
 		if !slices.ContainsFunc(nodes, m.answersPing) {
 			answers = 0
 		}
-		if retriesAfter(answers) {
+		if isRetryDue(answers) {
 			m.counter.requestRound()
 		}
 	}

@@ -59,13 +59,13 @@ func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time)
 		}
 
 		var requested []chan<- struct{}
-		if pause := m.counter.wait(); pause > 0 {
+		if pause := m.counter.timeUntilCheck(); pause > 0 {
 			select {
 			case served := <-t.requests:
 				requested = append(requested, served)
 			case <-time.After(min(pause, facts.left())):
 				continue
-			case <-m.counter.full:
+			case <-m.counter.wakeups:
 				continue
 			case <-m.sessions:
 				m.server.Status.Report(membership.SessionChanged)
@@ -101,7 +101,7 @@ func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
 func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
 	return tenureFacts{
 		plain:     m.needsOnlyRounds(),
-		complete:  m.complete,
+		complete:  m.lastRoundComplete,
 		contested: t.contested.Load() || m.master.contenders.Load() > 0,
 		idle:      time.Since(lastRound),
 		age:       time.Since(t.began),

@@ -8,19 +8,19 @@ import (
 // Nodes refuse a payload whose array has another number of diffs than they expect. So the diffs of mixables that an engine has
 // gained since a release are in a later object, [trailingMarker, diff…], which that release ignores.
 
-// trailing is such a mixable. It must follow all others of its engine. If a result lacks its diff, because an earlier release has
+// trailingMixable is such a mixable. It must follow all others of its engine. If a result lacks its diff, because an earlier release has
 // led the MIX, it keeps what it has sent for the next one.
-type trailing interface {
+type trailingMixable interface {
 	engine.Requeuer
 	Trailing()
 }
 
 const trailingMarker = "jubatus diffs"
 
-// leading returns how many mixables are not trailing.
-func leading(mixables []engine.Mixable) int {
+// countLeading returns how many mixables are not trailing.
+func countLeading(mixables []engine.Mixable) int {
 	for i, m := range mixables {
-		if _, ok := m.(trailing); ok {
+		if _, ok := m.(trailingMixable); ok {
 			return i
 		}
 	}
@@ -34,8 +34,8 @@ func appendTrailingHeader(b []byte, n int) []byte {
 
 // splitDiffs returns the diff of each mixable in a payload. Trailing ones that it lacks are nil.
 func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
-	n := leading(mixables)
-	parts, err := split(payload, n, errShape)
+	n := countLeading(mixables)
+	parts, err := splitArray(payload, n, errShape)
 	if err != nil || n == len(mixables) {
 		return parts, err
 	}

@@ -19,7 +19,7 @@ func TestTrailingMixables(t *testing.T) {
 	for leader, want := range []uint64{1, 2, 2} {
 		all := newAccumulator(nodes[leader])
 		for _, mixables := range nodes {
-			if _, err := all.add(diff(mixables, nil, true)); err != nil {
+			if _, err := all.add(appendDiffs(mixables, nil, true)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -30,7 +30,7 @@ func TestTrailingMixables(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if accepted, _, err := put(mixables, parts); !accepted {
+			if accepted, _, err := applyDiffs(mixables, parts); !accepted {
 				t.Fatal("the result is refused:", err)
 			}
 		}

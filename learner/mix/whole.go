@@ -23,19 +23,19 @@ import (
 // getModel handles the method get_model, which ignores its argument and returns [1, model in a raw].
 // 1 is the version of the protocol.
 func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	if err := integer(req); err != nil {
+	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
 	}
-	model, err := p.model(ctx, false, func() {})
+	model, err := p.packedModel(ctx, false, func() {})
 	if err != nil {
 		return nil, err
 	}
 	req.Attach(model.bytes, model.release)
 	if len(model.bytes) > math.MaxUint32 {
-		return nil, tooLarge(len(model.bytes))
+		return nil, tooLargeError(len(model.bytes))
 	}
 	out = mpack.AppendArrayHeader(out, 2)
-	out = mpack.AppendUint(out, protocol)
+	out = mpack.AppendUint(out, protocolVersion)
 	return mpack.AppendRawHeader(out, len(model.bytes)), nil
 }
 
@@ -43,13 +43,13 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 // is being made for them.
 const copyTimeout = time.Minute
 
-// model returns a packed copy of the model, with or without its description. Several nodes can
+// packedModel returns a packed copy of the model, with or without its description. Several nodes can
 // receive the same one.
-func (p *participant) model(ctx context.Context, described bool, working func()) (payload, error) {
+func (p *participant) packedModel(ctx context.Context, described bool, working func()) (payload, error) {
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
 	}
-	p.read(working)
+	p.withReadLock(working)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
 	model, err := p.copies.Get(ctx)
@@ -70,7 +70,7 @@ func (p *participant) model(ctx context.Context, described bool, working func())
 // getCheckpoint handles the method get_checkpoint. It takes longer than get_model, but calls hardly wait for it.
 func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if p.State == nil {
-		return p.model(p.ctx, false, working)
+		return p.packedModel(p.ctx, false, working)
 	}
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
@@ -119,9 +119,9 @@ func mappedModel(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// take replaces the model by calling commit, if the floor allows that. If the new one has a description,
+// adoptModel replaces the model by calling commit, if the floor allows that. If the new one has a description,
 // this node's changes that it lacks are made again, as far as the node keeps them.
-func (p *participant) take(ctx context.Context, described *changes.Model, commit func()) error {
+func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
 	if err := p.server.Floor.Adopt(ctx, described); err != nil {
@@ -129,7 +129,7 @@ func (p *participant) take(ctx context.Context, described *changes.Model, commit
 	}
 	replaced := false
 	replace := func() {
-		p.change(func() {
+		p.changeModel(func() {
 			replaced = true
 			if described == nil {
 				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
@@ -140,7 +140,7 @@ func (p *participant) take(ctx context.Context, described *changes.Model, commit
 			p.replica.Replace(commit, *described)
 		})
 	}
-	p.sent = nil
+	p.sentIDs = nil
 	p.counter.reset()
 	// Until all is replayed, the model is none of the cluster's.
 	p.server.Status.Report(membership.Copying)
@@ -152,7 +152,7 @@ func (p *participant) take(ctx context.Context, described *changes.Model, commit
 		p.backlog.clear()
 	}
 	if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX
-		p.change(func() { p.replica.Invalidate(member.NewName()) })
+		p.changeModel(func() { p.replica.Invalidate(member.NewName()) })
 	}
 	if err != nil {
 		return err
@@ -163,10 +163,10 @@ func (p *participant) take(ctx context.Context, described *changes.Model, commit
 
 // reset forgets what a replaced model had not shared. The caller holds exchange.
 func (p *participant) reset() {
-	p.sent = nil
+	p.sentIDs = nil
 	p.counter.reset()
 	p.backlog.clear()
-	p.versions.Add(1)
+	p.modelChanges.Add(1)
 }
 
 // loadModel handles the method load_model.
@@ -197,7 +197,7 @@ func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Mod
 	defer p.exchange.Unlock()
 	var failed error
 	err := p.Load(file, func(before changes.Model) changes.Model {
-		failed = settle(p.mixables)
+		failed = markAllShared(p.mixables)
 		as.Clears, as.Changes = max(as.Clears, before.Clears+1), before.Changes
 		return as
 	})
@@ -207,16 +207,16 @@ func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Mod
 	return as, err
 }
 
-// settle makes everything that a model contains common to all nodes, which load the same: they would
+// markAllShared makes everything that a model contains common to all nodes, which load the same: they would
 // share it several times otherwise. The model is locked for writing.
-func settle(mixables []engine.Mixable) error {
+func markAllShared(mixables []engine.Mixable) error {
 	all := newAccumulator(mixables)
-	if _, err := all.add(diff(mixables, nil, false)); err != nil {
+	if _, err := all.add(appendDiffs(mixables, nil, false)); err != nil {
 		return err
 	}
 	parts, err := splitDiffs(all.appendTrailing(all.append(nil, false)), mixables)
 	if err == nil {
-		_, _, err = put(mixables, parts)
+		_, _, err = applyDiffs(mixables, parts)
 	}
 	return err
 }
