@@ -11,12 +11,20 @@ const maxShareDelay = 10 * time.Second
 
 // backlog measures how long a node's updates wait until they are shared.
 type backlog struct {
-	mu     sync.Mutex
-	oldest time.Time // of the updates that are not shared; zero if there is none
-	unsent time.Time // likewise, of those after the last call of send
+	mu sync.Mutex
 
-	recentDelays [3]time.Duration // by the oldest updates of the latest rounds; one stall can delay two rounds
-	lastShared   time.Time        // the latest of these rounds
+	// oldest is the time of the oldest update that is not shared yet, or zero if there is none.
+	oldest time.Time
+
+	// unsent is the time of the oldest update since the last noteSent, or zero.
+	unsent time.Time
+
+	// recentDelays has how long the oldest update of each of the latest rounds has waited. It has three entries,
+	// because a single stall can delay two rounds.
+	recentDelays [3]time.Duration
+
+	// lastShared is when the latest of these rounds ended.
+	lastShared time.Time
 }
 
 // noteUpdate records an update.
@@ -31,14 +39,14 @@ func (b *backlog) noteUpdate() {
 	}
 }
 
-// noteSent records that a round has all updates so far. It may still fail.
+// noteSent records that all updates so far are in a round, which may still fail.
 func (b *backlog) noteSent() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.unsent = time.Time{}
 }
 
-// noteShared records that the updates before the last call of send are shared.
+// noteShared records that the round has succeeded, so that the updates before the last noteSent are shared.
 func (b *backlog) noteShared() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,8 +64,8 @@ func (b *backlog) clear() {
 	b.oldest, b.unsent = time.Time{}, time.Time{}
 }
 
-// delays returns the age of the oldest update that is not shared, and the delay that each of the latest
-// rounds has reached. The latter is 0 once the node has had nothing to share for a while.
+// delays returns the age of the oldest update that is not shared, and the smallest delay of the latest rounds.
+// sustained is 0 once the node has had nothing to share for a while.
 func (b *backlog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

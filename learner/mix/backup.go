@@ -18,21 +18,23 @@ import (
 )
 
 const (
-	// clientTimeout is the time limit of a Client's requests. Transfers of models consist of many.
+	// clientTimeout limits each request of a Client. The transfer of a model consists of many requests.
 	clientTimeout = 20 * time.Second
-	// mixTimeout is that of a whole MIX.
+	// mixTimeout limits a whole MIX that a Client has requested.
 	mixTimeout = 10 * time.Minute
 )
 
 // Client copies models from and to the nodes of a cluster, for tools that make backups.
 type Client struct {
-	certs     *cert.Folder
-	dial      func(ctx context.Context, addr string) (net.Conn, error)
-	pool      *rpc.Pool
-	transfers transfers // of which it only makes calls
+	certs *cert.Folder
+	dial  func(ctx context.Context, addr string) (net.Conn, error)
+	pool  *rpc.Pool
+
+	// transfers is only used to make calls in parts, never to answer them.
+	transfers transfers
 }
 
-// NewClient returns a client. certs is nil for an open cluster.
+// NewClient returns a client that authenticates with certs, which is nil for an open cluster.
 func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil) }
 
 // NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
@@ -51,7 +53,7 @@ func (c *Client) newPool(timeout time.Duration) *rpc.Pool {
 // Close closes all connections.
 func (c *Client) Close() { c.pool.Close() }
 
-// Ping returns an error unless a node answers.
+// Ping returns an error unless the node at addr answers.
 func (c *Client) Ping(ctx context.Context, addr string) error {
 	_, err := c.pool.Call(ctx, addr, 0, "__ping__", mpack.AppendArrayHeader(nil, 0))
 	if errors.Is(err, rpc.ErrMethodNotFound) {
@@ -60,7 +62,7 @@ func (c *Client) Ping(ctx context.Context, addr string) error {
 	return err
 }
 
-// Mix makes the nodes share what they have learned. The node with the address is the master.
+// Mix makes the nodes of a cluster share what they have learned. The node at addr leads the round.
 func (c *Client) Mix(ctx context.Context, addr string) error {
 	pool := c.newPool(mixTimeout)
 	defer pool.Close()
@@ -94,7 +96,7 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 	return missed, d.Err()
 }
 
-// Model returns a packed copy of a node's model.
+// Model returns a packed copy of the model of the node at addr.
 func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_model", nil, nil)
 	return model, translateUnsupported(err)
@@ -106,20 +108,20 @@ func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	return model, translateUnsupported(err)
 }
 
-// Previous is like Checkpoint for the model that a node had in the epoch before the present one.
+// Previous is like Checkpoint, but returns the model that the node had in epoch, before it was last replaced.
 func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byte, error) {
 	return c.transfers.call(ctx, c.pool, addr, "get_previous", mpack.AppendUint(nil, epoch), nil)
 }
 
-// NewGeneration describes a model that replaces that of a whole cluster. It is newer than all that
-// any server of the cluster has had, even if it is away: models are cleared less often than once in
-// a microsecond.
+// NewGeneration returns the version for a model that replaces that of a whole cluster. Its epoch is the time now in
+// microseconds, so it is newer than any that a server has had, even one that is away.
 func NewGeneration(now time.Time) changes.Model {
 	return changes.Model{Name: member.NewName(), Clears: uint64(now.UnixMicro())}
 }
 
-// Load replaces a node's model with that of a model file, which is size bytes long. It returns the
-// description that the model has then. All nodes must get the same, and no MIX may run meanwhile.
+// Load replaces the model of the node at addr by the model file in file, which has size bytes, and gives it the version
+// as. It returns the version that the model has afterwards. All nodes must get the same version, and no MIX may run
+// meanwhile.
 func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
 	result, err := c.sendFile(ctx, addr, "load_model", as.Append(nil), file, size)
 	if err != nil {
@@ -131,14 +133,14 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 	return as, d.Err()
 }
 
-// Stage lets a node of a cluster with a manifest prepare a Load while its model answers. That then needs no file.
-// Nodes before release 1.5.0 return ErrMixer.
+// Stage sends file to the node at addr ahead of a Load, while the old model still answers. That Load then needs no
+// file. It only works in a cluster with a manifest. Nodes before release 1.5.0 return ErrMixer.
 func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
 	_, err := c.sendFile(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
 	return err
 }
 
-// sendFile calls a method whose argument is a head and a file.
+// sendFile calls method on the node at addr. The argument consists of head and the size bytes of file.
 func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte, file io.Reader, size int64) ([]byte, error) {
 	argument := make([]byte, int64(len(head))+size)
 	copy(argument, head)

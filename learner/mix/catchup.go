@@ -35,7 +35,8 @@ func (m *linear) catchUp(ctx context.Context) error {
 	return m.copyFromDonor(ctx)
 }
 
-// copyFromDonor is catchUp with the present floor.
+// copyFromDonor is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if all
+// their models are below the cluster's floor.
 func (m *linear) copyFromDonor(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
@@ -86,7 +87,7 @@ func (m *linear) copyFromDonor(ctx context.Context) error {
 	return failure
 }
 
-// copyModelFrom replaces this node's model with that of another node.
+// copyModelFrom replaces this node's model by that of the node from.
 func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err error) {
 	defer recoverAsError(&err)
 	pool := m.newPool()
@@ -115,8 +116,8 @@ func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err er
 	})
 }
 
-// declarationsOf returns the configuration for the model of another node. It is called after that was copied: if the
-// other node has replaced it meanwhile, the copy is outdated and will be replaced, too.
+// declarationsOf returns the declarations for the model that was just copied from the node from. If that node has
+// replaced its model since, they may not fit, but the copy is then outdated and will be replaced, too.
 func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {
@@ -135,8 +136,8 @@ func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.
 	return state.For(learned)
 }
 
-// activeEpoch is member.Server.ActiveEpoch. It gets a whole model, because released servers describe theirs in
-// no other call without side effects.
+// activeEpoch returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole model, because
+// released servers describe theirs in no other call without side effects.
 func (m *linear) activeEpoch(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
@@ -157,7 +158,7 @@ func (m *linear) activeEpoch(ctx context.Context) uint64 {
 	return 0
 }
 
-// parseModel returns the model in a result of get_model.
+// parseModel returns the packed model in result, a result of the original's get_model.
 func parseModel(result []byte) ([]byte, error) {
 	r := mpack.NewReader(result)
 	if err := r.Tuple(2); err != nil {
@@ -173,9 +174,8 @@ func parseModel(result []byte) ([]byte, error) {
 	return r.Raw()
 }
 
-// orderDonors returns the nodes from which a node can copy a model, in the order in
-// which to try them: first the active ones, which have the latest model, then
-// the others, both in random order.
+// orderDonors returns the nodes other than self in the order in which to ask them for their model. Those in actives
+// come first, because they have the latest model. Within each group, the order is random.
 func orderDonors(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
 	all := otherNodes(nodes, self)
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })

@@ -7,11 +7,11 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// peerStrategy chooses, among the sorted nodes, those that a node exchanges rows
-// with in one round of a push mixer. self may be missing from the list.
+// peerStrategy chooses the peers with which the node self exchanges rows in one round of a push mixer. nodes is sorted,
+// and may lack self.
 type peerStrategy func(nodes []coord.Identity, self coord.Identity) []coord.Identity
 
-// otherNodes chooses all other nodes.
+// otherNodes returns all nodes but self. It is the strategy of the broadcast mixer.
 func otherNodes(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id coord.Identity) bool { return id == self })
 }

@@ -11,19 +11,21 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// Nodes of this implementation ask each other for compact diffs, with this argument of
-// get_diff in parts. Others ignore the argument. The answer may be a Zstandard frame, and so may
-// the result that the node receives then.
+// compactDiff is the argument of get_diff by which nodes of this implementation ask each other for compact diffs. The
+// original ignores the argument. The answer may be a Zstandard frame, and so may the mixed diff that the node receives
+// afterwards.
 var compactDiff = []byte("compact")
 
-var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd} // no MessagePack array starts like this
+// zstdMagic begins each Zstandard frame. No MessagePack array begins with these bytes.
+var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 
-// isCompressed reports whether a payload is compressed.
+// isCompressed reports whether the payload b is a Zstandard frame.
 func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 
 // encoder compresses payloads. Its methods may return their argument.
 type encoder struct {
-	zstd func() *zstd.Encoder // needs half a megabyte from its first use on
+	// zstd returns the compressor. It is created on first use, because it needs half a megabyte.
+	zstd func() *zstd.Encoder
 	// dense is set if diffs are arrays that can be read in place. Compressing them would take much of a round's time.
 	dense bool
 }
@@ -32,7 +34,7 @@ type encoder struct {
 // and with few updates, that is most of what it writes.
 const smallResult = 128 << 10
 
-// newEncoder returns that for the diffs of some mixables.
+// newEncoder returns an encoder that suits the diffs of mixables.
 func newEncoder(mixables []engine.Mixable) encoder {
 	isDense := func(m engine.Mixable) bool {
 		_, ok := m.(interface{ Dense() })
@@ -49,7 +51,7 @@ func newZstd() *zstd.Encoder {
 	return e
 }
 
-// encodeDiff returns the payload for a node's diff.
+// encodeDiff returns the payload for b, one node's diff. It is compressed unless it is dense.
 func (e encoder) encodeDiff(b []byte) []byte {
 	if e.dense {
 		return b
@@ -57,7 +59,7 @@ func (e encoder) encodeDiff(b []byte) []byte {
 	return e.compress(b)
 }
 
-// encodeResult returns the payload for the result of a round.
+// encodeResult returns the payload for b, the mixed diff of a round. It is compressed unless it is dense and large.
 func (e encoder) encodeResult(b []byte) []byte {
 	if e.dense && len(b) > smallResult {
 		return b
@@ -65,11 +67,11 @@ func (e encoder) encodeResult(b []byte) []byte {
 	return e.compress(b)
 }
 
-// maxExpandedSize limits the size of an expanded payload, so that a small one cannot occupy all
-// memory.
+// maxExpandedSize returns how large a compressed payload of size bytes may become. The limit keeps a small payload from
+// occupying all memory.
 func maxExpandedSize(size int) int { return 1<<20 + 100*size }
 
-// compress compresses a payload, unless expand would refuse it.
+// compress returns b compressed, or unchanged if it shrinks so much that decompress would refuse it.
 func (e encoder) compress(b []byte) []byte {
 	if c := e.zstd().EncodeAll(b, nil); len(b) <= maxExpandedSize(len(c)) {
 		return c
@@ -77,7 +79,7 @@ func (e encoder) compress(b []byte) []byte {
 	return b
 }
 
-// decompress reverses compress.
+// decompress reverses compress. It returns b itself if that is not compressed.
 func decompress(b []byte) ([]byte, error) {
 	if !isCompressed(b) {
 		return b, nil

@@ -6,19 +6,22 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// connections keeps a pool from one round to the next, because a TLS handshake costs more than a small round.
+// connections keeps a pool of connections from one round to the next, because a TLS handshake costs more than a small
+// round.
 //
 // A pool has one user at a time. It is not reused after a failure: a later call could wait behind one that was
 // abandoned, or for the retransmissions of a connection that was cut.
 type connections struct {
 	newPool func() *rpc.Pool
 
-	mu     sync.Mutex
-	unused *rpc.Pool // may be nil
+	mu sync.Mutex
+
+	// unused is the pool that the next acquire returns. It may be nil.
+	unused *rpc.Pool
 	closed bool
 }
 
-// acquire returns a pool, which must be released.
+// acquire returns a pool for the caller alone, which must pass it to release.
 func (c *connections) acquire() *rpc.Pool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -31,7 +34,7 @@ func (c *connections) acquire() *rpc.Pool {
 	return pool
 }
 
-// release keeps a pool if all of its calls have succeeded, and closes it otherwise.
+// release keeps pool for the next round if all its calls have succeeded, and closes it otherwise.
 func (c *connections) release(pool *rpc.Pool, succeeded bool) {
 	c.mu.Lock()
 	keep := succeeded && c.unused == nil && !c.closed
@@ -45,7 +48,7 @@ func (c *connections) release(pool *rpc.Pool, succeeded bool) {
 	}
 }
 
-// close closes the unused pool. Others are closed when they are released.
+// close closes the unused pool. Pools that are in use are closed when they are released.
 func (c *connections) close() {
 	c.mu.Lock()
 	pool := c.unused

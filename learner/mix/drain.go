@@ -31,8 +31,8 @@ func (m *linear) Drain(ctx context.Context) {
 // service, which may be stopping, too.
 const serviceTimeout = 2 * time.Second
 
-// awaitInactive waits until the node is removed from the list of active nodes. It
-// returns false if that fails, because then other nodes cannot be found either.
+// awaitInactive waits until removed is closed, which means that the node is no longer listed as active. It returns
+// false after a timeout: the coordination service is then down, and other nodes cannot be found either.
 func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool {
 	select {
 	case <-removed:
@@ -43,9 +43,8 @@ func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool
 	return false
 }
 
-// shareBeforeExit mixes until there is nothing left to share. A round may fail, for example
-// because another node is shut down at the same time. If the node has missed a MIX, it
-// first has to copy another model and make its changes again, if it keeps them.
+// shareBeforeExit mixes until this node has nothing left to share. A round may fail, for example because another node
+// stops at the same time. A node that has missed a MIX first copies another model, and replays its journal into that.
 func (m *linear) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()

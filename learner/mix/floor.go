@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
-// ReadFloor returns what all models of a cluster must contain, and the version of the node that
-// says so, which it creates if necessary.
+// ReadFloor returns the changes that all models of the cluster typ/name must contain, and the version of the
+// coordination node that stores them. It creates that node if necessary.
 func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f changes.Floor, version int64, err error) {
 	path := coord.FloorPath(typ, name)
 	node, err := c.Get(ctx, path)
@@ -28,12 +28,12 @@ func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f ch
 	return m.LegacyFloor(), node.Version, err
 }
 
-// First describes the empty model with which a server begins. If the cluster's earlier models do not
-// fit its present configuration, it is newer than these, so that no server uses them again. fits
-// reports whether models with another configuration fit.
+// First returns the version of the empty model with which a server of the cluster typ/name begins. fits reports whether
+// a model with another configuration can continue with config. If the cluster's earlier models cannot, the version is
+// newer than theirs, so that no server uses them again.
 func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.Model, error) {
 	r, err := manifest.Store{Coordinator: c, Type: typ, Name: name}.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		if !m.Legacy || m.Epoch.Config == "" || fits(m.Epoch.Config) { // Enter changes a manifest
+		if !m.Legacy || m.Epoch.Config == "" || fits(m.Epoch.Config) { // in a cluster with a manifest, entering an epoch handles this
 			return m, nil
 		}
 		actives, err := coord.FetchNodes(ctx, c, coord.ActivesPath(typ, name))

@@ -15,9 +15,8 @@ import (
 // mixable.
 var errShape = errors.New("conversion failed")
 
-// splitArray checks that a payload is an array of n objects and returns these, which
-// alias it. If it is another object, split returns the error shape. It ignores
-// data after the array.
+// splitArray returns the n objects in payload, which must begin with an array of that length. They alias payload. If it
+// has another shape, the error is shape. Data after the array are ignored.
 func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 	r := mpack.NewReader(payload)
 	whole, err := r.Object()
@@ -37,11 +36,12 @@ func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 	return parts, nil
 }
 
-// foldDiffs combines the diffs of nodes, in the order of the nodes. get yields a diff or an error
-// for each of the given nodes. Each diff is dropped before the next one is received. fold
-// leaves out nodes without a diff or with an invalid one, and calls reject with the latter.
-// If part of an invalid diff is already in the result, it gets the others again. It returns
-// the nodes whose diffs are in the result, which is nil if there are none.
+// foldDiffs combines the diffs of nodes, in that order, and returns the result with the nodes that have contributed to
+// it. Both are nil if none has.
+//
+// get yields a diff or an error for each node that it is given. Only one diff is in memory at a time. Nodes without a
+// valid diff are left out, and reject is called for each invalid diff. If a part of that was already added, all other
+// diffs are fetched again.
 func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
 	reject func(coord.Identity, error)) (*accumulator, []coord.Identity) {
 	for {
@@ -69,13 +69,18 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 	}
 }
 
-// accumulator folds complete payloads.
+// accumulator sums up the diffs of several nodes.
 type accumulator struct {
 	mixables []engine.Mixable
-	folds    []engine.Fold // one per mixable
-	largest  int           // diff so far
 
-	positions positions.Map // the furthest in the trailers of the diffs
+	// folds has the sum for each of mixables.
+	folds []engine.Fold
+
+	// largest is the size of the largest diff so far.
+	largest int
+
+	// positions has the furthest position in each topic that any diff has reported.
+	positions positions.Map
 }
 
 func newAccumulator(mixables []engine.Mixable) *accumulator {
@@ -86,8 +91,8 @@ func newAccumulator(mixables []engine.Mixable) *accumulator {
 	return a
 }
 
-// add folds in a payload. If partial is true after an error, the accumulator
-// must not be used anymore.
+// add adds one node's diff. If it fails with partial set, a part of the diff is in the sums, and the accumulator must
+// not be used anymore.
 func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	parts, err := splitDiffs(diff, a.mixables)
 	if err != nil {
@@ -98,7 +103,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 		return false, err
 	}
 	defer recoverAsError(&err)
-	partial = true // if a fold panics
+	partial = true // stays set if a fold panics
 	for i, f := range a.folds {
 		if parts[i] == nil {
 			continue
@@ -139,7 +144,7 @@ func (a *accumulator) appendTrailing(b []byte) []byte {
 	return b
 }
 
-// appendDiffs appends the payload of get_diff. The model must be locked for reading.
+// appendDiffs appends the diffs of mixables to b, as the payload of get_diff. The model must be locked for reading.
 func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
 	n := countLeading(mixables)
 	b = mpack.AppendArrayHeader(b, n)
@@ -156,10 +161,11 @@ func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
 	return b
 }
 
-// applyDiffs applies the parts of a mixed diff, even if one of them fails. The model
-// must be locked for writing. accepted is false if the model now differs from
-// the cluster's, because a part failed or had another version than its mixable.
-// touched is false if nothing has changed.
+// applyDiffs adds parts, the mixed diffs for mixables, to the model. It applies all of them even if one fails. The
+// model must be locked for writing.
+//
+// accepted is false if the model now differs from the cluster's, because a part has failed or had another version than
+// its mixable. touched is false if nothing has changed.
 func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err error) {
 	accepted = true
 	for i, m := range mixables {
@@ -191,8 +197,8 @@ func modelVersions(mixables []engine.Mixable) []uint64 {
 	return vs
 }
 
-// requeueDiffs keeps what the mixables have sent for the next MIX. The model must be
-// locked for writing.
+// requeueDiffs makes mixables send again in the next MIX what they have sent for one that has not included it. The
+// model must be locked for writing.
 func requeueDiffs(mixables []engine.Mixable) {
 	for _, m := range mixables {
 		if r, ok := m.(engine.Requeuer); ok {

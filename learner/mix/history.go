@@ -7,33 +7,54 @@ import (
 	"time"
 )
 
-// Stats are what a mixer has done since it was created.
+// Stats describes what a mixer has done since it was created.
 type Stats struct {
-	Unshared uint64 // examples learned since the last MIX
+	// Unshared counts the examples that the node has learned since the last MIX.
+	Unshared uint64
 
-	Delay     time.Duration // the age of the oldest update that is not shared; 0 if there is none
-	Sustained time.Duration // the least delay of the last three rounds; 0 if the node has stopped learning
+	// Delay is the age of the oldest update that is not shared yet, or 0 if there is none.
+	Delay time.Duration
 
-	Rounds  uint64        // in which this node received the result
-	Took    time.Duration // by these rounds in total
-	Bytes   uint64        // that these rounds have put into the model
-	Led     uint64        // rounds that this node has led successfully
-	Failed  uint64        // rounds that this node has led and abandoned
-	LeftOut uint64        // diffs that are missing in rounds that this node has led
+	// Sustained is the smallest delay of the last three rounds. It is 0 if the node has stopped learning.
+	Sustained time.Duration
 
-	Copies int // bytes of the model's copies for other nodes
+	// Rounds counts the rounds whose result this node has received. Took is their total time, and Bytes the total size
+	// of their results.
+	Rounds uint64
+	Took   time.Duration
+	Bytes  uint64
 
-	Recent []Round // the latest rounds, oldest first
+	// Led and Failed count the rounds that this node has led to their end, and that it has abandoned.
+	Led    uint64
+	Failed uint64
+
+	// LeftOut counts the diffs that were missing or invalid in the rounds that this node has led.
+	LeftOut uint64
+
+	// Copies is the memory, in bytes, of the copies of the model that other nodes are fetching.
+	Copies int
+
+	// Recent has the latest rounds, the oldest first.
+	Recent []Round
 }
 
 // Round is a MIX whose result a node has received.
 type Round struct {
-	ID       uint32 // the same on all nodes; 0 with mixers that have no common result
-	At       time.Time
-	Took     time.Duration // since the node sent its diff
-	Bytes    int           // of the result
-	Version  uint64        // of the model after it
-	Examples uint64        // that the node has contributed
+	// ID is the same on all nodes. It is 0 with the push mixers, which have no common result.
+	ID uint32
+	At time.Time
+
+	// Took is the time from sending the node's diff to receiving the result.
+	Took time.Duration
+
+	// Bytes is the size of the result.
+	Bytes int
+
+	// Version is the model's version after the round.
+	Version uint64
+
+	// Examples is how many examples the node has contributed.
+	Examples uint64
 }
 
 // recentRounds is the number of rounds that a node keeps: at most one a second for
@@ -67,7 +88,7 @@ func (h *history) addRound(r Round) {
 	h.s.Recent = append(h.s.Recent, r)
 }
 
-// countLed counts a round that this node has led.
+// countLed counts a round that this node has led, and that has ended with err or nil.
 func (h *history) countLed(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -85,5 +106,5 @@ func (h *history) countLeftOut() {
 	h.s.LeftOut++
 }
 
-// castagnoli is the polynomial for the ids of rounds.
+// castagnoli is the CRC table with which Round.ID is computed from the mixed diff.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

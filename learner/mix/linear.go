@@ -17,11 +17,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// protocolVersion is the version of the results of get_model.
+// protocolVersion is the first element of the result of get_model. The original has the same.
 const protocolVersion = 1
 
-// peerRetryDelay is the delay before a node retries what other nodes have
-// prevented.
+// peerRetryDelay is how long a node waits before it retries something that failed because other nodes were not ready.
 const peerRetryDelay = 50 * time.Millisecond
 
 // linear is the linear mixer. It decides when this node leads a round, copies a model or commits.
@@ -31,9 +30,14 @@ type linear struct {
 	rounds      *roundRunner
 	participant *participant
 
-	sessions          <-chan struct{}        // changes of the session, for the mixer's goroutine
-	tenure            atomic.Pointer[tenure] // the latest one, or nil
-	lastRoundComplete bool                   // see tenureFacts; of the latest round that this node has led; guarded by roundLock
+	// sessions signals changes of the coordination session. Only the mixer's goroutine reads it.
+	sessions <-chan struct{}
+
+	// tenure is this node's latest tenure of the master lock, or nil.
+	tenure atomic.Pointer[tenure]
+
+	// lastRoundComplete is tenureFacts.complete for the latest round that this node has led. roundLock guards it.
+	lastRoundComplete bool
 }
 
 func newLinear(s Settings, n Node) *linear {
@@ -67,7 +71,8 @@ func newLinear(s Settings, n Node) *linear {
 	return m
 }
 
-// onStateChange is called after the state of the node's membership has changed.
+// onStateChange is called after the node's membership has changed. It wakes the mixer if check is set, or if something
+// may have become due.
 func (m *linear) onStateChange(check bool) {
 	m.master.reconsider()
 	if check || !m.atRest() {
@@ -75,7 +80,7 @@ func (m *linear) onStateChange(check bool) {
 	}
 }
 
-// dial returns connections for calls in parts.
+// dial returns a function that makes calls in parts to other nodes, and one that closes its connections.
 func (m *linear) dial() (member.Caller, func()) {
 	pool := m.newPool()
 	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
@@ -189,7 +194,7 @@ func (m *linear) atRest() bool {
 	return !m.counter.wantsRound() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
-// step does what is due now. If that fails, it returns how long to wait before the
+// step does what is due now, for which it takes the master lock. If that fails, it returns how long to wait before the
 // next attempt.
 func (m *linear) step() time.Duration {
 	if !m.Coordinator.Session().Valid {
@@ -247,8 +252,8 @@ func (m *linear) isCurrent() bool { return m.server.Status.State().Current }
 // isMixDue reports whether it is time for a MIX.
 func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.counter.isDue() }
 
-// needsLock reports whether this node has a reason to be the master, apart from
-// do_mix and the last MIX of a node that is shut down.
+// needsLock reports whether this node has a reason to become the master, apart from do_mix and its last MIX before it
+// stops.
 func (m *linear) needsLock() bool {
 	s := m.server.Status.State()
 	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.isDue() || m.server.Protocol.CommitDue())
@@ -263,7 +268,8 @@ func (m *linear) mix(ctx context.Context) error {
 	return err
 }
 
-// mixWith makes a MIX, which is part of a commit if there is a seal.
+// mixWith leads one round of MIX. If seal is not nil, the round is part of a commit, and carries the calls that seal
+// returns.
 func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err
@@ -278,7 +284,7 @@ func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.C
 	return r, err
 }
 
-// leadRound leads a round of the nodes with admissible models, and completes r.
+// leadRound leads a round among the nodes in r.Nodes whose models are not below the floor, and fills in the rest of r.
 func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
 	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err
@@ -298,7 +304,7 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
-	case errors.Is(err, membership.ErrEpoch): // which passes, unlike the other reasons
+	case errors.Is(err, membership.ErrEpoch): // this one is temporary, so it must not be hidden among other reasons
 		return membership.ErrEpoch
 	case err != nil:
 		return err
@@ -308,8 +314,8 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	return m.master.checkStillMaster(ctx)
 }
 
-// logRoutine logs what happens in every round. With prompt sharing there can be one
-// every second.
+// logRoutine logs text, a line that every round repeats. With prompt sharing, there can be a round every second, so it
+// is then only logged at debug level.
 func (m *mixer) logRoutine(text string) {
 	level := slog.LevelInfo
 	if m.Prompt {

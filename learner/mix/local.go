@@ -9,10 +9,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// callLocal calls a service of this node without a connection. Its result must need no release.
+// callLocal calls method, one of this node's own methods for MIX, without a connection. Its result must need no
+// release.
 //
-// The service has a goroutine of its own, because it may wait for a disk that hangs, and the master must then be able
-// to give up its lock. As in a call by another node, the time limit ends when the service has the model.
+// The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
+// give up its lock. As in a call by another node, limit only applies until the method has locked the model.
 func (t *transfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
 	x := &transfer{working: make(chan struct{}), done: make(chan struct{})}
 	started := t.inBackground(func() {
@@ -42,7 +43,7 @@ func (t *transfers) callLocal(ctx context.Context, method string, argument []byt
 	}
 }
 
-// callSelf calls a service of this node, and gives up if the node withdraws meanwhile.
+// callSelf is like callLocal with the usual timeout, and gives up if the node withdraws meanwhile.
 func (m *mixer) callSelf(ctx context.Context, method string, argument []byte) ([]byte, error) {
 	return m.server.Watched.Call(ctx, m.Self.Addr(), func(ctx context.Context) ([]byte, error) {
 		return m.transfers.callLocal(ctx, method, argument, m.CallTimeout())

@@ -19,11 +19,16 @@ type master struct {
 	*mixer
 	lock *coord.Lock
 
-	contenders atomic.Int32 // tasks of this process that wait for roundLock
+	// contenders counts the goroutines of this process that wait for roundLock.
+	contenders atomic.Int32
 
-	mu            sync.Mutex
-	loggedMissing bool   // for other nodes to register again, which was logged
-	recheck       func() // while this node waits for the lock: gives up if that is no longer needed
+	mu sync.Mutex
+
+	// loggedMissing is set once the log says that this node waits for others to register again.
+	loggedMissing bool
+
+	// recheck is set while this node waits for the lock. It ends the wait if the lock is no longer needed.
+	recheck func()
 }
 
 // Try implements member.Master.
@@ -41,16 +46,16 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	return m.try(waiting, working, task{needed: needed, do: do})
 }
 
-// task is something for which a node needs the lock.
+// task is work for which a node needs the master lock. needed reports whether it still has to be done.
 type task struct {
 	needed func() bool
 	do     func(ctx context.Context) error
-	// delegable is set if a round of another master is as good.
+	// delegable is set if a round that another master leads would do as well.
 	delegable bool
 }
 
-// try does a task with the lock, as long as it is needed. The lock is released even if the task panics. The caller
-// holds roundLock.
+// try acquires the master lock and runs t, unless that is no longer needed. waiting limits the wait for the lock, and
+// working the task. The lock is released even if the task panics. The caller holds roundLock.
 func (m *master) try(waiting, working context.Context, t task) (err error) {
 	defer recoverAsError(&err)
 	if m.Prompt && t.needed() {
@@ -62,8 +67,7 @@ func (m *master) try(waiting, working context.Context, t task) (err error) {
 	if !m.Coordinator.Session().Valid {
 		return coord.ErrNoSession
 	}
-	// If this fails, do would fail, too. Check it before writing to the
-	// service.
+	// A round fails while nodes are missing, so check that before the lock causes writes to the coordination service.
 	if _, err := m.listNodes(waiting); err != nil {
 		return err
 	}
@@ -95,8 +99,8 @@ func (m *master) Lead(ctx context.Context, do func(context.Context) error) error
 	}
 }
 
-// runWithLock runs do while this node has the lock, and releases the lock. The context
-// of do is canceled with its parent, or as soon as the lock may be lost.
+// runWithLock runs do, and then releases the master lock, which this node has. The context of do is canceled with
+// parent, or as soon as the lock may be lost.
 func (m *master) runWithLock(parent context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	stop := wait.Go(ctx, func(ctx context.Context) {
@@ -119,8 +123,8 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 	return do(ctx)
 }
 
-// waitForLock waits for the lock. It returns false without an error if the lock is no
-// longer needed.
+// waitForLock waits for the master lock, and reports whether it got it. It gives up without an error once needed
+// returns false.
 func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -135,7 +139,7 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 		err = nil
 	}
 	if !got {
-		m.counter.wake() // its next step deletes the node, if the attempt could not
+		m.counter.wake() // the mixer's next step deletes the lock's node, if this attempt could not
 	}
 	return got, err
 }
@@ -159,7 +163,7 @@ func (m *master) reconsider() {
 	}
 }
 
-// errLockLost stops a master that may no longer be the only one.
+// errLockLost stops a master that may have lost its lock, so that two masters never distribute results at once.
 var errLockLost = errors.New("the lock for MIX is lost")
 
 // checkStillMaster returns an error unless this node is certain to still be the master.
@@ -175,11 +179,11 @@ func (m *master) checkStillMaster(ctx context.Context) error {
 
 var errNodesMissing = errors.New("servers are not registered again yet")
 
-// listNodes returns the cluster's nodes, sorted by name. It returns an error if
-// some are known to be missing, because a node that is left out of a MIX
-// becomes obsolete and loses what only it has learned. The list must therefore
-// contain this node and, after an outage of the coordination service, the nodes
-// from before, which register again.
+// listNodes returns the cluster's nodes, sorted by name.
+//
+// It returns an error if some are known to be missing, because a node that is left out of a MIX falls behind and must
+// copy a whole model. The list must therefore contain this node and, after an outage of the coordination service, all
+// nodes from before, which register again.
 func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	draining := m.server.Status.State().Draining
 	if draining {

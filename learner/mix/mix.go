@@ -1,29 +1,3 @@
-// Package mix shares what the nodes of a cluster have learned.
-//
-// The linear mixer combines what all nodes have learned since the last MIX
-// into one diff. In every round, the node that holds the cluster's lock is the
-// master: it collects the nodes' diffs (get_diff), combines them in the
-// order of the nodes, and sends the result to all nodes (put_diff). A node
-// whose model is not current copies the whole model of another node
-// (get_model). Only nodes with a current model are listed as active, and
-// proxies call only these.
-//
-// The push mixers (random, broadcast, skip) have no master: every node
-// exchanges rows with peers that it chooses. This works only for models that
-// consist of rows of a table.
-//
-// The linear mixer consists of a master, which holds the cluster's lock, rounds, which collect and
-// distribute diffs, and a participant, which answers other nodes. Package member says which models may
-// take part, and follows the cluster's manifest. A master can keep the lock from one round to the next; see tenure.go.
-//
-// Decisions are made by pure functions (schedule.go, origin.go, fold.go,
-// tenure_rules.go, choose_peers.go). The other files carry them out with package rpc and package
-// coord. The messages have the original's format, so nodes of both
-// implementations can mix with each other. So do log lines that scripts look
-// for; in these, "ZooKeeper" means any coordination service.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package mix
 
 import (
@@ -57,23 +31,21 @@ import (
 type Mixer interface {
 	// Start starts mixing. The node must be registered.
 	Start(ctx context.Context) error
-	// Drain prepares the node for Stop: it removes it from the list of active
-	// nodes, waits until its updates have ended, and shares what it has not
-	// shared yet, if possible before ctx is done. If there is no other node, it
-	// returns at once.
+	// Drain prepares the node for Stop. It removes the node from the list of active nodes, waits until its updates have
+	// ended, and shares what is not shared yet, as far as that is possible before ctx is done. If there is no other
+	// node, it returns at once.
 	Drain(ctx context.Context)
 	// Stop stops the mixer and waits for all rounds to end. It may be called
 	// without Start.
 	Stop()
-	// Updated counts an update of the model with a number of examples. It does not
-	// wait.
+	// Updated counts one update of the model, in which it has learned the given number of examples. It does not block.
 	Updated(examples int)
 	// Replaced must be called when a client has loaded or cleared the model, before the
 	// call is answered.
 	Replaced()
 	// Active reports whether the node is in the list of active nodes.
 	Active() bool
-	// Status reports the mixer's keys of get_status.
+	// Status calls set with the mixer's entries of get_status.
 	Status(set func(key, value string))
 	// Stats returns what the mixer has done so far.
 	Stats() Stats
@@ -81,17 +53,23 @@ type Mixer interface {
 
 // Settings are the users' settings for mixing.
 type Settings struct {
-	Mixer string // its name
+	// Mixer is the name of the mixer, such as LinearMixer.
+	Mixer string
 
-	IntervalSec         int // between rounds if there are updates; 0 disables this condition
-	IntervalCount       int // the number of updates after which to mix at once; 0 disables this condition
-	InterconnectTimeout int // seconds, for each call to another node
+	// IntervalSec is the number of seconds between rounds while there are updates. Zero disables this condition.
+	IntervalSec int
 
-	// AcceptLoss lets the cluster use the newest model that is left, although its servers had
-	// more on disk before.
+	// IntervalCount is the number of updates after which a round begins at once. Zero disables this condition.
+	IntervalCount int
+
+	// InterconnectTimeout limits each call to another node, in seconds.
+	InterconnectTimeout int
+
+	// AcceptLoss lets the cluster continue with the newest model that is left, even if that lacks changes which its
+	// servers once had on disk.
 	AcceptLoss bool
-	// FloorPeriod is the shortest time between the deletions of old changes that one node makes
-	// possible; 0 means a minute.
+	// FloorPeriod is the minimum time between two raises of the floor by one node. Each lets the servers delete old
+	// records of their journals. Zero means one minute.
 	FloorPeriod time.Duration
 
 	// Prompt makes the linear mixer share updates at once, at most once a
@@ -106,7 +84,8 @@ func (s *Settings) CallTimeout() time.Duration {
 
 // Node is the node whose model a mixer shares, and its place in the cluster.
 type Node struct {
-	Type, Name string // of the cluster
+	// Type and Name identify the cluster, and Self this node in it.
+	Type, Name string
 	Self       coord.Identity
 
 	Coordinator coord.Coordinator
@@ -114,12 +93,16 @@ type Node struct {
 	View        *coord.View
 
 	Engine engine.Engine
-	Model  *sync.RWMutex // guards the engine
-	Server *rpc.Server   // where the mixer's methods are registered
 
-	// Shared describes what the nodes' models have in common. Model guards it.
+	// Model guards Engine and Shared.
+	Model *sync.RWMutex
+
+	// Server is where New registers the methods for other nodes.
+	Server *rpc.Server
+
+	// Shared is the version of the model: what it has in common with those of the other nodes.
 	Shared *changes.Model
-	// State keeps the changes that this node makes; nil if it keeps none.
+	// State journals this node's changes. It is nil if the node has no state directory.
 	State *durable.Store
 	// Ready returns an error while a node with State must not take part in a MIX.
 	Ready func() error
@@ -128,8 +111,8 @@ type Node struct {
 	// listed as active. It waits until no client updates the model.
 	FinishUpdates func(ctx context.Context)
 
-	// Load replaces the model with that of a model file. With the model locked, it calls replaced
-	// with the description of the model before, which returns that of the new one.
+	// Load replaces the model by the one in file. With the model locked, it calls replaced with the old model's
+	// version, which returns the version for the new one.
 	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
 
 	// Membership is set by package learner. If it is nil, the cluster has no manifest.
@@ -184,21 +167,27 @@ func New(s Settings, n Node) (Mixer, error) {
 type mixer struct {
 	Settings
 	Node
-	replica      *replica.Replica
-	server       *member.Server
-	counter      *mixScheduler
-	backlog      backlog
-	history      history
-	transfers    *transfers
-	conns        connections
-	modelChanges atomic.Uint64 // how often what the nodes have in common has changed
+	replica   *replica.Replica
+	server    *member.Server
+	counter   *mixScheduler
+	backlog   backlog
+	history   history
+	transfers *transfers
+	conns     connections
 
-	roundLock waitlock.Mutex // held during a round; only one runs at a time in this process
+	// modelChanges counts the changes of the model by MIX or replacement. A copy for other nodes is valid while it
+	// stays the same.
+	modelChanges atomic.Uint64
+
+	// roundLock is held during a round, so that this process leads only one at a time.
+	roundLock waitlock.Mutex
 	running   atomic.Bool
-	ctx       context.Context // of everything except calls from other nodes; ends with Stop
-	cancel    context.CancelFunc
-	wg        sync.WaitGroup
-	stopped   sync.Once
+
+	// ctx ends with Stop. It covers everything except calls from other nodes.
+	ctx     context.Context
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
+	stopped sync.Once
 
 	// exchange is held while a diff is read from the model or put into it. It
 	// is always locked before the model.
@@ -262,8 +251,7 @@ func (m *mixer) Stats() Stats {
 // Active implements Mixer.
 func (m *mixer) Active() bool { return m.Presence.Has(m.activePath()) }
 
-// setActive adds the node to the list of active nodes or removes it. The
-// channel is closed when that is done.
+// setActive adds the node to the list of active nodes, or removes it. The returned channel is closed when that is done.
 func (m *mixer) setActive(active bool) <-chan struct{} {
 	if active {
 		return m.Presence.Keep(m.activePath(), nil)
@@ -280,8 +268,7 @@ func (m *mixer) withReadLock(f func()) {
 	f()
 }
 
-// handleDoMix registers the method do_mix, which starts a round as soon as
-// possible. It returns true unless that is impossible.
+// handleDoMix registers the method do_mix, which calls round and returns whether that has succeeded.
 func (m *mixer) handleDoMix(round func(ctx context.Context) error) {
 	m.Server.HandleUnbounded("do_mix", func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		m.Log.Info("forced to mix by user RPC")
@@ -304,7 +291,7 @@ func (m *mixer) newPool() *rpc.Pool {
 	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(tenureIdle, client.TLS)})
 }
 
-// skipIntegerArgument reads and ignores the argument of methods that have an unused one.
+// skipIntegerArgument checks that req has an integer argument, which the original's methods require and do not use.
 func skipIntegerArgument(req *rpc.Request) error {
 	args, _, err := readArguments(req, 1)
 	if err != nil {
@@ -314,10 +301,10 @@ func skipIntegerArgument(req *rpc.Request) error {
 	return err
 }
 
-// unusedArgument are the params for such methods.
+// unusedArgument is the params [0], for calls of such methods.
 var unusedArgument = []byte{0x91, 0x00}
 
-// readArguments returns the arguments of a call that needs at least n.
+// readArguments returns a reader for the arguments of req, and their number. It fails if there are fewer than n.
 func readArguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err error) {
 	args = mpack.NewReader(req.Params)
 	argc, err = args.ArrayHeader()
@@ -327,7 +314,8 @@ func readArguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err er
 	return args, argc, err
 }
 
-// appendRaw appends a payload to a message of the original's methods.
+// appendRaw appends payload to b as a MessagePack raw, as the original's methods need it. It fails if payload is too
+// large for that.
 func appendRaw(b, payload []byte) ([]byte, error) {
 	if len(payload) > math.MaxUint32 {
 		return nil, tooLargeError(len(payload))
@@ -340,7 +328,7 @@ func tooLargeError(size int) error {
 	return fmt.Errorf("%d bytes are too many for a server that does not receive them in parts (at most %d)", size, math.MaxUint32)
 }
 
-// recoverAsError, when deferred, turns a panic into an error that contains the stack.
+// recoverAsError must be deferred. It turns a panic into an error in *err, which contains the stack.
 func recoverAsError(err *error) {
 	if cause := recover(); cause != nil {
 		*err = fmt.Errorf("panic: %v stack=%q", cause, debug.Stack())

@@ -12,21 +12,26 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Payloads between nodes of this implementation begin with nil and a description. Those of others
-// are arrays.
+// A diff or a model that goes between nodes of this implementation begins with nil and a description of its version.
+// The payloads of the original are plain arrays.
 
-// diffOrigin is what a node learns about a mixed diff besides its content: the nodes whose diffs are
-// in it, and the description of the result. Other implementations send neither, and earlier
-// versions only the nodes.
+// diffOrigin is what a node receives with a mixed diff: whose diffs are in it, and the version that results from it.
+// The original sends neither, and the first release only the former.
 type diffOrigin struct {
-	includesOwn bool            // whether this node's diff is in it
-	result      *changes.Result // nil if it is not known
-	calls       []engine.Change // that a commit carries; they follow the description
+	// includesOwn is set if this node's diff is in the mixed diff.
+	includesOwn bool
 
-	positions positions.Map // of the nodes in topics; they follow the calls
+	// result describes the model after the MIX. It is nil if the master has not sent that.
+	result *changes.Result
+
+	// calls are the calls for all servers that a commit carries.
+	calls []engine.Change
+
+	// positions are the furthest positions in topics that the nodes have reported.
+	positions positions.Map
 }
 
-// appendOrigin appends the nodes and the description, which is nil if it is not known.
+// appendOrigin appends the nodes in from, whose diffs were mixed, and the description r, which may be nil, to b.
 func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	b = mpack.AppendArrayHeader(b, len(from))
 	for _, id := range from {
@@ -38,9 +43,10 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	return r.Append(b)
 }
 
-// readOrigin reads what appendOrigin has written for a node, if anything.
+// readOrigin reads what appendOrigin has written, from the point of view of node. If args has nothing of the kind, the
+// master is the original's, and node's diff counts as included.
 func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
-	reached, _ := positions.ReadTrailer(args.Rest()) // every MIX carries all of them
+	reached, _ := positions.ReadTrailer(args.Rest()) // every MIX carries all positions, so the next one repairs an error
 	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {
 		from.includesOwn = string(d.Raw()) == self || from.includesOwn
@@ -60,12 +66,16 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	return from
 }
 
-// chooseBaseModel returns the newest model that can be used, the nodes whose diffs belong to it, and those
-// without a description. It also returns nodes that have missed a MIX and keep no changes, because
-// they could not make them again: a part of their diffs may fit all the same.
+// chooseBaseModel returns the newest model that f allows among those in described, and the nodes in from whose diffs
+// can be added to it.
+//
+// These are the nodes with that model, and those that describe none. They also include nodes that have missed a MIX and
+// have no journal: these could not replay their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
-	model.Foreign = true      // which every other is newer than
-	nodes := map[uint64]int{} // by the name of their model
+	model.Foreign = true // every other model is newer than a foreign one
+
+	// Count the nodes that have each model, by its name.
+	nodes := map[uint64]int{}
 	for _, id := range from {
 		nodes[described[id].Of.Name]++
 	}
@@ -95,7 +105,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	return model, current
 }
 
-// descriptionsOf returns the descriptions of these nodes' diffs, of those that have one.
+// descriptionsOf returns the entries of described for the nodes in from that have one.
 func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
 	for _, id := range from {
 		if d, ok := described[id]; ok {
@@ -105,8 +115,8 @@ func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.
 	return diffs
 }
 
-// describeResult returns the description of the result of adding these diffs to a model, or nil if there
-// are none. The model contains the floor, even if its description is not reliable.
+// describeResult returns the description of the result of adding diffs to model, or nil if there are no diffs. A
+// foreign model has no reliable version, so the result is then assumed to contain floor.
 func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
@@ -118,17 +128,17 @@ func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Flo
 	return &r
 }
 
-// readDiff splits a diff from its description, which is nil if it has none.
+// readDiff splits the payload b into a diff and its description, which is nil if b has none.
 func readDiff(b []byte) (described *changes.Diff, diff []byte, err error) {
 	return splitDescription(b, (*changes.Diff).Read)
 }
 
-// readModel splits a model from its description, which is nil if it has none.
+// readModel splits the payload b into a packed model and its version, which is nil if b has none.
 func readModel(b []byte) (described *changes.Model, model []byte, err error) {
 	return splitDescription(b, (*changes.Model).Read)
 }
 
-// splitDescription splits a payload from its description.
+// splitDescription splits b into its description, which read decodes, and the rest.
 func splitDescription[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
 	r := mpack.NewReader(b)
 	if !r.SkipNil() {

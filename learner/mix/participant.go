@@ -21,22 +21,29 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// participant is a node's side of other masters' rounds and its own: it gives diffs and models, and
-// takes results and models.
+// participant is a node's side of every round, whoever leads it. It sends its diff and receives the mixed one, and
+// gives and adopts whole models.
 type participant struct {
 	*mixer
 	mixables []engine.Mixable
 	stored   *positioned.Engine
 	journal  replica.Journal
 	encoder  encoder
-	copies   packed.Copies // for other nodes
+
+	// copies caches the packed copies of the model that other nodes fetch.
+	copies packed.Copies
 
 	stragglers stragglers
 
-	// What was sent since the last result; guarded by exchange.
-	sentIDs       []uint64    // the ids of the diffs
-	sentOwn       changes.Set // this node's changes that the model has together with the last one
-	sentInSession string      // the session in which the last one was read
+	// sentIDs has the ids of the diffs that were sent since the last result. exchange guards it, and the following two
+	// fields.
+	sentIDs []uint64
+
+	// sentOwn is the set of this node's changes that the model and the last of these diffs contain together.
+	sentOwn changes.Set
+
+	// sentInSession is the coordination session in which the last diff was made.
+	sentInSession string
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -57,8 +64,8 @@ func newParticipant(m *mixer) *participant {
 	return p
 }
 
-// registerMethods registers the methods for other nodes. A node that waits for others must still answer them, so
-// these do not wait for a thread.
+// registerMethods registers the methods that other nodes call. They do not wait for one of the server's threads,
+// because a node that waits for others must still answer them.
 func (p *participant) registerMethods() {
 	services := map[string]*partsMethod{
 		"get_diff": {do: func(format []byte, working func()) (payload, error) {
@@ -104,7 +111,10 @@ func (p *participant) registerMethods() {
 	}
 	services["get_model"].long.Store(true)
 	services["get_checkpoint"].long.Store(true)
-	p.transfers.serve(p.Server, services) // first; see transfers.fetch
+
+	// Register the calls in parts before the original's methods. transfers.fetch relies on that order to recognize a
+	// starting node.
+	p.transfers.serve(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
 	p.Server.HandleUnbounded("get_model", p.getModel)
@@ -130,10 +140,11 @@ func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return appendRaw(out, diff)
 }
 
-// maxSent limits the number of ids in participant.sent: a client can call get_diff without a MIX.
+// maxSent limits the length of participant.sentIDs, because a client can call get_diff without a MIX.
 const maxSent = 64
 
-// makeDiff returns what this node has learned since the last MIX.
+// makeDiff returns what this node has learned since the last MIX, and marks that as sent. It calls working once it has
+// locked the model.
 func (p *participant) makeDiff(compact bool, working func()) (b []byte, err error) {
 	if len(p.mixables) == 0 {
 		return nil, errConfigNotSet
@@ -170,8 +181,8 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	return b, nil
 }
 
-// putDiff handles the method put_diff. Nodes of this implementation send two more
-// arguments, which the original ignores; see origin.
+// putDiff handles the original's method put_diff. Nodes of this implementation send two more arguments, which the
+// original ignores; see diffOrigin.
 func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 1)
 	if err != nil {
@@ -187,8 +198,8 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receiveResult adds a mixed diff to the model. whole is the diff with all that follows it. message is what expand has returned that
-// from, or the same.
+// receiveResult adds a mixed diff to the model, and journals it. whole is diff together with all that follows it.
+// message is whole as it was received, possibly compressed.
 func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) error {
 	if len(p.mixables) == 0 {
 		return errConfigNotSet
@@ -220,11 +231,12 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	return nil
 }
 
-// errRepeated is the error for a mixed diff that the model has already, or that is older than
-// the last time when the model was cleared.
+// errRepeated is the error for a mixed diff that the model already contains, or that is from before the model was last
+// cleared.
 var errRepeated = errors.New("the model has this diff already")
 
-// applyResult applies a mixed diff, unless it does not fit the model.
+// applyResult adds parts, the split mixed diff, to the model unless they do not fit it. It returns the resulting change
+// of the node's membership, and the versions of the mixables.
 func (p *participant) applyResult(diff, message []byte, parts [][]byte, from diffOrigin, working func()) (t member.Transition, vs []uint64, err error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
@@ -235,6 +247,8 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		switch verdict = p.judgeResult(from); verdict {
 		case changes.Ignore:
 			err = errRepeated
+
+		// The result lacks this node's diff, so that must be sent again in the next round.
 		case changes.Add:
 			requeueDiffs(p.mixables)
 			fallthrough
@@ -287,13 +301,13 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	return t, vs, err
 }
 
-// isUnsettled reports whether a mixable would gain from another MIX without further updates.
+// isUnsettled reports whether m would gain from another MIX even without further updates.
 func isUnsettled(m engine.Mixable) bool {
 	s, ok := m.(interface{ Unsettled() bool })
 	return ok && s.Unsettled()
 }
 
-// judgeResult decides what to do with a mixed diff. The model is locked.
+// judgeResult decides whether and how to add the mixed diff with the origin from. The model is locked.
 func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
@@ -308,13 +322,13 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	return verdict
 }
 
-// hasEarlierDiff reports whether a result has a diff that this node has sent before it was restarted. The replay has
-// made those changes unshared again, so they would count twice.
+// hasEarlierDiff reports whether the mixed diff with the origin from contains a diff that this node has sent before it
+// was restarted. The replay has made those changes unshared again, so they would count twice.
 func (p *participant) hasEarlierDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
-// versionAfter returns the description of the model after a mixed diff was added. The model is locked.
+// versionAfter returns the model's version after the mixed diff with the origin from was added. The model is locked.
 func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
@@ -327,8 +341,9 @@ func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) cha
 	return next
 }
 
-// syncModel handles the method sync_model, which is the receipt for a commit. put_diff also
-// succeeds if it has refused a result.
+// syncModel handles the method sync_model, by which a master confirms a commit. It succeeds once the model has the
+// version in argument, and is on disk. The answer to put_diff does not show that, because it also succeeds if the
+// result was refused.
 func (p *participant) syncModel(argument []byte, working func()) (payload, error) {
 	var want changes.Model
 	r := mpack.NewReader(argument)
@@ -349,7 +364,7 @@ func (p *participant) syncModel(argument []byte, working func()) (payload, error
 	return payload{}, p.journal.Flush(p.ctx)
 }
 
-// describeTransition returns the log line for the effect of a diff.
+// describeTransition returns the original's log line for t, the effect of a mixed diff on the node.
 func describeTransition(t member.Transition) string {
 	switch {
 	case !t.Before.Current && t.After.Current:

@@ -62,18 +62,20 @@ const (
 	workingInterval = 500 * time.Millisecond
 )
 
-// payload is what a method returns to another node. release, unless it is nil, is called
-// once when the bytes are no longer needed.
+// payload is the result of a method for another node. release, unless it is nil, must be called once when bytes is no
+// longer needed.
 type payload struct {
 	bytes   []byte
 	release func()
-	mapped  bool // whether the bytes cannot even be read after release
+
+	// mapped is set if bytes is a mapped file, which cannot even be read after release.
+	mapped bool
 }
 
-// partsMethod is a method that other nodes call with an argument of any size.
+// partsMethod is a method that other nodes call in parts, so that its argument and result can have any size.
 type partsMethod struct {
-	// do calls working when it has the model and continues without waiting for others:
-	// from then on, the caller waits for as long as it takes.
+	// do executes the method. It calls working once it has the model and no longer waits for other nodes. From then on,
+	// the caller waits for as long as it takes.
 	do func(argument []byte, working func()) (payload, error)
 	// long is set if a call may take longer than the time limit of a request, such as when
 	// one has taken a while. Only then does it run in a goroutine of its own, because that
@@ -81,28 +83,44 @@ type partsMethod struct {
 	long atomic.Bool
 }
 
-// transfers are the calls in parts that a node answers.
+// transfers makes and answers calls in parts.
 type transfers struct {
 	services map[string]*partsMethod
-	size     int           // of a part
-	expiry   time.Duration // see transferExpiry
-	watched  member.Watcher
 
-	mu     sync.Mutex
-	open   map[uint64]*transfer // those that wait for the next request
-	sweep  *time.Timer          // removes those that wait for too long
+	// size is the size of a part, and expiry how long a transfer waits for its next request. Tests change both.
+	size    int
+	expiry  time.Duration
+	watched member.Watcher
+
+	mu sync.Mutex
+
+	// open has the transfers that wait for their next request, by the caller's id.
+	open map[uint64]*transfer
+
+	// sweep removes the open transfers that have waited for too long.
+	sweep  *time.Timer
 	closed bool
-	wg     sync.WaitGroup // running services
+
+	// wg tracks the methods that run in the background.
+	wg sync.WaitGroup
 }
 
-// transfer is one call. Only the request that it serves, or transfers.open, has it.
+// transfer is the state of one call in parts. It belongs either to the request that is being served, or to
+// transfers.open.
 type transfer struct {
-	argument      partBuffer
-	working, done chan struct{} // of the service; nil until the argument is complete
+	argument partBuffer
+
+	// working is closed when the method has the model, and done when it has returned. Both are nil until the argument
+	// is complete.
+	working, done chan struct{}
 	result        payload
-	rest          []byte // of the result, not sent yet
+
+	// rest is the part of the result that has not been sent yet.
+	rest          []byte
 	err, panicked error
-	lastRequest   time.Time // when the latest request was answered
+
+	// lastRequest is when the latest request was answered.
+	lastRequest time.Time
 }
 
 var (
@@ -115,15 +133,15 @@ func newTransfers() *transfers {
 	return &transfers{size: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
 }
 
-// serve answers calls of services. The server may be running, so all that they use must be complete.
+// serve registers put_part and get_part with s, through which other nodes then call services. s may be running, so
+// everything that services use must be ready.
 func (t *transfers) serve(s *rpc.Server, services map[string]*partsMethod) {
 	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
 }
 
-// close ends all transfers and waits for running services. Calls with small payloads are
-// still answered.
+// close ends all transfers, and waits for running methods. Calls that need only one part are still answered.
 func (t *transfers) close() {
 	t.mu.Lock()
 	t.closed = true
@@ -197,7 +215,7 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	return t.appendNextPart(req, id, x, size, out)
 }
 
-// start runs a service.
+// start runs the method s for x, whose argument is complete. A method that may take long runs in the background.
 func (t *transfers) start(x *transfer, s *partsMethod) {
 	x.working, x.done = make(chan struct{}), make(chan struct{})
 	long := s.long.Load() || len(x.argument.bytes) > t.size
@@ -216,7 +234,7 @@ func (t *transfers) start(x *transfer, s *partsMethod) {
 	}
 }
 
-// inBackground starts a goroutine for which close waits. It returns false if it is too late for that.
+// inBackground calls run in a goroutine for which close waits. It returns false instead if close has been called.
 func (t *transfers) inBackground(run func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -226,8 +244,8 @@ func (t *transfers) inBackground(run func()) bool {
 	return !t.closed
 }
 
-// appendNextPart appends the next part of a result, of at most the given size: [size of the whole
-// result, part], or nil if the service is still working.
+// appendNextPart appends the answer to req to out: [size of the whole result, part], with a part of at most size bytes,
+// or nil if the method is still working. It keeps x open under id if more is to come.
 func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, size uint64, out []byte) ([]byte, error) {
 	if x.isRunning() {
 		select {
@@ -266,7 +284,7 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	return mpack.AppendRawHeader(out, len(part)), nil
 }
 
-// takeOpen returns an open transfer, or nil.
+// takeOpen removes the transfer id from the open ones, and returns it. It returns nil if there is none.
 func (t *transfers) takeOpen(id uint64) *transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -275,7 +293,7 @@ func (t *transfers) takeOpen(id uint64) *transfer {
 	return x
 }
 
-// keepOpen keeps a transfer until the next request.
+// keepOpen stores x under id until its next request. If there are too many transfers, it releases x and fails.
 func (t *transfers) keepOpen(id uint64, x *transfer) error {
 	t.mu.Lock()
 	if t.closed || t.open[id] != nil || len(t.open) >= maxTransfers {
@@ -312,7 +330,7 @@ func (x *transfer) isRunning() bool {
 	return x.done != nil && !wait.Closed(x.done)
 }
 
-// release releases the result, for which it waits if necessary.
+// release frees the result of x. It waits for the method if that is still running.
 func (x *transfer) release() {
 	if x.done == nil {
 		return
@@ -325,14 +343,15 @@ func (x *transfer) release() {
 
 // partBuffer is a payload that arrives in parts.
 type partBuffer struct {
-	size  uint64 // of all parts
+	// size is the total size that the sender has announced.
+	size  uint64
 	bytes []byte
 }
 
 func (b *partBuffer) complete() bool { return uint64(len(b.bytes)) == b.size }
 
-// add adds a part. It allocates at most a few times what has arrived, because the size may
-// be wrong, and no more than the first part until there is another.
+// add appends part. The announced size may be wrong, so it allocates at most 16 times what has arrived, and for the
+// first part only its size.
 func (b *partBuffer) add(part []byte) error {
 	n := uint64(len(b.bytes) + len(part))
 	switch {
@@ -347,9 +366,9 @@ func (b *partBuffer) add(part []byte) error {
 	return nil
 }
 
-// call calls a method of another node with an argument of any size. Until turn is closed, it
-// receives only the first part of the result; nil means that it need not wait. Nodes of other
-// implementations and earlier versions return rpc.ErrMethodNotFound.
+// call calls method on the node at addr with an argument of any size. Until turn is closed, it fetches only the first
+// part of the result. A nil turn means no waiting. Nodes of the original and of the first release return
+// rpc.ErrMethodNotFound.
 func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	return t.watched.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
@@ -408,8 +427,8 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 	}
 }
 
-// fetch gets a diff or a model with its description, most of it not before turn is closed, unless that
-// is nil. From a node that has no calls in parts, it gets the original's reply, and parses that.
+// fetch calls method, which is get_diff or get_model, and returns the payload with its description. turn is as in call.
+// If the node has no calls in parts, fetch uses the original's method, and passes the reply to parse.
 func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {

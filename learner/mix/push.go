@@ -119,7 +119,7 @@ func (m *pushMixer) run() {
 	}
 }
 
-// exchangeOnce makes a round as soon as no other is running.
+// exchangeOnce runs one round as soon as no other is running.
 func (m *pushMixer) exchangeOnce(ctx context.Context) (err error) {
 	defer recoverAsError(&err)
 	if err := m.roundLock.LockContext(ctx); err != nil {
@@ -165,7 +165,7 @@ func (m *pushMixer) round(ctx context.Context) error {
 	return m.activate(ctx)
 }
 
-// activate lists the node as active permanently.
+// activate lists the node as active, unless it is draining.
 func (m *pushMixer) activate(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil
@@ -179,9 +179,8 @@ func (m *pushMixer) activate(ctx context.Context) error {
 	return nil
 }
 
-// exchangeWith gets the rows that this node lacks from a peer and sends those that the
-// peer lacks. It returns the method that failed, if any, and the number of
-// bytes exchanged.
+// exchangeWith fetches the rows that this node lacks from the peer at addr, and sends those that the peer lacks. It
+// returns the numbers of bytes in both directions and, after an error, the method that has failed.
 func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method string, pulled, pushed int, err error) {
 	defer recoverAsError(&err)
 	pool := m.newPool()
@@ -216,7 +215,8 @@ func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method strin
 	return method, pulled, pushed, err
 }
 
-// callPeer calls a method of a peer. Without an argument, the original's method has a number.
+// callPeer calls method on the peer at addr, in parts if the peer supports that. A nil argument stands for the unused
+// integer of the original's method.
 func (m *pushMixer) callPeer(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte) ([]byte, error) {
 	result, err := m.transfers.call(ctx, pool, addr, method, argument, nil)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {

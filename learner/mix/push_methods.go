@@ -72,7 +72,7 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 	return b, nil
 }
 
-// pullArgument describes the rows that this node has.
+// pullArgument returns a summary of the rows that this node has, from which a peer can tell which ones it lacks.
 func (m *pushMixer) pullArgument(working func()) []byte {
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
@@ -86,7 +86,7 @@ func (m *pushMixer) pullArgument(working func()) []byte {
 	return b
 }
 
-// rowsMissingFrom returns the rows that the sender of the argument lacks.
+// rowsMissingFrom returns the rows that a peer lacks. argument is that peer's pullArgument.
 func (m *pushMixer) rowsMissingFrom(argument []byte, working func()) ([]byte, error) {
 	parts, err := splitArray(argument, len(m.pushers), errPullShape)
 	if err != nil {
@@ -108,7 +108,7 @@ func (m *pushMixer) rowsMissingFrom(argument []byte, working func()) ([]byte, er
 	return b, nil
 }
 
-// addRows adds the rows that a peer has sent to the model.
+// addRows adds diff, the rows that a peer has sent, to the model.
 func (m *pushMixer) addRows(diff []byte, working func()) error {
 	parts, err := splitArray(diff, len(m.pushers), errPushShape)
 	if err != nil {

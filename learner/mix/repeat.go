@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 )
 
-// Repeating returns functions that repeat what the linear mixer has done to an engine's model.
+// Repeating returns the functions by which package durable replays the linear mixer's changes of e.
 func Repeating(e engine.Engine) durable.Mixing {
 	mixables := e.Mixables()
 	stored := positioned.Wrap(e)

@@ -22,52 +22,65 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// roundRunner collects, folds and distributes diffs. It knows nothing of membership: a plan says which nodes
-// and models take part.
+// roundRunner is the master's side of a round: it collects, combines and distributes diffs. It knows nothing of
+// membership. A roundPlan says which nodes and models take part.
 type roundRunner struct {
-	typ       string // of the cluster
+	// typ is the type of the cluster's servers.
+	typ       string
 	mixables  []engine.Mixable
 	transfers *transfers
 	conns     *connections
 	encoder   encoder
 	history   *history
 	log       *slog.Logger
-	routine   func(text string) // logs what happens in every round
+
+	// routine logs a line that every round repeats.
+	routine func(text string)
 
 	self     coord.Identity
 	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
 }
 
-// isAlone reports whether this node is the only one in a list. It then needs no connection.
+// isAlone reports whether this node is the only one in nodes. It then needs no connection.
 func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 	return len(nodes) == 1 && nodes[0] == r.self
 }
 
 // modelFilter selects the models whose diffs a round may use.
 type modelFilter interface {
-	// Check returns why a model must not be used, or nil.
+	// Check returns nil if a model with the version v may be used, and otherwise the reason.
 	Check(v changes.Model) error
-	// Strict reports whether at least one diff must be of a usable model.
+	// Strict reports whether a round needs at least one diff of a usable model.
 	Strict() bool
-	// Floor returns what every usable model contains.
+	// Floor returns the changes that every usable model contains.
 	Floor() changes.Floor
 }
 
-// roundPlan is what a round is given.
+// roundPlan is the input of one round.
 type roundPlan struct {
 	modelFilter
-	nodes   []coord.Identity
-	certain func(context.Context) error // returns an error unless this node is still the master
-	// seal may add to the description of the result, and returns the calls that this carries. It may be nil.
+	nodes []coord.Identity
+
+	// certain returns an error unless this node is still the master.
+	certain func(context.Context) error
+	// seal, unless it is nil, is called before the result is distributed. It may add to the result's description, and
+	// returns the calls that the result should carry.
 	seal func(roundResult) []engine.Change
 }
 
-// roundResult is what a round has sent.
+// roundResult is the outcome of one round.
 type roundResult struct {
-	from   []coord.Identity // the nodes whose diffs are in the result
-	diffs  []changes.Diff   // the descriptions of these diffs, as far as they have one
-	result *changes.Result  // nil if no diff was described
-	missed []coord.Identity // the nodes that have not received the result
+	// from lists the nodes whose diffs are in the result.
+	from []coord.Identity
+
+	// diffs has the descriptions of these diffs, as far as they have one.
+	diffs []changes.Diff
+
+	// result describes the model after the round. It is nil if no diff had a description.
+	result *changes.Result
+
+	// missed lists the nodes that have not received the result.
+	missed []coord.Identity
 }
 
 var (
@@ -75,11 +88,14 @@ var (
 	errOlder  = errors.New("it belongs to an older model")
 )
 
-// run makes a round. Failures of single nodes are only logged; an error means that the round was abandoned.
+// run leads the round p. Failures of single nodes are only logged. An error means that the round was abandoned before
+// any node got a result.
 func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
 	mixed, from, model := r.collect(ctx, p.nodes, described, p.modelFilter)
+
+	// Collecting can take long. If the lock was lost meanwhile, another master may be distributing a result of its own.
 	if err := p.certain(ctx); err != nil {
 		return o, err
 	}
@@ -103,7 +119,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	return o, nil
 }
 
-// explainNoUsableDiff returns why none of these diffs can be used. It matches all of the filter's reasons.
+// explainNoUsableDiff returns why f allows none of the diffs in described. errors.Is matches each of the reasons.
 func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilter) error {
 	var reasons []error
 	for _, d := range described {
@@ -114,9 +130,9 @@ func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilte
 	return cmp.Or(errors.Join(reasons...), errNoDiff)
 }
 
-// collect gets the nodes' diffs and folds the valid ones that belong to the newest model. It
-// returns the nodes that sent these, and the model. mixed is nil if there are none. collect also
-// adds the descriptions of diffs; nodes that send one can receive the compact format.
+// collect fetches the diffs of the nodes in list, and combines the valid ones that belong to the newest model. It
+// returns their sum, their nodes and that model. mixed is nil if there are none. It adds each diff's description to
+// described. A node that sends one can also receive the compact format.
 func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
@@ -130,7 +146,10 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 		if len(current) == len(from) {
 			break
 		}
-		for _, id := range from { // rarely: after these nodes have missed a MIX
+
+		// Some nodes have missed a MIX, which is rare. Their diffs are already in the sum, so it is made again without
+		// them.
+		for _, id := range from {
 			if !slices.Contains(current, id) {
 				reject(id, errOlder)
 			}
@@ -143,11 +162,11 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 	return mixed, from, model
 }
 
-// diffsAhead is how many diffs the master receives while it folds the one before them.
+// diffsAhead is how many further diffs the master receives while it adds one.
 const diffsAhead = 1
 
-// fetchDiffs yields the nodes' diffs, or why there is none, in the order of the nodes. All nodes
-// make their diffs at once, but send most of them one after another.
+// fetchDiffs yields the diff of each of nodes in turn, or the reason why there is none. All nodes make their diffs at
+// once, but send most of the bytes one after another, which bounds the master's memory.
 func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -207,7 +226,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 	}
 }
 
-// getDiffFrom gets the diff of one node, most of it not before its turn.
+// getDiffFrom fetches the diff of the node at addr. All but its first part waits until turn is closed.
 func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
 	return r.transfers.fetch(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
@@ -215,12 +234,19 @@ func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr stri
 	})
 }
 
-// encodedResult is a mixed diff as it is sent to all nodes, from the same memory.
+// encodedResult is a mixed diff in the formats in which it is sent. All nodes get it from the same memory.
 type encodedResult struct {
-	compact []byte // for nodes that can receive the compact format
-	size    int    // of the diff in the original's format
-	params  []byte // of put_diff: the diff as a raw, and its origin
-	parts   []byte // the part of params after the header of the raw, for nodes that receive parts
+	// compact is for the nodes that can receive the compact format.
+	compact []byte
+
+	// size is the size of the diff in the original's format.
+	size int
+
+	// params is the params of the original's put_diff: the diff as a raw, and its origin.
+	params []byte
+
+	// parts is params without its headers, for nodes that receive the original's format in parts.
+	parts []byte
 }
 
 // newEncodedResult encodes a mixed diff and its origin in the compact format, in the original's, or in
@@ -242,8 +268,8 @@ func newEncodedResult(e encoder, mixed *accumulator, origin []byte, compact, ori
 	return r
 }
 
-// distribute sends a mixed diff to all nodes, including those that did not
-// contribute: their models must stay up to date. It returns the nodes that have not received it.
+// distribute sends a mixed diff to all nodes in list, including those that have not contributed, because their models
+// must stay current. It returns the nodes that have not received it.
 func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity) {
 	pool := r.conns.acquire()
 	errs := make([]error, len(list))
@@ -274,7 +300,7 @@ func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, des
 	return missed
 }
 
-// putDiffTo sends a mixed diff to one node.
+// putDiffTo sends the mixed diff sent to the node at addr, in the compact format if compact is set.
 func (r *roundRunner) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent encodedResult) error {
 	if compact {
 		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)

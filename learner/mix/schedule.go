@@ -10,31 +10,48 @@ import (
 // checkInterval is the interval at which a mixer checks whether a MIX is due, while one may become due.
 const checkInterval = 500 * time.Millisecond
 
-// mixScheduler counts a node's updates and decides when a MIX is due.
+// mixScheduler counts a node's updates, and decides when a MIX is due.
 type mixScheduler struct {
-	mu            sync.Mutex
+	mu sync.Mutex
+
+	// updates counts all updates. sent is how many of them were in the last diff, and covered how many a MIX has
+	// shared.
 	updates       uint64
 	covered, sent uint64
 	examples      exampleCounts
-	last          time.Time // of the last MIX
-	trigger       trigger
-	prompt        bool // pace decides instead of trigger
-	pace          pace
-	began         time.Time     // the present round, with this node's diff
-	wakeups       chan struct{} // receives a value when the mixer may have something to do
-	requested     bool          // a round is wanted even without updates
-	planned       *time.Timer   // see planRound; may be nil
+
+	// last is when the last MIX ended.
+	last    time.Time
+	trigger trigger
+
+	// prompt is set if pace decides when a MIX is due, instead of trigger.
+	prompt bool
+	pace   pace
+
+	// began is when this node began to make its diff for the present round.
+	began time.Time
+
+	// wakeups receives a value when the mixer may have something to do.
+	wakeups chan struct{}
+
+	// requested is set if a round is wanted even without updates.
+	requested bool
+
+	// planned is the timer of planRound. It may be nil.
+	planned *time.Timer
 }
 
-// exampleCounts counts the examples of a node's updates.
+// exampleCounts counts examples as mixScheduler counts updates.
 type exampleCounts struct {
 	all, covered, sent uint64
-	atModelStart       uint64 // the present model began
+
+	// atModelStart is the value of all when the present model began.
+	atModelStart uint64
 }
 
-// isYoung reports whether the examples that no MIX covers are a large share of all that the node has
-// added to the model. Nodes differ most then, and gain most from a MIX. This holds for a number of
-// rounds that grows with the logarithm of the rate of examples.
+// isYoung reports whether the unshared examples are a large share of all that the node has added to the model. Nodes
+// differ most then, and gain most from a MIX. This holds for a number of rounds that grows with the logarithm of the
+// rate of examples.
 func (e exampleCounts) isYoung() bool {
 	const few, share = 64, 4
 	unshared := e.all - e.covered
@@ -45,7 +62,7 @@ func newCounter(t trigger) *mixScheduler {
 	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
-// updated counts an update with a number of examples.
+// updated counts one update that has the given number of examples, and wakes the mixer if that matters.
 func (c *mixScheduler) updated(examples uint64) {
 	c.mu.Lock()
 	c.updates++
@@ -64,8 +81,7 @@ func (c *mixScheduler) updated(examples uint64) {
 	}
 }
 
-// noteSent records that all updates so far were sent, in a round that began at the
-// given time.
+// noteSent records that all updates so far are in a diff, for a round that began at the time began.
 func (c *mixScheduler) noteSent(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,8 +89,8 @@ func (c *mixScheduler) noteSent(began time.Time) {
 	c.examples.sent = c.examples.all
 }
 
-// noteMixed records that a MIX has ended, with or without this node's diff. It
-// returns the number of this node's examples in the MIX, and how long it took.
+// noteMixed records that a MIX has ended. with is set if it has included this node's diff. It returns the number of
+// this node's examples in the MIX, and how long it took.
 func (c *mixScheduler) noteMixed(with bool) (examples uint64, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +108,7 @@ func (c *mixScheduler) noteMixed(with bool) (examples uint64, took time.Duration
 	return examples, c.pace.took
 }
 
-// noteLed records that this node has led a round, successful or not.
+// noteLed records that this node has led a round since the time began, successfully or not.
 func (c *mixScheduler) noteLed(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -138,7 +154,7 @@ func (c *mixScheduler) requestRound() {
 	c.wake()
 }
 
-// planRound calls requestRound after delay, instead of the previous plan. With a delay of 0, it only cancels that plan.
+// planRound schedules requestRound after delay, and cancels the previous such timer. A delay of 0 only cancels.
 func (c *mixScheduler) planRound(delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,8 +185,8 @@ func (c *mixScheduler) isDue() bool {
 	return c.trigger.isDue(updates, time.Since(last))
 }
 
-// timeUntilCheck returns how long to wait before the next check whether a MIX is due, at
-// most period. It is 0 or less only if prompt is set and a MIX is due now.
+// timeUntilCheck returns how long to wait before the next check whether a MIX is due, at most checkInterval. It is 0 or
+// less only if prompt is set and a MIX is due now.
 func (c *mixScheduler) timeUntilCheck() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,9 +200,11 @@ func (c *mixScheduler) timeUntilCheck() time.Duration {
 // trigger contains the conditions for a MIX: a number of updates and a time.
 // Zero disables a condition.
 type trigger struct {
-	count      uint64
-	interval   time.Duration
-	evenIfIdle bool // a MIX is due after the time even without updates
+	count    uint64
+	interval time.Duration
+
+	// evenIfIdle makes a MIX due after interval even without updates.
+	evenIfIdle bool
 }
 
 // hasEnoughUpdates reports whether there are enough updates for a MIX right away.
@@ -198,7 +216,7 @@ func (t trigger) isDue(updates uint64, since time.Duration) bool {
 	return t.hasEnoughUpdates(updates) || (updates > 0 || t.evenIfIdle) && t.interval > 0 && since > t.interval
 }
 
-// Limits of a node that shares updates at once.
+// These constants pace the rounds of a node that shares its updates promptly.
 const (
 	// roundGap is the minimum time between the starts of two rounds, unless the model is young.
 	roundGap = time.Second
@@ -214,13 +232,16 @@ const (
 // pace determines when a node that shares updates at once may start a round.
 // The zero value is for a node that has not seen a round yet.
 type pace struct {
-	began time.Time     // the last round
-	took  time.Duration // until this node received the result
-	led   bool          // by this node
+	// began is when the last round began, and took how long it was until this node received the result.
+	began time.Time
+	took  time.Duration
+
+	// led is set if this node has led that round.
+	led bool
 }
 
-// timeUntilRound returns how long a node with updates has to wait. It is 0 or less if it
-// may start a round.
+// timeUntilRound returns how long after now a node with updates may start a round. It is 0 or less if it may start at
+// once. young is the result of exampleCounts.isYoung.
 func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0

@@ -14,19 +14,23 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A node that the result of a round has not reached does not know that its model is old. Only a further round shows it
-// that, and without updates there would be none. So the master pings such nodes, and leads a round when one answers.
+// A node that has not received the result of a round does not know that its model is outdated. Only a further round
+// shows it that, and without updates there would be none. So the master pings such nodes, and leads a round when one
+// answers.
 
-// missedKey is the key in a node's status for the addresses of its stragglers, which commas separate.
+// missedKey is the key in a node's status that lists the addresses of its stragglers, separated by commas.
 const missedKey = "missed_last_mix"
 
 // stragglers are the registered nodes that have missed the latest round, if this node has led it.
 type stragglers struct {
-	changed chan struct{} // receives a value when there are some
+	// changed receives a value when there are stragglers to look after.
+	changed chan struct{}
 
-	mu      sync.Mutex
-	nodes   []coord.Identity
-	leading bool // this node is leading a round
+	mu    sync.Mutex
+	nodes []coord.Identity
+
+	// leading is set while this node leads a round.
+	leading bool
 }
 
 // beginRound is called before this node leads a round.
@@ -36,7 +40,8 @@ func (s *stragglers) beginRound() {
 	s.leading = true
 }
 
-// endRound is called after that round. If it has sent no result, the stragglers stay the same.
+// endRound is called after a round that this node has led. If sent is set, missed are the new stragglers. Otherwise,
+// the round has distributed no result, and they stay the same.
 func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,7 +63,8 @@ func (s *stragglers) received() {
 	}
 }
 
-// retainRegistered returns the stragglers that are in registered. A node that has lost its session catches up by itself.
+// retainRegistered forgets the stragglers that are not in registered, and returns the others. A node that has lost its
+// session catches up by itself.
 func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +108,7 @@ func (m *linear) awaitStragglers() {
 	}
 }
 
-// answersPing reports whether a node answers a call of a method that it does not have.
+// answersPing reports whether the node id answers a call of a method that no node has.
 func (m *linear) answersPing(id coord.Identity) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, pingPause)
 	defer cancel()

@@ -16,17 +16,22 @@ import (
 // The mixer's goroutine leads all of its rounds, within one call of master.try. The data of the lock's node is the
 // keeper's address, at which other servers request rounds instead of queuing; see tenure_request.go.
 type tenure struct {
-	node  string // the name of the lock's node
+	// node is the name of the coordination node by which this server has the lock.
+	node  string
 	began time.Time
 
-	requests chan chan<- struct{} // each is closed after the next round
-	ended    chan struct{}        // closed when the keeper leads no further round with this node
+	// requests carries other servers' requests for a round. The keeper closes each after the next round.
+	requests chan chan<- struct{}
 
-	contested atomic.Bool // another process has queued, or the lock cannot be read
+	// ended is closed when the keeper leads no further round in this tenure.
+	ended chan struct{}
+
+	// contested is set once another process has queued for the lock, or the lock cannot be read.
+	contested atomic.Bool
 }
 
-// keepLock continues to lead rounds after one that began at the given time, until the rules of a tenure end that.
-// This server has the lock, and must release it afterwards without using it for anything else.
+// keepLock begins a tenure after a round that began at the time lastRound, and leads further rounds until it ends. This
+// server has the lock, and must release it afterwards without using it for anything else.
 func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 	t := &tenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
 	if !m.tenureFacts(t, lastRound).continues() {
@@ -115,8 +120,8 @@ func (m *linear) needsOnlyRounds() bool {
 	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()
 }
 
-// watchLock ends a tenure when the lock has another node, until ctx is done. It calls lost, which also abandons a
-// round in progress, if the tenure's own node was deleted.
+// watchLock marks t as contested when another process queues for the lock, until ctx is done. If the tenure's own node
+// is deleted, it calls lost, which also abandons a round in progress.
 func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCauseFunc) {
 	dir := m.master.lockPath()
 	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {
@@ -131,7 +136,8 @@ func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCa
 	})
 }
 
-// onlyNode returns the name of the node by which this server has the lock, or nothing if there are others, too.
+// onlyNode returns the name of the coordination node by which this server has the lock. It returns "" if others are
+// queuing.
 func (m *master) onlyNode(ctx context.Context) string {
 	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
 	if err != nil || len(nodes) != 1 || nodes[0].Owner != m.Coordinator.Session().ID {

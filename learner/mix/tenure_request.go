@@ -43,7 +43,7 @@ func (m *linear) answerRequest(ctx context.Context, req *rpc.Request, out []byte
 	return mpack.AppendBool(out, keeps), err
 }
 
-// answer reports whether the tenure continues, after a round if that is wanted.
+// answer reports whether the tenure continues. If round is set, it first waits for the keeper's next round.
 func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error) {
 	if !round {
 		return !wait.Closed(t.ended), nil
@@ -64,9 +64,10 @@ func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error)
 	}
 }
 
-// askKeeper calls the server that keeps the lock, if there is one, and requests a round from it if that is wanted.
-// It deletes the node of a keeper that has ended, which would otherwise block the cluster until its session expires.
-// After any failure, the caller queues for the lock as if there were no keeper.
+// askKeeper calls the server that keeps the lock, if there is one. If round is set, it requests a round from it.
+//
+// It deletes the lock's node of a keeper whose tenure has ended, which would otherwise block the cluster until its
+// session expires. After any failure, the caller queues for the lock as if there were no keeper.
 func (m *master) askKeeper(ctx context.Context, round bool) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -93,8 +94,9 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	}
 }
 
-// keeperEnded reports whether the outcome of methodTenure shows that the tenure has ended. No process may be listening
-// at the keeper's address, or one of an earlier release. A keeper that does not answer may still be leading a round.
+// keeperEnded reports whether answer or err, the outcome of methodTenure, shows that the tenure has ended. That is also
+// so if no process listens at the keeper's address, or one of an earlier release. A keeper that does not answer may
+// still be leading a round.
 func keeperEnded(answer []byte, err error) bool {
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)

@@ -11,7 +11,8 @@ const (
 	maxTenure = time.Minute
 )
 
-// tenureFacts is what a master knows after a round. The zero value ends a tenure.
+// tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
+// a tenure.
 type tenureFacts struct {
 	// plain is set if the server needs the lock only for rounds. Commits and copies of a model take a new
 	// node, because other servers may delete that of a tenure.
@@ -23,8 +24,9 @@ type tenureFacts struct {
 	// contested is set if another process or another task of this one waits for the lock.
 	contested bool
 
-	idle time.Duration // since the latest round began
-	age  time.Duration // since the tenure began
+	// idle is the time since the latest round began, and age the time since the tenure began.
+	idle time.Duration
+	age  time.Duration
 }
 
 // continues reports whether the master may keep the lock for another round.

@@ -8,8 +8,8 @@ import (
 // Nodes refuse a payload whose array has another number of diffs than they expect. So the diffs of mixables that an engine has
 // gained since a release are in a later object, [trailingMarker, diff…], which that release ignores.
 
-// trailingMixable is such a mixable. It must follow all others of its engine. If a result lacks its diff, because an earlier release has
-// led the MIX, it keeps what it has sent for the next one.
+// trailingMixable is a mixable whose diff is in that later object. It must follow all other mixables of its engine. If
+// a result lacks its diff, because an earlier release has led the MIX, it sends the same changes again in the next one.
 type trailingMixable interface {
 	engine.Requeuer
 	Trailing()
@@ -17,7 +17,7 @@ type trailingMixable interface {
 
 const trailingMarker = "jubatus diffs"
 
-// countLeading returns how many mixables are not trailing.
+// countLeading returns how many of mixables precede the first trailing one.
 func countLeading(mixables []engine.Mixable) int {
 	for i, m := range mixables {
 		if _, ok := m.(trailingMixable); ok {
@@ -32,7 +32,8 @@ func appendTrailingHeader(b []byte, n int) []byte {
 	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1+n), trailingMarker)
 }
 
-// splitDiffs returns the diff of each mixable in a payload. Trailing ones that it lacks are nil.
+// splitDiffs splits payload into one diff for each of mixables. The diff of a trailing mixable is nil if payload lacks
+// it.
 func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
 	n := countLeading(mixables)
 	parts, err := splitArray(payload, n, errShape)

@@ -43,8 +43,8 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 // is being made for them.
 const copyTimeout = time.Minute
 
-// packedModel returns a packed copy of the model, with or without its description. Several nodes can
-// receive the same one.
+// packedModel returns a packed copy of the model, which begins with its version if described is set. Several nodes can
+// receive the same copy.
 func (p *participant) packedModel(ctx context.Context, described bool, working func()) (payload, error) {
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
@@ -87,7 +87,8 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	return mappedModel(content, release)
 }
 
-// getPrevious handles the method get_previous, whose argument is the epoch of the model that was replaced last.
+// getPrevious handles the method get_previous, which returns the model that was replaced last. argument is the epoch of
+// that model.
 func (p *participant) getPrevious(argument []byte, working func()) (payload, error) {
 	r := mpack.NewReader(argument)
 	epoch, err := r.Uint64()
@@ -105,7 +106,7 @@ func (p *participant) getPrevious(argument []byte, working func()) (payload, err
 	return mappedModel(content, release)
 }
 
-// mappedModel returns the model in a file that is mapped into memory.
+// mappedModel returns the packed model in content, a model file that is mapped into memory. release unmaps it.
 func mappedModel(content []byte, release func()) (payload, error) {
 	var model mpack.Reader
 	f, err := modelfile.Parse(content)
@@ -119,8 +120,8 @@ func mappedModel(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// adoptModel replaces the model by calling commit, if the floor allows that. If the new one has a description,
-// this node's changes that it lacks are made again, as far as the node keeps them.
+// adoptModel installs another node's model by calling commit, unless that model is below the floor. described is its
+// version, or nil if that is not known. If the node has a journal, its changes that the new model lacks are replayed.
 func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
@@ -142,7 +143,7 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 	}
 	p.sentIDs = nil
 	p.counter.reset()
-	// Until all is replayed, the model is none of the cluster's.
+	// Until the replay is complete, the model equals no other in the cluster, so the node must not count as current.
 	p.server.Status.Report(membership.Copying)
 	replayed, err := p.journal.Take(ctx, replace)
 	if replayed > 0 {
@@ -169,7 +170,8 @@ func (p *participant) reset() {
 	p.modelChanges.Add(1)
 }
 
-// loadModel handles the method load_model.
+// loadModel handles the method load_model, whose argument is a version followed by a model file. It returns the
+// resulting version.
 func (p *participant) loadModel(argument []byte, working func()) (payload, error) {
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
@@ -191,7 +193,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadGeneration is the method load_model without a manifest. It returns the model's version.
+// loadGeneration loads file in a cluster without a manifest. It returns the model's version, which is as unless that
+// would not be newer than the old one.
 func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
@@ -207,8 +210,8 @@ func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Mod
 	return as, err
 }
 
-// markAllShared makes everything that a model contains common to all nodes, which load the same: they would
-// share it several times otherwise. The model is locked for writing.
+// markAllShared makes everything in the model count as shared. All nodes load the same file, so they would otherwise
+// each contribute its unshared part to the next MIX. The model is locked for writing.
 func markAllShared(mixables []engine.Mixable) error {
 	all := newAccumulator(mixables)
 	if _, err := all.add(appendDiffs(mixables, nil, false)); err != nil {
