@@ -14,8 +14,8 @@ import (
 
 // This file lets the node's lifecycle decide about each call, and about readiness.
 
-// kindOf returns the kind of a method's calls.
-func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
+// callKindOf returns the kind of a method's calls.
+func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	switch {
 	case m.Name == "get_status" || m.Name == "get_config":
 		return lifecycle.Status
@@ -31,18 +31,18 @@ func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	return lifecycle.Update
 }
 
-// admitting returns the RPC handler that passes calls to the handler *to as far as the lifecycle
+// withAdmission returns the RPC handler that passes calls to the handler *to as far as the lifecycle
 // allows. *to is set before the node leaves lifecycle.Starting.
-func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
-	kind := kindOf(n.service, m)
+func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
+	kind := callKindOf(n.service, m)
 	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
 	named := n.cluster != nil && m.Routing != service.Internal
 	holdable := named && kind != lifecycle.Status
 	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		n.drain.count()
+		n.drain.countCall()
 		if needsOwner && req.Relayed() { // proxies also call owners that have no session
-			if err := n.withdrawn(); err != nil {
+			if err := n.checkWithdrawn(); err != nil {
 				return nil, err
 			}
 		}
@@ -51,7 +51,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 			if !s.Admits(kind) {
-				return nil, n.refusal(m, s)
+				return nil, n.refusalError(m, s)
 			}
 		}
 		if named { // this check follows the wait, because a starting node has not read the names
@@ -60,7 +60,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 		if holdable && kind != lifecycle.Control {
-			if err := n.cluster.fenced(ctx, req, kind); err != nil {
+			if err := n.cluster.checkFence(ctx, req, kind); err != nil {
 				return nil, err
 			}
 		}
@@ -69,7 +69,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			defer n.drain.changes.Add(-1)
 		}
 		if holdable {
-			if err := n.held(kind); err != nil {
+			if err := n.checkHold(kind); err != nil {
 				return nil, err
 			}
 		}
@@ -89,8 +89,8 @@ var (
 	errReplacing = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// held returns an error if the cluster's manifest keeps the node from executing a client's call.
-func (n *Node) held(kind lifecycle.Call) error {
+// checkHold returns an error if the cluster's manifest keeps the node from executing a client's call.
+func (n *Node) checkHold(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil
 	}
@@ -103,20 +103,20 @@ func (n *Node) held(kind lifecycle.Call) error {
 	return errHeld
 }
 
-// stopping returns the error for the calls that arrive while the node closes its connections.
-func (n *Node) stopping() error {
+// stoppingError returns the error for the calls that arrive while the node closes its connections.
+func (n *Node) stoppingError() error {
 	if n.opts.Connect != nil {
 		return lifecycle.ErrLeaving // proxies of all releases try another server after this error
 	}
 	return lifecycle.Refusal(service.NotReady + ": it is stopping")
 }
 
-// refusal returns the error for a call that a state does not admit.
-func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
-	switch progress := n.replaying(s); {
+// refusalError returns the error for a call that a state does not admit.
+func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
+	switch progress := n.replayProgress(s); {
 	case s.Phase >= lifecycle.Draining:
 		return lifecycle.ErrLeaving
-	case progress == nil && s.Phase > lifecycle.Restoring && n.held(lifecycle.Update) == errReplacing:
+	case progress == nil && s.Phase > lifecycle.Restoring && n.checkHold(lifecycle.Update) == errReplacing:
 		return errReplacing
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
@@ -126,31 +126,31 @@ func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }
 
-// replaying returns the progress of the journal's replay as an error, or nil. The replay can end at any time.
-func (n *Node) replaying(s *lifecycle.State) error {
+// replayProgress returns the progress of the journal's replay as an error, or nil. The replay can end at any time.
+func (n *Node) replayProgress(s *lifecycle.State) error {
 	if s.Phase != lifecycle.Restoring {
 		return nil
 	}
 	return n.journal.Ready()
 }
 
-// prepared reports whether the node has its engine, its journal and its mixer.
-func (n *Node) prepared() bool { return n.life.State().Phase > lifecycle.Starting }
+// isPrepared reports whether the node has its engine, its journal and its mixer.
+func (n *Node) isPrepared() bool { return n.life.State().Phase > lifecycle.Starting }
 
-// ready returns an error if the node should receive no calls. A node that has lost its session still
+// checkReady returns an error if the node should receive no calls. A node that has lost its session still
 // answers calls.
-func (n *Node) ready() error {
-	if err := n.withdrawn(); err != nil {
+func (n *Node) checkReady() error {
+	if err := n.checkWithdrawn(); err != nil {
 		return err
 	}
 
 	s := n.life.State()
-	switch progress := n.replaying(s); {
+	switch progress := n.replayProgress(s); {
 	case progress != nil:
 		return progress
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
-	case n.held(lifecycle.Update) != nil:
+	case n.checkHold(lifecycle.Update) != nil:
 		return errHeld
 	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")
@@ -158,8 +158,8 @@ func (n *Node) ready() error {
 	return nil
 }
 
-// mayMix returns an error while a MIX would share outdated data, or make the node active with them.
-func (n *Node) mayMix() error {
+// checkMayMix returns an error while a MIX would share outdated data, or make the node active with them.
+func (n *Node) checkMayMix() error {
 	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
 		return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))
 	}

@@ -24,7 +24,7 @@ func (j *endingReplay) Ready() (err error) {
 func TestRefusalAtTheEndOfReplay(t *testing.T) {
 	n := &Node{journal: &endingReplay{progress: errors.New(service.Restoring)}}
 	for _, want := range []string{service.Restoring, service.NotReady} {
-		if err := n.refusal(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
+		if err := n.refusalError(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %q, want %q", err, want)
 		}
 	}

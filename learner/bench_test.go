@@ -24,7 +24,7 @@ func benchmarkNode(b *testing.B) (*Node, func() error) {
 	}
 	s, _ := service.Lookup("stat")
 	m, _ := s.Method("clear")
-	h := n.handler(m, n.engine.Handlers()["clear"])
+	h := n.wrapEngineHandler(m, n.engine.Handlers()["clear"])
 	req := &rpc.Request{Params: mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), "name")}
 	out := make([]byte, 0, 64)
 	return n, func() error {

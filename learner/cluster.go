@@ -37,7 +37,7 @@ type cluster struct {
 	handover    *handover.Handover // nil unless a manifest can assign keys to the node
 	watchdog    *watchdog.Watchdog // nil unless the node supports manifests
 
-	returning atomic.Bool // it has ended a withdrawal, and may not have checked the manifest since
+	justRejoined atomic.Bool // it has ended a withdrawal, and may not have checked the manifest since
 
 	// Set by open.
 	presence *coord.Presence
@@ -117,13 +117,13 @@ func (c *cluster) join(ctx context.Context) error {
 // errNoConfig is the error for a cluster without a configuration.
 var errNoConfig = errors.New("config does not exist")
 
-// config returns the cluster's configuration and its path. If the cluster has
+// lockAndReadConfig returns the cluster's configuration and its path. If the cluster has
 // none, config stores the node's own, unless that is empty. The path is also
 // valid if the error is errNoConfig.
 //
 // The configuration is locked for reading as long as the node is in the cluster:
 // it cannot be changed while nodes use it.
-func (c *cluster) config(ctx context.Context, own string) (text, path string, err error) {
+func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path string, err error) {
 	path = coord.ConfigPath(c.Type, c.Name)
 	lock := coord.NewLock(c.coordinator, coord.ConfigLockPath(c.Type, c.Name))
 	lock.AwaitSession = true
@@ -150,12 +150,12 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 	return c.storedConfig, path, err
 }
 
-// attach creates the mixer of a node whose engine exists.
-func (c *cluster) attach(n *Node) (err error) {
+// createMixer creates the mixer of a node whose engine exists.
+func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
-		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
+		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fitsConfig, Divided: c.service.Divided,
 		Find: n.files.find, Unpack: n.unpack, ConfigFor: n.configFor, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.keepVersion, Retired: n.retired, Previous: n.previous.read, Preserve: n.emptyForReplacement,
+		Keep: c.keepVersion, Retired: n.rememberPrevious, Previous: n.previous.read, Preserve: n.emptyForReplacement,
 		Watched: c.watchdog.Call,
 	}
 	if c.entersRingLate() {
@@ -167,8 +167,8 @@ func (c *cluster) attach(n *Node) (err error) {
 	c.mixer, err = mix.New(c.Settings, mix.Node{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
-		Engine: n.stored, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
-		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
+		Engine: n.stored, Model: &n.model, Server: n.server, Shared: &n.version, State: n.durable,
+		Ready: n.checkMayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
 	c.membership = server
@@ -199,9 +199,9 @@ func (c *cluster) ringEntries() (paths []string) {
 	return paths
 }
 
-// supersede removes an earlier process with this node's address from the active servers. That
+// removePredecessor removes an earlier process with this node's address from the active servers. That
 // process has ended, because this node has its port, but its session lasts for some more seconds.
-func (c *cluster) supersede(ctx context.Context, life *lifecycle.Lifecycle) error {
+func (c *cluster) removePredecessor(ctx context.Context, life *lifecycle.Lifecycle) error {
 	active := coord.ActivePath(c.Type, c.Name, c.self)
 	_, err := c.coordinator.Get(ctx, active)
 	if errors.Is(err, coord.ErrNoNode) {
@@ -231,7 +231,7 @@ func (c *cluster) register(ctx context.Context) error {
 	}
 	if c.service.Ring {
 		// Load the ring, so that later lookups do not wait.
-		if _, err := c.lookup(ctx); err != nil {
+		if _, err := c.cachedRing(ctx); err != nil {
 			return err
 		}
 	}
@@ -244,11 +244,11 @@ func (c *cluster) register(ctx context.Context) error {
 		return fmt.Errorf("Failed to register_actor: %w", err)
 	}
 	// Load the list of processes: others may call this node while the service is away.
-	if _, err := c.hosts(ctx, false); err != nil {
+	if _, err := c.memberHosts(ctx, false); err != nil {
 		return err
 	}
 	c.losses.Store(coord.FollowLosses(c.coordinator, c.Type, c.Name))
-	c.watching.Go(func() { c.watch(path) })
+	c.watching.Go(func() { c.watchOwnEntry(path) })
 	if c.member.Epochs {
 		c.pinKeys(path)
 	}
@@ -256,8 +256,8 @@ func (c *cluster) register(ctx context.Context) error {
 	return nil
 }
 
-// watch makes the node stop when another process deletes its entry in the tree.
-func (c *cluster) watch(own string) {
+// watchOwnEntry makes the node stop when another process deletes its entry in the tree.
+func (c *cluster) watchOwnEntry(own string) {
 	for {
 		select {
 		case <-c.stopped:
@@ -287,7 +287,7 @@ func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequea
 func (c *cluster) shutdown() {
 	close(c.stopped)
 	c.watching.Wait()
-	c.presence.Close(ended)
+	c.presence.Close(canceledContext)
 	c.pool.Close()
 	if l := c.losses.Load(); l != nil {
 		l.Close()

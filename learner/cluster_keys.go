@@ -39,7 +39,7 @@ func (c *cluster) pinKeys(own string) {
 			<-c.stopped
 			stop()
 			if wait.Closed(c.shutdownRequested) { // the key may have been deleted together with the node's entry
-				if err := key.check(context.Background()); err != nil {
+				if err := key.restoreIfEdited(context.Background()); err != nil {
 					c.Log.Warn("a key could not be checked", "path", path, "error", err)
 				}
 			}
@@ -60,15 +60,15 @@ func (k *pinnedKey) run(ctx context.Context) {
 		case <-retry:
 		}
 		retry = nil
-		if err := k.check(ctx); err != nil {
+		if err := k.restoreIfEdited(ctx); err != nil {
 			k.log.Debug("a key could not be checked yet", "path", k.path, "error", err)
 			retry = time.After(pinLimit)
 		}
 	}
 }
 
-// check restores the key if it has been edited.
-func (k *pinnedKey) check(ctx context.Context) error {
+// restoreIfEdited restores the key if it has been edited.
+func (k *pinnedKey) restoreIfEdited(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pinLimit)
 	defer cancel()
 	server, err := k.c.Get(ctx, k.server)

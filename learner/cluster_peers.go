@@ -38,7 +38,7 @@ func (c *cluster) Owners(ctx context.Context, key []byte, n int) ([]engine.Peer,
 }
 
 func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
-	ring, err := c.lookup(ctx)
+	ring, err := c.cachedRing(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,13 +68,13 @@ func (c *cluster) Owns(key []byte, n int) bool {
 	if p := c.handover.Placement(); p != nil {
 		return c.handover.Owns(p, key, n)
 	}
-	ring, err := c.lookup(ended)
+	ring, err := c.cachedRing(canceledContext)
 	return err == nil && slices.Contains(ring.Successors(nil, key, n), c.self)
 }
 
 // Generation implements engine.Peers.
 func (c *cluster) Generation() uint64 {
-	ring, err := c.lookup(ended)
+	ring, err := c.cachedRing(canceledContext)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil && ring != c.lastRing {
@@ -84,22 +84,22 @@ func (c *cluster) Generation() uint64 {
 	return c.generation
 }
 
-// ended is a canceled context, for callers that must not wait.
-var ended = func() context.Context {
+// canceledContext is a canceled context, for callers that must not wait.
+var canceledContext = func() context.Context {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	return ctx
 }()
 
-// lookup returns the cached ring, as in proxies. It waits only before the node
+// cachedRing returns the cached ring, as in proxies. It waits only before the node
 // has registered.
-func (c *cluster) lookup(ctx context.Context) (*coord.Ring, error) {
+func (c *cluster) cachedRing(ctx context.Context) (*coord.Ring, error) {
 	return c.view.Ring(ctx, coord.RingPath(c.Type, c.Name))
 }
 
-// hosts returns the addresses of the cluster's processes. If again is set, it reads the
+// memberHosts returns the addresses of the cluster's processes. If again is set, it reads the
 // servers, which a view may not have yet.
-func (c *cluster) hosts(ctx context.Context, again bool) ([]string, error) {
+func (c *cluster) memberHosts(ctx context.Context, again bool) ([]string, error) {
 	var hosts []string
 	if again {
 		servers, err := coord.FetchNodes(ctx, c.coordinator, coord.NodesPath(c.Type, c.Name))

@@ -268,7 +268,7 @@ func TestFloor(t *testing.T) {
 	defer func() {
 		if t.Failed() {
 			for _, r := range nodes {
-				t.Log(r.log, r.durable.Kept(), r.common.Changes)
+				t.Log(r.log, r.durable.Kept(), r.version.Changes)
 			}
 		}
 	}()

@@ -370,7 +370,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 		if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
 			t.Errorf("labels %s, want %s", got, want)
 		}
-		if err := m.ready(); err != nil {
+		if err := m.checkReady(); err != nil {
 			t.Errorf("an active node is not ready: %v", err)
 		}
 	}
@@ -389,7 +389,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 	if c.status(t)["linear_mixer.is_obsolete"] != "1" || children(t, bad, activesDir) != "[]" {
 		t.Error("it is active without a model")
 	}
-	if c.ready() == nil {
+	if c.checkReady() == nil {
 		t.Error("it is ready without a model")
 	}
 }

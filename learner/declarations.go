@@ -20,9 +20,9 @@ func (n *Node) configFor(learned string) string {
 	return c.Text
 }
 
-// rereading returns a handler that repeats a query if the declarations have changed during it. A query reads its data
+// retryIfRedeclared returns a handler that repeats a query if the declarations have changed during it. A query reads its data
 // before it locks the model, so it may have passed them to another model than they were read for.
-func (n *Node) rereading(query rpc.Handler) rpc.Handler {
+func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
 	declarations := n.stored.Declarations
 	if !declarations.Variable() {
 		return query

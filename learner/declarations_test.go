@@ -269,7 +269,7 @@ func TestQueryIsRepeatedAfterLoad(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		file, _ := learnedFile(t, asDates)
 		r := startDeclaring(t, asText, "")
-		query := r.rereading(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
+		query := r.retryIfRedeclared(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
 			readBy := r.modelConfig()
 			if readBy == declaring(asText) {
 				r.loadContent(t, file)

@@ -34,9 +34,9 @@ func (n *Node) finishUpdates(ctx context.Context) {
 	n.drain.awaitUpdates(ctx)
 }
 
-// drain counts the calls that change the model, so that a node that leaves can wait for them.
+// callTracker counts the calls that change the model, so that a node that leaves can wait for them.
 // A lock would not do, because a call may cause another one through other servers.
-type drain struct {
+type callTracker struct {
 	updates atomic.Int64 // current calls that change the model
 	changes atomic.Int64 // current calls that change or replace the model, also those for all servers
 
@@ -46,15 +46,15 @@ type drain struct {
 	calls    atomic.Int64 // counts the calls of clients while counting is set
 }
 
-// count counts a call, whether it changes the model or not, once awaitQuiet has begun.
-func (d *drain) count() {
+// countCall counts a call, whether it changes the model or not, once awaitQuiet has begun.
+func (d *callTracker) countCall() {
 	if d.counting.Load() {
 		d.calls.Add(1)
 	}
 }
 
 // asUpdate returns a handler that counts each call as an update before it calls h.
-func (d *drain) asUpdate(h rpc.Handler) rpc.Handler {
+func (d *callTracker) asUpdate(h rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		d.updates.Add(1)
 		defer d.updates.Add(-1)
@@ -63,7 +63,7 @@ func (d *drain) asUpdate(h rpc.Handler) rpc.Handler {
 }
 
 // awaitQuiet waits until there are no calls.
-func (d *drain) awaitQuiet(ctx context.Context) {
+func (d *callTracker) awaitQuiet(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quietLimit+d.grace)
 	defer cancel()
 	tick := time.NewTicker(quietPoll)
@@ -78,7 +78,7 @@ func (d *drain) awaitQuiet(ctx context.Context) {
 }
 
 // awaitUpdates waits for the updates in progress.
-func (d *drain) awaitUpdates(ctx context.Context) {
+func (d *callTracker) awaitUpdates(ctx context.Context) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for d.updates.Load() > 0 && ctx.Err() == nil {

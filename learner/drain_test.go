@@ -16,7 +16,7 @@ import (
 
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var d drain
+		var d callTracker
 		d.updates.Add(1)
 		var closed sync.WaitGroup
 		start := time.Now()

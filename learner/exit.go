@@ -9,10 +9,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
-// exit returns nil or the *daemon.ExitError for a node that ends with err, and
+// exitError returns nil or the *daemon.ExitError for a node that ends with err, and
 // logs the error with all details unless it has been logged. Being stopped
 // during startup is an error, too.
-func (n *Node) exit(ctx context.Context, err error) error {
+func (n *Node) exitError(ctx context.Context, err error) error {
 	var exit *daemon.ExitError
 	switch {
 	case err == nil:

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// exports has a copy of a standalone node's model while a command reads it. That needs neither a version nor the disk.
-type exports struct {
+// exportCopy has a copy of a standalone node's model while a command reads it. That needs neither a version nor the disk.
+type exportCopy struct {
 	mu      sync.Mutex
 	id      string
 	head    []byte // of the model file
@@ -26,7 +26,7 @@ const exportPause = time.Minute
 // copyModel handles versions.MethodCopy.
 func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
 	n, e := h.n, &h.exports
-	if err := n.ready(); err != nil {
+	if err := n.checkReady(); err != nil {
 		return versions.Copy{}, err
 	}
 	e.mu.Lock()
@@ -56,7 +56,7 @@ func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.C
 }
 
 // drop releases the copy, if there is one. The caller holds the lock.
-func (e *exports) drop() {
+func (e *exportCopy) drop() {
 	if e.id != "" {
 		e.expiry.Stop()
 		e.release()
@@ -66,7 +66,7 @@ func (e *exports) drop() {
 }
 
 // read fills part with bytes of the file of a copy, and returns their number. The copy is dropped after its last byte.
-func (e *exports) read(id string, part []byte, offset int64) (int, error) {
+func (e *exportCopy) read(id string, part []byte, offset int64) (int, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	size := int64(len(e.head) + len(e.model))

@@ -33,11 +33,11 @@ type modelFiles struct {
 	saves.Saver
 	opts          *Options
 	loading       waitlock.Mutex // one load at a time, so that at most two models are in memory
-	saved, loaded atomic.Pointer[event]
+	saved, loaded atomic.Pointer[fileEvent]
 }
 
-// event is the last time that a model file was saved, or loaded.
-type event struct {
+// fileEvent is the last time that a model file was saved, or loaded.
+type fileEvent struct {
 	at       int64  // Unix seconds
 	path, id string // id is the one in the file
 }
@@ -117,7 +117,7 @@ func (n *Node) save(c *engine.Call) error {
 
 // mixBeforeSave handles optional.MethodShare.
 func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-	if err := n.ready(); err != nil {
+	if err := n.checkReady(); err != nil {
 		return nil, err
 	}
 
@@ -139,12 +139,12 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	n.log.Info("starting save to " + path)
 	var system modelfile.System
 	for current := false; !current; current = system.Config == n.modelConfig() { // a load or clear may change the declarations
-		system = n.system(id)
+		system = n.newSystemBlock(id)
 		if err := n.files.Save(ctx, path, system); err != nil {
 			return "", err
 		}
 	}
-	n.files.saved.Store(&event{system.Time, path, id})
+	n.files.saved.Store(&fileEvent{system.Time, path, id})
 	n.log.Info("saved to " + path)
 	return path, nil
 }
@@ -164,7 +164,7 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 // copyFile returns the two parts of a model file with an id. The model must be released.
 func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
-		system := n.system(id)
+		system := n.newSystemBlock(id)
 		if model, err = n.files.Copies.Get(ctx); err != nil {
 			return nil, nil, err
 		}
@@ -175,8 +175,8 @@ func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *pac
 	}
 }
 
-// system describes a file with the node's model that is written now.
-func (n *Node) system(id string) modelfile.System {
+// newSystemBlock describes a file with the node's model that is written now.
+func (n *Node) newSystemBlock(id string) modelfile.System {
 	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.modelConfig()}
 }
 
@@ -210,7 +210,7 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	return n.adopt(f, path, changes.Model.Cleared)
+	return n.replaceFromFile(f, path, changes.Model.Cleared)
 }
 
 // loadBackup replaces the model with that of a file from a backup, as mix.Node.Load does.
@@ -222,17 +222,17 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	defer n.files.loading.Unlock()
 	f, err := modelfile.Parse(file)
 	if err == nil {
-		err = n.adopt(f, "a backup", replaced)
+		err = n.replaceFromFile(f, "a backup", replaced)
 	}
 	if err == nil {
-		n.updated(1)
+		n.countUpdate(1)
 		n.cluster.mixer.Replaced()
 	}
 	return err
 }
 
-// adopt replaces the model with that of a file. replaced returns its version, as in mix.Node.Load.
-func (n *Node) adopt(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
+// replaceFromFile replaces the model with that of a file. replaced returns its version, as in mix.Node.Load.
+func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
 	commit, err := n.unpack(f, path)
 	if err != nil {
 		return err
@@ -269,12 +269,12 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		if notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
-		if e := n.can.Leftovers; e != nil {
+		if e := n.capabilities.Leftovers; e != nil {
 			e.DropLeftovers()
 		}
-		n.growth.replaced()
-		n.second.missing.Store(true)
-		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
+		n.growth.noteReplaced()
+		n.secondCopies.missing.Store(true)
+		n.files.loaded.Store(&fileEvent{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 		declarations.Report(n.log, learned)
 	}, nil
@@ -283,7 +283,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 // modelIn returns the model in a file, if that fits the node.
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
-	if err == nil && !n.fits(f.System.Config) {
+	if err == nil && !n.fitsConfig(f.System.Config) {
 		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
 	}
 	if err != nil {

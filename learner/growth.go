@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// growth limits the size of the model: updates fail while it is too large. Its size is
+// sizeLimiter limits the size of the model: updates fail while it is too large. Its size is
 // what is left on the heap after a garbage collection, without what is only there for
 // some time, such as requests.
 //
@@ -27,38 +27,38 @@ import (
 // the room that the last MIX has left.
 //
 // A model that bounds itself is only measured, and says itself when it cannot grow.
-type growth struct {
-	max       int64        // bytes
-	temporary func() int64 // bytes on the heap that do not belong to the model
-	loading   func() bool  // whether there may be a second model on the heap
-	sharing   func() sharing
+type sizeLimiter struct {
+	max            int64        // bytes
+	temporaryBytes func() int64 // bytes on the heap that do not belong to the model
+	isLoading      func() bool  // whether there may be a second model on the heap
+	sharing        func() mixState
 
-	overflow atomic.Pointer[func() error] // set if the configuration lets the model bound itself
-	refusal  atomic.Pointer[error]        // why the model is full, if it is
-	ahead    atomic.Bool                  // the node has used its part of the room until the next MIX
-	size     atomic.Int64                 // of the model after the last garbage collection
-	shrunk   atomic.Bool                  // a client has deleted or replaced data since last
-	used     chan struct{}                // receives a value when a call may change the model
-	last     collection
-	rounds   uint64 // of MIX at the last check
-	mixed    int64  // size of the model when the other nodes had all of it last
+	overflow      atomic.Pointer[func() error] // set if the configuration lets the model bound itself
+	refusal       atomic.Pointer[error]        // why the model is full, if it is
+	awaitsMix     atomic.Bool                  // the node has used its part of the room until the next MIX
+	size          atomic.Int64                 // of the model after the last garbage collection
+	shrunk        atomic.Bool                  // a client has deleted or replaced data since last
+	updateSignal  chan struct{}                // receives a value when a call may change the model
+	last          garbageCollection
+	rounds        uint64 // of MIX at the last check
+	sizeAtLastMix int64  // size of the model when the other nodes had all of it last
 }
 
-// sharing is the state of MIX. It is zero for a standalone node.
-type sharing struct {
+// mixState is the state of MIX. It is zero for a standalone node.
+type mixState struct {
 	peers    int    // other nodes
 	rounds   uint64 // so far
 	unshared bool   // whether the node has learned something that no MIX covers
 }
 
-// heap is the state of the heap, without what does not belong to the model.
-type heap struct {
+// heapSizes is the state of the heap, without what does not belong to the model.
+type heapSizes struct {
 	live int64 // after the last garbage collection
 	all  int64 // with garbage, and what was added since
 }
 
-// collection is the last garbage collection that growth has caused.
-type collection struct {
+// garbageCollection is the last garbage collection that growth has caused.
+type garbageCollection struct {
 	ended time.Time
 	took  time.Duration
 	left  int64 // on the heap
@@ -70,9 +70,9 @@ const (
 	growthPeriod = 250 * time.Millisecond
 	// fastPeriod replaces it while that would be a large part of what the model may have.
 	fastPeriod = growthPeriod / 10
-	// restPeriod replaces it after quietChecks checks without such a call. Only other nodes can then change the model,
+	// idlePeriod replaces it after quietChecks checks without such a call. Only other nodes can then change the model,
 	// and the next call ends the wait.
-	restPeriod  = 10 * time.Second
+	idlePeriod  = 10 * time.Second
 	quietChecks = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
@@ -83,7 +83,7 @@ const (
 )
 
 // start measures the model until stop is called.
-func (g *growth) start() (stop func()) {
+func (g *sizeLimiter) start() (stop func()) {
 	if g.max <= 0 {
 		return func() {}
 	}
@@ -91,41 +91,41 @@ func (g *growth) start() (stop func()) {
 }
 
 // watch checks the model until ctx is done.
-func (g *growth) watch(ctx context.Context) {
+func (g *sizeLimiter) watch(ctx context.Context) {
 	var before int64 // the heap after the previous check
 	quiet := 0       // checks in a row that found nothing going on
 	for pause := growthPeriod; wait.Sleep(ctx, pause); {
-		loading, rounds := g.loading(), g.rounds
+		loading, rounds := g.isLoading(), g.rounds
 		if !loading {
-			g.check(g.heap, runtime.GC, g.sharing())
+			g.check(g.readHeap, runtime.GC, g.sharing())
 		}
-		all := g.heap().all
-		pause = g.period(all - before)
+		all := g.readHeap().all
+		pause = g.checkInterval(all - before)
 		before = all
 
-		changing := wait.Woken(g.used) || loading || g.rounds != rounds || pause == fastPeriod
-		if changing || g.refusing() {
+		changing := wait.Woken(g.updateSignal) || loading || g.rounds != rounds || pause == fastPeriod
+		if changing || g.isRefusing() {
 			quiet = 0
 			continue
 		}
 		quiet++
-		if quiet >= quietChecks && wait.Within(ctx, g.used, restPeriod) {
+		if quiet >= quietChecks && wait.Within(ctx, g.updateSignal, idlePeriod) {
 			quiet, pause = 0, 0
 		}
 	}
 }
 
-// refusing reports whether updates fail now. Only a check can end that.
-func (g *growth) refusing() bool { return g.full() != nil || g.ahead.Load() }
+// isRefusing reports whether updates fail now. Only a check can end that.
+func (g *sizeLimiter) isRefusing() bool { return g.fullError() != nil || g.awaitsMix.Load() }
 
-// mayShrink notes that a client has deleted or replaced data.
-func (g *growth) mayShrink() {
+// noteDeletion notes that a client has deleted or replaced data.
+func (g *sizeLimiter) noteDeletion() {
 	g.shrunk.Store(true)
-	wait.Wake(g.used)
+	wait.Wake(g.updateSignal)
 }
 
-// period returns the time until the next check, if the heap has changed by some bytes since the last.
-func (g *growth) period(change int64) time.Duration {
+// checkInterval returns the time until the next check, if the heap has changed by some bytes since the last.
+func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 	if max(change, -change) > g.max/256 {
 		return fastPeriod
 	}
@@ -133,98 +133,98 @@ func (g *growth) period(change int64) time.Duration {
 }
 
 // check measures the model, if necessary after a garbage collection.
-func (g *growth) check(read func() heap, collect func(), s sharing) {
+func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.ownLimit(); !errors.Is(err, bounded.ErrUnbounded) {
-		g.report(h.live, err)
-		g.ahead.Store(false) // the previous model may not have bounded itself
+		g.storeResult(h.live, err)
+		g.awaitsMix.Store(false) // the previous model may not have bounded itself
 		return
 	}
 	mixed := s.rounds != g.rounds
 	g.rounds = s.rounds
-	if mixed && g.ahead.Load() {
+	if mixed && g.awaitsMix.Load() {
 		g.shrunk.Store(true)
 	}
-	if g.expected(h.all, s) >= g.max && g.useful(h) {
+	if g.sizeAfterMix(h.all, s) >= g.max && g.isCollectionUseful(h) {
 		g.shrunk.Store(false)
 		began := time.Now()
 		collect()
 		h = read()
-		g.last = collection{ended: time.Now(), took: time.Since(began), left: h.all}
+		g.last = garbageCollection{ended: time.Now(), took: time.Since(began), left: h.all}
 	}
 	var full error
 	if h.live >= g.max {
 		full = fmt.Errorf("%w: data must be deleted before it can learn more", outcome.ModelFull.With(h.live>>20, g.max>>20))
 	}
-	g.report(h.live, full)
+	g.storeResult(h.live, full)
 	if mixed || !s.unshared {
-		g.mixed = h.live
+		g.sizeAtLastMix = h.live
 	}
-	g.ahead.Store(g.expected(h.live, s) >= g.max)
+	g.awaitsMix.Store(g.sizeAfterMix(h.live, s) >= g.max)
 }
 
 // ownLimit returns why a model that bounds itself cannot grow, or nil. For other models, it returns bounded.ErrUnbounded.
-func (g *growth) ownLimit() error {
+func (g *sizeLimiter) ownLimit() error {
 	if overflow := g.overflow.Load(); overflow != nil {
 		return (*overflow)()
 	}
 	return bounded.ErrUnbounded
 }
 
-// report sets the size of the model, and why it is full, or nil.
-func (g *growth) report(size int64, full error) {
+// storeResult sets the size of the model, and why it is full, or nil.
+func (g *sizeLimiter) storeResult(size int64, full error) {
 	g.size.Store(size)
 	g.refusal.Store(&full)
 }
 
-// replaced lets updates through until another model has been measured.
-func (g *growth) replaced() {
-	g.mayShrink()
+// noteReplaced lets updates through until another model has been measured.
+func (g *sizeLimiter) noteReplaced() {
+	g.noteDeletion()
 	g.refusal.Store(nil)
 }
 
-// full returns why the model is full, or nil.
-func (g *growth) full() error {
+// fullError returns why the model is full, or nil.
+func (g *sizeLimiter) fullError() error {
 	if err := g.refusal.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// expected returns the size of the model after the next MIX, if each peer adds as much as this node.
-func (g *growth) expected(size int64, s sharing) int64 {
-	return size + int64(s.peers)*max(size-g.mixed, 0)
+// sizeAfterMix returns the size of the model after the next MIX, if each peer adds as much as this node.
+func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
+	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
 
-// useful reports whether a garbage collection may show another size than the last one. A
+// isCollectionUseful reports whether a garbage collection may show another size than the last one. A
 // server whose model is full must not spend its time on them.
-func (g *growth) useful(h heap) bool {
+func (g *sizeLimiter) isCollectionUseful(h heapSizes) bool {
 	since := time.Since(g.last.ended)
 	return since >= collectionShare*g.last.took &&
 		(h.all >= g.last.left+g.max/8 || g.shrunk.Load() || since >= collectionPause)
 }
 
-// heap reads the state of the process's heap.
-func (g *growth) heap() heap {
+// readHeap reads the state of the process's heap.
+func (g *sizeLimiter) readHeap() heapSizes {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(samples)
 	live, all := int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64())
-	other := g.temporary()
-	return heap{live: max(live-other, 0), all: max(all-other, 0)}
+	other := g.temporaryBytes()
+	return heapSizes{live: max(live-other, 0), all: max(all-other, 0)}
 }
 
-// refuse is called before each update, and returns an error if the model must not grow.
-func (g *growth) refuse() error {
-	wait.Wake(g.used)
-	if err := g.full(); err != nil || !g.ahead.Load() {
+// checkMayGrow is called before each update, and returns an error if the model must not grow.
+func (g *sizeLimiter) checkMayGrow() error {
+	wait.Wake(g.updateSignal)
+	if err := g.fullError(); err != nil || !g.awaitsMix.Load() {
 		return err
 	}
 	return lifecycle.Refusal(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
 		service.NotReady, g.size.Load()>>20, g.max>>20))
 }
 
-// bound passes the limit to an engine that can stay within it by itself. e is nil for other engines.
-func (g *growth) bound(e bounded.Engine, model *sync.RWMutex) {
+// delegateLimit passes the limit to an engine that can stay within it by itself. e is nil for other engines.
+func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 	if e == nil || g.max <= 0 {
 		return
 	}
@@ -241,8 +241,8 @@ func (g *growth) bound(e bounded.Engine, model *sync.RWMutex) {
 	}))
 }
 
-// temporary returns the number of bytes on the heap that will be released soon.
-func (n *Node) temporary() int64 {
+// temporaryBytes returns the number of bytes on the heap that will be released soon.
+func (n *Node) temporaryBytes() int64 {
 	copies := n.files.Copies.Size() + n.journal.Copies()
 	if n.cluster != nil {
 		copies += n.cluster.mixer.Stats().Copies
@@ -250,21 +250,21 @@ func (n *Node) temporary() int64 {
 	return int64(copies) + n.opts.Limits.Memory.Stats().Used
 }
 
-// sharing returns the state of MIX.
-func (n *Node) sharing() sharing {
+// mixState returns the state of MIX.
+func (n *Node) mixState() mixState {
 	c := n.cluster
 	if c == nil {
-		return sharing{}
+		return mixState{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), growthPeriod)
 	defer cancel()
 	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name)) // without the list, there is no MIX
 	stats := c.mixer.Stats()
-	return sharing{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
+	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
 }
 
-// replacing reports whether another model is being loaded.
-func (n *Node) replacing() bool {
+// isReplacing reports whether another model is being loaded.
+func (n *Node) isReplacing() bool {
 	if c := n.cluster; c != nil && (!c.mixer.Active() || c.membership.Staging.Load()) || !n.files.loading.TryLock() {
 		return true
 	}

@@ -14,20 +14,20 @@ import (
 func TestGrowth(t *testing.T) {
 	for _, test := range []struct {
 		name          string
-		before, after heap
+		before, after heapSizes
 		collections   int
 		full          bool
 	}{
-		{"small", heap{live: 10, all: 90}, heap{}, 0, false},
-		{"garbage", heap{live: 10, all: 100}, heap{live: 60, all: 61}, 1, false},
-		{"large", heap{live: 10, all: 100}, heap{live: 100, all: 101}, 1, true},
-		{"smaller again", heap{live: 120, all: 120}, heap{live: 10, all: 10}, 1, false},
+		{"small", heapSizes{live: 10, all: 90}, heapSizes{}, 0, false},
+		{"garbage", heapSizes{live: 10, all: 100}, heapSizes{live: 60, all: 61}, 1, false},
+		{"large", heapSizes{live: 10, all: 100}, heapSizes{live: 100, all: 101}, 1, true},
+		{"smaller again", heapSizes{live: 120, all: 120}, heapSizes{live: 10, all: 10}, 1, false},
 	} {
-		g := growth{max: 100}
+		g := sizeLimiter{max: 100}
 		now, collections := test.before, 0
-		g.check(func() heap { return now }, func() { now = test.after; collections++ }, sharing{})
-		if collections != test.collections || (g.refuse() != nil) != test.full {
-			t.Errorf("%s: %d collections, %v", test.name, collections, g.refuse())
+		g.check(func() heapSizes { return now }, func() { now = test.after; collections++ }, mixState{})
+		if collections != test.collections || (g.checkMayGrow() != nil) != test.full {
+			t.Errorf("%s: %d collections, %v", test.name, collections, g.checkMayGrow())
 		}
 	}
 }
@@ -35,12 +35,12 @@ func TestGrowth(t *testing.T) {
 // One engine can have models that bound themselves, and others that do not.
 func TestGrowthOfBoundedEngines(t *testing.T) {
 	var overflow error
-	g := growth{max: 100}
+	g := sizeLimiter{max: 100}
 	g.overflow.Store(new(func() error { return overflow }))
 
 	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
-		g.check(func() heap { return heap{live: 120, all: 120} }, func() {}, sharing{})
-		if err := g.refuse(); (err == nil) != (overflow == nil) {
+		g.check(func() heapSizes { return heapSizes{live: 120, all: 120} }, func() {}, mixState{})
+		if err := g.checkMayGrow(); (err == nil) != (overflow == nil) {
 			t.Errorf("with the overflow %v, an update gets %v", overflow, err)
 		}
 	}
@@ -49,31 +49,31 @@ func TestGrowthOfBoundedEngines(t *testing.T) {
 // Garbage collections take only a small part of the time.
 func TestGrowthCollections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := growth{max: 100}
+		g := sizeLimiter{max: 100}
 		collections := 0
 		for range 1000 {
-			g.check(func() heap { return heap{live: 100, all: 100} }, func() {
+			g.check(func() heapSizes { return heapSizes{live: 100, all: 100} }, func() {
 				collections++
 				time.Sleep(10 * time.Millisecond)
-			}, sharing{})
+			}, mixState{})
 		}
 		if collections > 2 {
 			t.Errorf("%d collections", collections)
 		}
 		// When nothing has changed, there are none at all.
 		time.Sleep(collectionShare * g.last.took)
-		read := func() heap { return heap{live: 100, all: 100} }
+		read := func() heapSizes { return heapSizes{live: 100, all: 100} }
 		collections = 0
-		g.check(read, func() { collections++ }, sharing{})
+		g.check(read, func() { collections++ }, mixState{})
 		if collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
 		g.shrunk.Store(true)
-		g.check(read, func() { collections++ }, sharing{})
+		g.check(read, func() { collections++ }, mixState{})
 		if collections != 1 {
 			t.Error("no collection after data were deleted")
 		}
-		if err := g.refuse(); err == nil || !strings.Contains(err.Error(), "--max_model") {
+		if err := g.checkMayGrow(); err == nil || !strings.Contains(err.Error(), "--max_model") {
 			t.Error(err)
 		}
 	})
@@ -81,23 +81,23 @@ func TestGrowthCollections(t *testing.T) {
 
 // Nodes that learn different data between two MIXes stay within the limit together.
 func TestGrowthInCluster(t *testing.T) {
-	g := growth{max: 100}
+	g := sizeLimiter{max: 100}
 	for i, step := range []struct {
 		size int64
-		sharing
+		mixState
 		want string // in the error
 	}{
-		{10, sharing{peers: 2}, ""},
-		{39, sharing{peers: 2, unshared: true}, ""},
-		{40, sharing{peers: 2, unshared: true}, "after the next MIX"},
-		{40, sharing{peers: 1, unshared: true}, ""},
-		{70, sharing{peers: 2, rounds: 1, unshared: true}, ""},
-		{80, sharing{peers: 2, rounds: 1, unshared: true}, "after the next MIX"},
-		{90, sharing{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
-		{100, sharing{peers: 2, rounds: 2}, "must be deleted"},
+		{10, mixState{peers: 2}, ""},
+		{39, mixState{peers: 2, unshared: true}, ""},
+		{40, mixState{peers: 2, unshared: true}, "after the next MIX"},
+		{40, mixState{peers: 1, unshared: true}, ""},
+		{70, mixState{peers: 2, rounds: 1, unshared: true}, ""},
+		{80, mixState{peers: 2, rounds: 1, unshared: true}, "after the next MIX"},
+		{90, mixState{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
+		{100, mixState{peers: 2, rounds: 2}, "must be deleted"},
 	} {
-		g.check(func() heap { return heap{live: step.size, all: step.size} }, func() {}, step.sharing)
-		if err := g.refuse(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
+		g.check(func() heapSizes { return heapSizes{live: step.size, all: step.size} }, func() {}, step.mixState)
+		if err := g.checkMayGrow(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
 			t.Errorf("step %d: %v, want %q", i, err, step.want)
 		}
 	}
@@ -107,10 +107,10 @@ func TestGrowthInCluster(t *testing.T) {
 func TestGrowthRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checks atomic.Int32
-		g := growth{max: 1 << 50, used: make(chan struct{}, 1), temporary: func() int64 { return 0 }, loading: func() bool { return false }}
-		g.sharing = func() sharing {
+		g := sizeLimiter{max: 1 << 50, updateSignal: make(chan struct{}, 1), temporaryBytes: func() int64 { return 0 }, isLoading: func() bool { return false }}
+		g.sharing = func() mixState {
 			checks.Add(1)
-			return sharing{}
+			return mixState{}
 		}
 		defer g.start()()
 
@@ -120,7 +120,7 @@ func TestGrowthRests(t *testing.T) {
 			t.Errorf("%d checks in a minute without calls", n)
 		}
 
-		if err := g.refuse(); err != nil {
+		if err := g.checkMayGrow(); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)

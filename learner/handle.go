@@ -30,7 +30,7 @@ func (n *Node) registerMethods() {
 	n.handlers = map[string]*rpc.Handler{}
 	register := func(m *service.Method, unbounded bool) {
 		n.handlers[m.Name] = new(rpc.Handler)
-		if h := n.admitting(m, n.handlers[m.Name]); unbounded {
+		if h := n.withAdmission(m, n.handlers[m.Name]); unbounded {
 			n.server.HandleUnbounded(m.Name, h)
 		} else {
 			n.server.Handle(m.Name, h)
@@ -63,11 +63,11 @@ func (n *Node) route(m *service.Method, local rpc.Handler) rpc.Handler {
 	case m.Name == "clear" && n.history != nil:
 		return n.history.beforeClear(local)
 	case m.Name == "clear":
-		return n.clearCluster(m, local)
+		return n.clusterClearHandler(m, local)
 	case m.Commits && n.cluster != nil:
-		return n.broadcast(m, local)
+		return n.commitHandler(m, local)
 	}
-	return n.owning(m, local)
+	return n.requireOwnership(m, local)
 }
 
 // protocol returns how the node takes part in changes of its whole cluster.
@@ -78,12 +78,12 @@ func (n *Node) protocol() member.Protocol {
 	return n.cluster.membership.Protocol
 }
 
-// clearCluster returns the handler of the method clear in a cluster. With a manifest, it begins an epoch.
+// clusterClearHandler returns the handler of the method clear in a cluster. With a manifest, it begins an epoch.
 // Otherwise it passes the call to alone, the handler that clears only this node.
-func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
+func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
-	envelope := n.handler(&unlocked, func(*engine.Call) error { return nil })
+	envelope := n.wrapEngineHandler(&unlocked, func(*engine.Call) error { return nil })
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if !n.cluster.member.Epochs {
 			return alone(ctx, req, out)
@@ -100,17 +100,17 @@ func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 			return result, err
 		}
 		n.updates.Add(1)
-		n.growth.mayShrink()
+		n.growth.noteDeletion()
 		return mpack.AppendBool(out, true), nil
 	}
 }
 
-// broadcast returns the handler of a method whose calls are commits. Without a manifest, a proxy sends
+// commitHandler returns the handler of a method whose calls are commits. Without a manifest, a proxy sends
 // each call to all nodes, so the call goes to alone, the handler that changes only this node.
-func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
+func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
-	commit := n.handler(&unlocked, func(c *engine.Call) error {
+	commit := n.wrapEngineHandler(&unlocked, func(c *engine.Call) error {
 		result, err := n.protocol().Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
 		if errors.Is(err, member.ErrNotBroadcast) {
 			return lifecycle.Refusal(service.NotReady + ": " + err.Error())
@@ -123,7 +123,7 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 		return err
 	})
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		switch c, legacy := routing(m, req), n.cluster.member.Placement().Legacy; {
+		switch c, legacy := routingOf(m, req), n.cluster.member.Placement().Legacy; {
 		case c.Relayed && c.Stamped == legacy:
 			return nil, lifecycle.Refusal(manifest.ErrOutdated.Error())
 		case legacy:
@@ -145,13 +145,13 @@ func (n *Node) callsPeers() bool {
 	return slices.ContainsFunc(n.service.Methods, func(m service.Method) bool { return m.Lock == service.None })
 }
 
-// handler returns the RPC handler of a method, which decodes the envelope of a
+// wrapEngineHandler returns the RPC handler of a method, which decodes the envelope of a
 // call and passes it to the engine's handler.
-func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
+func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	grows, count := m.Grows(), n.tally.counter(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
 		if grows {
-			if err := n.growth.refuse(); err != nil {
+			if err := n.growth.checkMayGrow(); err != nil {
 				return nil, err
 			}
 		}
@@ -185,7 +185,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			c.Unlock()
 			n.scratch.Release(reserved)
 			if m.Role != service.Read && !grows {
-				n.growth.mayShrink()
+				n.growth.noteDeletion()
 			}
 			if count != nil && (m.Counts || n.service.IDs) && err == nil { // a new node or edge is an example, too
 				count(max(c.Learned, 1))
@@ -193,7 +193,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 				count(c.Learned)
 			}
 			if (m.Counts || c.Learned > 0) && !mpack.IsCast(err) {
-				n.updated(max(c.Learned, 1))
+				n.countUpdate(max(c.Learned, 1))
 				if n.cluster != nil && m.Role == service.Admin {
 					n.cluster.mixer.Replaced()
 				}
@@ -215,8 +215,8 @@ func refusesExample(err error) bool {
 	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect
 }
 
-// updated counts a call that has changed the model by learning examples.
-func (n *Node) updated(examples int) {
+// countUpdate counts a call that has changed the model by learning examples.
+func (n *Node) countUpdate(examples int) {
 	n.updates.Add(1)
 	n.learned.Add(uint64(examples))
 	if n.cluster != nil {

@@ -25,7 +25,7 @@ type history struct {
 	settings versions.Standalone
 	origin   atomic.Pointer[versions.Replacement] // of the present model
 	renewed  chan struct{}                        // receives a value when origin has changed
-	exports  exports
+	exports  exportCopy
 }
 
 // standaloneID is that of a standalone node's only history.
@@ -100,7 +100,7 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 		var guard sync.WaitGroup
 		defer guard.Wait()
 		guard.Go(func() { o.Store.Guard(ctx, h.n.log) })
-		h.schedule(ctx)
+		h.runSchedule(ctx)
 	}), nil
 }
 
@@ -115,13 +115,13 @@ func (h *history) importFirstModel(ctx context.Context) {
 
 	f := versions.ModelFile{Path: path, Config: h.n.modelConfig()}
 	h.n.model.RLock()
-	if e := h.n.can.Counter; e != nil {
+	if e := h.n.capabilities.Counter; e != nil {
 		f.Examples = e.Examples()
 	}
 	h.n.model.RUnlock()
 
 	if v := h.importFile(ctx, f); v.Number != 0 {
-		h.replaced(versions.Rollback, v)
+		h.noteReplacement(versions.Rollback, v)
 	}
 }
 
@@ -136,15 +136,15 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 	return v
 }
 
-// schedule keeps the versions that are due, and deletes those that have expired.
-func (h *history) schedule(ctx context.Context) {
+// runSchedule keeps the versions that are due, and deletes those that have expired.
+func (h *history) runSchedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
 		origin := *h.origin.Load()
 		if !h.archiver.Due(h.settings.Policy, origin, time.Now()) {
 			wait.Within(ctx, h.renewed, time.Until(h.archiver.Next(origin))-versions.Tick)
 			continue
 		}
-		err := h.during(ctx, versions.Scheduled, func(ctx context.Context) error {
+		err := h.withTurn(ctx, versions.Scheduled, func(ctx context.Context) error {
 			_, _, err := h.archiver.Keep(ctx, h, versions.Request{})
 			return err
 		})
@@ -157,15 +157,15 @@ func (h *history) schedule(ctx context.Context) {
 	}
 }
 
-// during calls do with the archiver's turn, and then deletes the versions that the policy no longer keeps.
-func (h *history) during(ctx context.Context, cause string, do func(context.Context) error) error {
+// withTurn calls do with the archiver's turn, and then deletes the versions that the policy no longer keeps.
+func (h *history) withTurn(ctx context.Context, cause string, do func(context.Context) error) error {
 	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {
 		return err
 	}
 	defer end()
 	err = do(ctx)
-	if !h.keeps() {
+	if !h.keepsVersions() {
 		return err
 	}
 	if _, failed := h.archiver.Store.Arrange(standaloneID, h.settings.Policy, nil); failed != nil {
@@ -174,22 +174,22 @@ func (h *history) during(ctx context.Context, cause string, do func(context.Cont
 	return err
 }
 
-// keeps reports whether a serving node has versions of its own. h may be nil.
-func (h *history) keeps() bool { return h != nil && h.settings.Keeps() }
+// keepsVersions reports whether a serving node has versions of its own. h may be nil.
+func (h *history) keepsVersions() bool { return h != nil && h.settings.Keeps() }
 
-// available returns an error unless the node serves and keeps versions.
-func (h *history) available() error {
-	if err := h.n.ready(); err != nil || h.keeps() {
+// checkAvailable returns an error unless the node serves and keeps versions.
+func (h *history) checkAvailable() error {
+	if err := h.n.checkReady(); err != nil || h.keepsVersions() {
 		return err
 	}
 	return errors.New("this server keeps no versions: start it with --keep_for 7d")
 }
 
 func (h *history) list(context.Context, versions.Request) (versions.Listing, error) {
-	if err := h.n.ready(); err != nil {
+	if err := h.n.checkReady(); err != nil {
 		return versions.Listing{}, err
 	}
-	if !h.keeps() {
+	if !h.keepsVersions() {
 		return versions.Listing{}, nil
 	}
 	l := h.archiver.Listing()
@@ -200,10 +200,10 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 
 // export handles versions.MethodKeep.
 func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
-	if err := h.available(); err != nil {
+	if err := h.checkAvailable(); err != nil {
 		return v, err
 	}
-	err = h.during(ctx, versions.Export, func(ctx context.Context) error {
+	err = h.withTurn(ctx, versions.Export, func(ctx context.Context) error {
 		e, _, err := h.archiver.Keep(ctx, h, versions.Request{Cause: versions.Export})
 		v = e.Version
 		return err
@@ -211,9 +211,9 @@ func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Ve
 	return v, err
 }
 
-// replaced records that the model has been replaced. from is zero unless that was by a version. The caller has the turn.
-func (h *history) replaced(cause string, from versions.Version) {
-	if !h.keeps() {
+// noteReplacement records that the model has been replaced. from is zero unless that was by a version. The caller has the turn.
+func (h *history) noteReplacement(cause string, from versions.Version) {
+	if !h.keepsVersions() {
 		return
 	}
 	h.settings.Epoch++
@@ -230,15 +230,15 @@ func (h *history) replaced(cause string, from versions.Version) {
 // a version, as it does in servers that keep none.
 func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
-		if !h.keeps() {
+		if !h.keepsVersions() {
 			return clear(ctx, req, out)
 		}
-		err = h.during(ctx, versions.Clear, func(keeping context.Context) (err error) {
+		err = h.withTurn(ctx, versions.Clear, func(keeping context.Context) (err error) {
 			if _, _, err := h.archiver.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
 				h.n.log.Warn("no version was kept before clear: " + err.Error())
 			}
 			if result, err = clear(ctx, req, out); err == nil {
-				h.replaced(versions.Clear, versions.Version{})
+				h.noteReplacement(versions.Clear, versions.Version{})
 			}
 			return err
 		})

@@ -13,28 +13,28 @@ import (
 
 // addLateLabels creates the service, and registers its methods.
 func (n *Node) addLateLabels() {
-	server := latelabel.Server{Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.handler}
+	server := latelabel.Server{Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.wrapEngineHandler}
 	if c := n.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
-			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: n.ready,
-			ClockOffset: c.clocks().Offset,
+			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: n.checkReady,
+			ClockOffset: c.clockReader().Offset,
 			Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 				return c.pool.Call(ctx, addr, 0, method, params)
 			},
 		}
 	}
-	n.late = latelabel.New(server)
+	n.lateLabels = latelabel.New(server)
 
 	if label, ok := n.service.Method("label"); ok {
-		expired := rpc.Handler(n.late.HandleExpired)
-		n.server.HandleUnbounded(latelabel.MethodLearnExpired, n.admitting(label, &expired))
+		expired := rpc.Handler(n.lateLabels.HandleExpired)
+		n.server.HandleUnbounded(latelabel.MethodLearnExpired, n.withAdmission(label, &expired))
 
-		discard := rpc.Handler(n.late.HandleDiscard)
-		n.server.HandleUnbounded(attemptid.Discard.Name, n.admitting(&attemptid.Discard, &discard))
+		discard := rpc.Handler(n.lateLabels.HandleDiscard)
+		n.server.HandleUnbounded(attemptid.Discard.Name, n.withAdmission(&attemptid.Discard, &discard))
 	}
 	if n.cluster != nil {
 		// A node that is leaving must either refuse a batch, or wait for it and pass it on.
-		n.server.HandleUnbounded(latelabel.MethodInherit, n.drain.asUpdate(n.late.HandleInherit))
-		n.server.HandleUnbounded(issuer.MethodHandOver, n.late.HandleHandOver)
+		n.server.HandleUnbounded(latelabel.MethodInherit, n.drain.asUpdate(n.lateLabels.HandleInherit))
+		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}
 }

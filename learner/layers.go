@@ -34,23 +34,23 @@ const (
 func (n *Node) layers(mode startMode) []layer {
 	beforeCalls := n.skew.recordQueries
 	if mode == inProcess { // the node has no goroutines to compare queries or to notice expired predictions
-		beforeCalls = n.late.LearnBeforeCalls
+		beforeCalls = n.lateLabels.LearnBeforeCalls
 	}
-	noAnswer := unanswered{model: &n.model, counter: n.can.Counter, hasColumns: n.skew != nil}
+	noAnswer := noAnswerExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
 		// Only the updates that this node executes itself matter for the second copies of rows.
-		onlyIf(n.collectsRows(), n.second.watch),
+		onlyIf(n.collectsRows(), n.secondCopies.noteOrigin),
 
 		// The correction of stamps is a call of its own, so it must precede the core's use of the journal.
-		onlyIf(n.stampKeeper() != nil, n.reviewBeforeListing),
+		onlyIf(n.stampCorrector() != nil, n.reviewBeforeListing),
 
 		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
 		forEngine(n.service, n.route),
 		forMethod("load", markRelayed),
 
 		// Late labels precede trials, so that a default label also delays the labels that a trial passes on.
-		forMethod("label", n.late.WrapLabel),
+		forMethod("label", n.lateLabels.WrapLabel),
 
 		// Remarks precede trials, because they read optional arguments, from which a trial first removes its request.
 		forMethod("get_columns", n.skew.addRemarks),
@@ -67,11 +67,11 @@ func (n *Node) layers(mode startMode) []layer {
 
 // bindMethods sets the handlers that registerMethods has announced. The node must have its engine and its journal.
 func (n *Node) bindMethods(mode startMode) error {
-	n.late.Attach(n.can, n.journal)
+	n.lateLabels.Attach(n.capabilities, n.journal)
 	n.consumers = n.newConsumers()
 	n.skew = n.newSkewWatcher()
 
-	cores, err := n.cores()
+	cores, err := n.coreHandlers()
 	if err != nil {
 		return err
 	}
@@ -86,9 +86,9 @@ func (n *Node) bindMethods(mode startMode) error {
 	return nil
 }
 
-// cores returns the innermost handler of each method. The engine must have a handler for each method of the service, and
+// coreHandlers returns the innermost handler of each method. The engine must have a handler for each method of the service, and
 // no others.
-func (n *Node) cores() (map[*service.Method]rpc.Handler, error) {
+func (n *Node) coreHandlers() (map[*service.Method]rpc.Handler, error) {
 	ofEngine := n.engine.Handlers()
 	if err := checkHandlers(n.service, ofEngine); err != nil {
 		return nil, err
@@ -97,15 +97,15 @@ func (n *Node) cores() (map[*service.Method]rpc.Handler, error) {
 	cores := map[*service.Method]rpc.Handler{}
 	for i := range n.service.Methods {
 		m := &n.service.Methods[i]
-		cores[m] = n.keep(m, ofEngine[m.Name])
+		cores[m] = n.journaledHandler(m, ofEngine[m.Name])
 	}
 	for name, h := range n.ownMethods() {
 		m, _ := n.service.Method(name) // every service has these methods
-		cores[m] = n.handler(m, h)
+		cores[m] = n.wrapEngineHandler(m, h)
 	}
 	if len(positions.Methods(n.service)) > 0 {
-		cores[&positions.Get] = n.handler(&positions.Get, n.consumers.GetPositions)
-		cores[&positions.Set] = n.keep(&positions.Set, consumers.SetPositions)
+		cores[&positions.Get] = n.wrapEngineHandler(&positions.Get, n.consumers.GetPositions)
+		cores[&positions.Set] = n.journaledHandler(&positions.Set, consumers.SetPositions)
 	}
 	return cores, nil
 }
@@ -151,13 +151,13 @@ func forEngine(s *service.Service, wrap layer) layer {
 // onlyIf returns wrap if it is needed, and otherwise the layer unchanged.
 func onlyIf(needed bool, wrap layer) layer {
 	if !needed {
-		return unchanged
+		return identityLayer
 	}
 	return wrap
 }
 
-// unchanged is the layer that wraps no method.
-func unchanged(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
+// identityLayer is the layer that wraps no method.
+func identityLayer(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
 
 // markRelayed is member.MarkRelayed as a layer.
 func markRelayed(_ *service.Method, next rpc.Handler) rpc.Handler { return member.MarkRelayed(next) }

@@ -19,10 +19,10 @@ func (n *Node) Open(configuration string) error {
 	n.started = n.opts.Now()
 	if path := n.opts.ModelPath; path != "" {
 		if err := n.startFrom(path); err != nil {
-			return fmt.Errorf("open model %s: %w", path, detailed(err))
+			return fmt.Errorf("open model %s: %w", path, withDetails(err))
 		}
-	} else if err := n.build(configuration, "configuration", false); err != nil {
-		return detailed(err)
+	} else if err := n.buildEngine(configuration, "configuration", false); err != nil {
+		return withDetails(err)
 	}
 	n.journal = replica.Memory(n.replica)
 	if err := n.bindMethods(inProcess); err != nil {
@@ -32,8 +32,8 @@ func (n *Node) Open(configuration string) error {
 	return nil
 }
 
-// detailed adds to an error the details that are otherwise only logged.
-func detailed(err error) error {
+// withDetails adds to an error the details that are otherwise only logged.
+func withDetails(err error) error {
 	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
 	}

@@ -54,7 +54,7 @@ func (f *fleet) start(state string, change ...func(*Options)) *running {
 	f.Helper()
 	r := f.prepare(state, change...)
 	r.run(f.T)
-	poll.Until(f.T, "the server is ready", func() bool { return r.ready() == nil })
+	poll.Until(f.T, "the server is ready", func() bool { return r.checkReady() == nil })
 	time.Sleep(time.Second) // for a commit that its start has asked for
 	return r
 }
@@ -404,8 +404,8 @@ func TestStartWithoutCoordination(t *testing.T) {
 		b.train(f.T, "offline", "x", 1)
 		time.Sleep(2 * time.Minute)
 		a = offline(a.opts.State)
-		if _, failure := a.call(f.T, "get_labels", ""); !strings.Contains(failure, "waiting for the coordination service") || b.ready() != nil {
-			f.Errorf("the server that has left: %q; the member: %v", failure, b.ready())
+		if _, failure := a.call(f.T, "get_labels", ""); !strings.Contains(failure, "waiting for the coordination service") || b.checkReady() != nil {
+			f.Errorf("the server that has left: %q; the member: %v", failure, b.checkReady())
 		}
 		if _, failure := b.call(f.T, "clear", ""); !strings.Contains(failure, "coordination service") {
 			f.Errorf("clear: %q", failure)
@@ -469,7 +469,7 @@ func TestKindsOfCalls(t *testing.T) {
 		{"classifier", "train", lifecycle.Update}, {"bandit", "select_arm", lifecycle.Update}, {"recommender", "update_row", lifecycle.OwnedUpdate},
 	} {
 		s, _ := service.Lookup(test.typ)
-		if m, ok := s.Method(test.method); !ok || kindOf(s, m) != test.want {
+		if m, ok := s.Method(test.method); !ok || callKindOf(s, m) != test.want {
 			t.Errorf("%s of %s is not of kind %d", test.method, test.typ, test.want)
 		}
 	}

@@ -84,8 +84,8 @@ var (
 	predictionsDisplaced = metrics.Counter("jubatus_predictions_displaced_total", "Answers of predict or choose that were dropped before their timeout, for lack of room.")
 )
 
-// qualities are the figures of engine.Evaluated.
-var qualities = map[string]*metrics.Metric{
+// qualityMetrics are the figures of engine.Evaluated.
+var qualityMetrics = map[string]*metrics.Metric{
 	"evaluated": metrics.Counter("jubatus_quality_evaluated_total",
 		"Examples or rewards with which the model was evaluated before it learned them."),
 	"drifts": metrics.Counter("jubatus_quality_drifts_total",
@@ -124,10 +124,10 @@ func (n *Node) metrics() metrics.Collector {
 		if n.cluster != nil {
 			session(set)
 		}
-		if !n.prepared() {
+		if !n.isPrepared() {
 			return
 		}
-		for m, value := range n.report().figures() {
+		for m, value := range n.currentReport().metricValues() {
 			set(m, value)
 		}
 		n.journal.Metrics(set)
@@ -154,8 +154,8 @@ func collectMix(s mix.Stats, set metrics.Set) {
 	set(mixDelay, s.Delay.Seconds())
 }
 
-// figures returns the figures of a model.
-func (r *report) figures() map[*metrics.Metric]float64 {
+// metricValues returns the figures of a model.
+func (r *engineReport) metricValues() map[*metrics.Metric]float64 {
 	figures := make(map[*metrics.Metric]float64)
 	for _, size := range modelSizes {
 		if value, err := strconv.ParseFloat(r.status[size.key], 64); err == nil {
@@ -163,7 +163,7 @@ func (r *report) figures() map[*metrics.Metric]float64 {
 		}
 	}
 	for _, q := range r.quality {
-		if m := qualities[q.Name]; m != nil {
+		if m := qualityMetrics[q.Name]; m != nil {
 			figures[m] = q.Value
 		}
 	}

@@ -28,10 +28,10 @@ func (sized) Quality() []engine.Figure {
 
 // A model that is locked for long does not delay its figures for long.
 func TestModelFigures(t *testing.T) {
-	n := &Node{engine: sized{}, can: capability.Of(sized{})}
+	n := &Node{engine: sized{}, capabilities: capability.Of(sized{})}
 	check := func(when string, want map[*metrics.Metric]float64) {
 		t.Helper()
-		got := n.report().figures()
+		got := n.currentReport().metricValues()
 		for m, value := range want {
 			if got[m] != value {
 				t.Errorf("%s: a figure is %v, want %v", when, got[m], value)
@@ -41,7 +41,7 @@ func TestModelFigures(t *testing.T) {
 			t.Errorf("%s: %d figures, want %d", when, len(got), len(want))
 		}
 	}
-	want := map[*metrics.Metric]float64{modelLabels: 3, modelRows: 12, qualities["accuracy"]: 0.75}
+	want := map[*metrics.Metric]float64{modelLabels: 3, modelRows: 12, qualityMetrics["accuracy"]: 0.75}
 
 	n.model.Lock()
 	check("locked at first", nil)

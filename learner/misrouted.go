@@ -33,8 +33,8 @@ func (m *modelNames) follow(ctx context.Context, c coord.Coordinator) (stop func
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 
-// own returns the name by which users know the node's model. Until that name has been read, it returns the cluster's name.
-func (m *modelNames) own() string {
+// ownName returns the name by which users know the node's model. Until that name has been read, it returns the cluster's name.
+func (m *modelNames) ownName() string {
 	if name, known := m.others.Own(); known {
 		return name
 	}

@@ -51,40 +51,40 @@ type Node struct {
 	handlers map[string]*rpc.Handler // the handler of each method, by name; empty until bindMethods sets it
 
 	// These fields are set while the lifecycle is Starting, and constant afterwards.
-	replica    *replica.Replica
-	journal    replica.Journal
-	durable    *durable.Store // the implementation of journal; nil if what the node learns is only in memory
-	config     *config.Value  // the configuration as it was given; stored.Declarations has the present model's
-	configText string
-	configPath string // the configuration's source, as get_status reports it
-	engine     engine.Engine
-	can        capability.Set     // what the engine can do beyond engine.Engine
-	stored     *positioned.Engine // the engine with its positions in topics, for files, the journal and MIX
-	consumers  *consumers.Service
-	skew       *skewWatcher // nil if the model records no columns
-	started    time.Time
+	replica      *replica.Replica
+	journal      replica.Journal
+	durable      *durable.Store // the implementation of journal; nil if what the node learns is only in memory
+	config       *config.Value  // the configuration as it was given; stored.Declarations has the present model's
+	configText   string
+	configPath   string // the configuration's source, as get_status reports it
+	engine       engine.Engine
+	capabilities capability.Set     // what the engine can do beyond engine.Engine
+	stored       *positioned.Engine // the engine with its positions in topics, for files, the journal and MIX
+	consumers    *consumers.Service
+	skew         *skewWatcher // nil if the model records no columns
+	started      time.Time
 
 	model     sync.RWMutex   // guards the engine, and common
-	common    changes.Model  // the version of the model; only replica changes it
+	version   changes.Model  // the version of the model; only replica changes it
 	calls     sync.Pool      // holds unused *engine.Call
 	updates   atomic.Uint64  // counts the calls that have changed the model
 	learned   atomic.Uint64  // counts the examples of such calls
 	comparing waitlock.Mutex // allows one comparison with other owners at a time
 	reviewing waitlock.Mutex // held during reviewStamps
 
-	reported atomic.Pointer[report] // the engine's last report
+	lastReport atomic.Pointer[engineReport] // the engine's last report
 
-	tally    *tally
-	history  *history // nil in a cluster
-	files    modelFiles
-	previous previousModels
-	second   secondCopies
-	unshared *unshared.Keeper // nil if the node is standalone
-	late     *latelabel.Service
-	drain    drain
-	meters   loadMeters // zero if the node is standalone
-	growth   growth
-	scratch  *footprint.Limit
+	tally        *changeTally
+	history      *history // nil in a cluster
+	files        modelFiles
+	previous     previousModels
+	secondCopies secondCopies
+	unshared     *unshared.Persister // nil if the node is standalone
+	lateLabels   *latelabel.Service
+	drain        callTracker
+	meters       loadMeters // zero if the node is standalone
+	growth       sizeLimiter
+	scratch      *footprint.Limit
 }
 
 // Server returns the RPC server with the node's methods.
@@ -95,7 +95,7 @@ func (n *Node) Server() *rpc.Server { return n.server }
 func (n *Node) Test(ctx context.Context, w io.Writer) error {
 	n.logStartup()
 	defer n.shutdownCluster(false)
-	err := n.check(ctx)
+	err := n.dryRun(ctx)
 	var exit *daemon.ExitError
 	if errors.As(err, &exit) {
 		return exit
@@ -105,7 +105,7 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 		result = "Configuration error:\n" + config.Diagnostic(err)
 	}
 	if _, failed := fmt.Fprintln(w, result); failed != nil {
-		return n.exit(ctx, fmt.Errorf("report the test's result: %w", failed))
+		return n.exitError(ctx, fmt.Errorf("report the test's result: %w", failed))
 	}
 	if err != nil {
 		return &daemon.ExitError{Code: 1, Message: result, Err: err}
@@ -118,7 +118,7 @@ func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
 		if _, ok := n.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
-			own = activity.Cluster{Type: n.service.Type, Name: n.names.own()}
+			own = activity.Cluster{Type: n.service.Type, Name: n.names.ownName()}
 		}
 		return own
 	}
@@ -133,7 +133,7 @@ func (n *Node) newServer() *rpc.Server {
 		return func(result []byte) ([]byte, error) { return redact.Result(n.service, method, result) }
 	}
 	if n.cluster != nil {
-		policy.Members = n.cluster.hosts
+		policy.Members = n.cluster.memberHosts
 	}
 	return rpc.NewServer(rpc.Options{
 		Access:      policy,
@@ -142,13 +142,13 @@ func (n *Node) newServer() *rpc.Server {
 		IdleTimeout: n.opts.Timeout,
 		Logger:      n.log,
 		Commit:      n.commit,
-		Failed:      n.failed,
-		Stopping:    n.stopping(),
+		Failed:      n.logFailedCall,
+		Stopping:    n.stoppingError(),
 	})
 }
 
-// failed logs a failed call with the cause of its error. Clients receive only the error's text.
-func (n *Node) failed(req *rpc.Request, err error) {
+// logFailedCall logs a failed call with the cause of its error. Clients receive only the error's text.
+func (n *Node) logFailedCall(req *rpc.Request, err error) {
 	level := slog.LevelWarn
 	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
 		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server

@@ -187,8 +187,8 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.previous = previousModels{opts: &n.opts, writeEmpty: n.writeEmpty, replay: n.replay}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
-	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing, sharing: n.sharing, used: make(chan struct{}, 1)}
-	n.second.partial = make(chan struct{}, 1)
+	n.growth = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, sharing: n.mixState, updateSignal: make(chan struct{}, 1)}
+	n.secondCopies.partial = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
 		n.unshared = n.newUnshared()
@@ -202,7 +202,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Collectors: append(slices.Clone(opts.Collectors), n.metrics()), Processes: n.processes,
 	}
 	if n.cluster != nil || opts.State != "" {
-		site.Ready = n.ready
+		site.Ready = n.checkReady
 	}
 	n.overview = n.newOverview()
 	site.Overview = n.overview

@@ -30,17 +30,17 @@ func (n *Node) newOverview() *overview.Node {
 	if n.cluster != nil {
 		own := o.Cluster
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
-			return []activity.Cluster{{Type: own.Type, Name: n.names.own()}}, nil
+			return []activity.Cluster{{Type: own.Type, Name: n.names.ownName()}}, nil
 		}
 		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
 			return n.cluster.members(ctx, own)
 		}
 		o.Figures = func(_ context.Context, f *activity.Figures) {
-			f.Active, f.Delay = n.ready() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
+			f.Active, f.Delay = n.checkReady() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
 		}
 		o.Unshared = func() uint64 { return n.mixStats().Unshared }
-		o.Rounds = n.rounds
-		o.Lost = n.cluster.lost
+		o.Rounds = n.recentRounds
+		o.Lost = n.cluster.lostServers
 	}
 	return overview.New(n.server, o)
 }
@@ -50,8 +50,8 @@ func (c *cluster) members(ctx context.Context, of activity.Cluster) ([]activity.
 	return c.view.Members(ctx, of)
 }
 
-// lost returns the servers of the cluster that were lost lately.
-func (c *cluster) lost() []activity.Loss {
+// lostServers returns the servers of the cluster that were lost lately.
+func (c *cluster) lostServers() []activity.Loss {
 	list := []activity.Loss{}
 	if l := c.losses.Load(); l != nil {
 		for id, at := range l.List() {
@@ -63,14 +63,14 @@ func (c *cluster) lost() []activity.Loss {
 
 // mixStats returns what the mixer has done, if it exists yet.
 func (n *Node) mixStats() mix.Stats {
-	if !n.prepared() {
+	if !n.isPrepared() {
 		return mix.Stats{}
 	}
 	return n.cluster.mixer.Stats()
 }
 
-// rounds returns the latest rounds of the mixer.
-func (n *Node) rounds() []activity.Round {
+// recentRounds returns the latest rounds of the mixer.
+func (n *Node) recentRounds() []activity.Round {
 	recent := n.mixStats().Recent
 	rounds := make([]activity.Round, len(recent))
 	for i, r := range recent {

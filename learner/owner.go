@@ -26,20 +26,20 @@ func (n *Node) newHandover() *handover.Handover {
 		copies = max(copies, m.Copies)
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.conditional,
-		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
+		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsCompleteOwner,
+		Compare: n.collectFromOwners, Empty: n.isEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 
-// conditional reports whether only an owner with complete data may execute a method. A graph of edition 1 refuses to remove
+// needsCompleteOwner reports whether only an owner with complete data may execute a method. A graph of edition 1 refuses to remove
 // a node if its own copy has edges. Later editions ask all servers, so a stand-in can keep the second copy of the removal.
-func (n *Node) conditional(method string) bool {
-	return method == "remove_node" && !n.can.ReadsAllServers
+func (n *Node) needsCompleteOwner(method string) bool {
+	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
-// collect compares the node's data with those of other nodes, and puts the result on disk.
-func (n *Node) collect(ctx context.Context) error {
+// collectFromOwners compares the node's data with those of other nodes, and puts the result on disk.
+func (n *Node) collectFromOwners(ctx context.Context) error {
 	if n.replica.Rejoin.Compare != nil { // otherwise MIX carries everything
 		if err := n.tryCompare(ctx); err != nil {
 			return err
@@ -48,15 +48,15 @@ func (n *Node) collect(ctx context.Context) error {
 	return n.journal.Flush(ctx)
 }
 
-// empty reports whether the engine is known to have no data.
-func (n *Node) empty() bool {
+// isEmpty reports whether the engine is known to have no data.
+func (n *Node) isEmpty() bool {
 	n.model.RLock()
 	defer n.model.RUnlock()
-	return n.can.Emptiness != nil && n.can.Emptiness.Empty()
+	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
 }
 
-// routing returns what decides whether a call has reached the right server.
-func routing(m *service.Method, req *rpc.Request) handover.Call {
+// routingOf returns what decides whether a call has reached the right server.
+func routingOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {
 		r := mpack.NewReader(req.Params)
@@ -70,23 +70,23 @@ func routing(m *service.Method, req *rpc.Request) handover.Call {
 	return c
 }
 
-// owning returns a handler that passes on only the calls that the node may execute as an owner.
-func (n *Node) owning(m *service.Method, h rpc.Handler) rpc.Handler {
+// requireOwnership returns a handler that passes on only the calls that the node may execute as an owner.
+func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 	if n.cluster == nil || n.cluster.handover == nil || m.Routing == service.Broadcast {
 		return h
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
-		c := routing(m, req)
+		c := routingOf(m, req)
 		err = n.cluster.handover.Execute(ctx, &c, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err
 		})
-		return result, refused(err)
+		return result, asRefusal(err)
 	}
 }
 
-// refused marks a refusal of the handover, which is no failure of this node.
-func refused(err error) error {
+// asRefusal marks a refusal of the handover, which is no failure of this node.
+func asRefusal(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
 		return lifecycle.Refusal(err.Error())
 	}
@@ -123,6 +123,6 @@ func (n *Node) registerRouting() {
 			return nil, err
 		}
 		result, err := c.handover.Barrier(ctx, stamp, reserve)
-		return append(out, result...), refused(err)
+		return append(out, result...), asRefusal(err)
 	})
 }

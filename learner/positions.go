@@ -23,5 +23,5 @@ func (n *Node) newConsumers() *consumers.Service {
 // that wait for labels stay, and the positions do not.
 func (n *Node) emptyForReplacement(empty func() error) error {
 	n.consumers.Forget()
-	return n.late.Preserve(empty)
+	return n.lateLabels.Preserve(empty)
 }

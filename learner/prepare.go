@@ -46,7 +46,7 @@ func (n *Node) logStartup() {
 		{"pid", strconv.Itoa(os.Getpid())},
 		{"user", procinfo.User()},
 		{"mode", mode},
-		{"timeout", n.timeout()},
+		{"timeout", n.timeoutText()},
 		{"thread", strconv.Itoa(o.Threads)},
 		{"datadir", o.DataDir},
 		{"logdir", o.LogDir},
@@ -64,11 +64,11 @@ func (n *Node) logStartup() {
 	n.log.InfoContext(activity.Lines, b.String())
 }
 
-// timeout returns the idle timeout in seconds.
-func (n *Node) timeout() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
+// timeoutText returns the idle timeout in seconds.
+func (n *Node) timeoutText() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
 
-// check builds all parts of the node, but changes nothing in its cluster.
-func (n *Node) check(ctx context.Context) error {
+// dryRun builds all parts of the node, but changes nothing in its cluster.
+func (n *Node) dryRun(ctx context.Context) error {
 	n.opts.State = ""
 	if n.cluster != nil {
 		n.cluster.open()
@@ -123,7 +123,7 @@ func (n *Node) join(ctx context.Context) error {
 
 // assemble gives the engine its journal, its handlers and its mixer.
 func (n *Node) assemble() error {
-	n.growth.bound(n.can.Bounded, &n.model)
+	n.growth.delegateLimit(n.capabilities.Bounded, &n.model)
 	n.journal = replica.Memory(n.replica)
 	if n.opts.State != "" {
 		n.durable = n.newStore()
@@ -132,11 +132,11 @@ func (n *Node) assemble() error {
 	if err := n.bindMethods(withPort); err != nil {
 		return err
 	}
-	n.report() // get_status falls back on the last report while the model is locked
+	n.currentReport() // get_status falls back on the last report while the model is locked
 	if n.cluster == nil {
 		return nil
 	}
-	return n.cluster.attach(n)
+	return n.cluster.createMixer(n)
 }
 
 // configure finds the configuration and builds the engine.
@@ -162,7 +162,7 @@ func (n *Node) configureFromFile() error {
 	if err != nil {
 		return err
 	}
-	return n.build(text, n.opts.ConfigPath, false)
+	return n.buildEngine(text, n.opts.ConfigPath, false)
 }
 
 // readConfig reads the local file.
@@ -197,7 +197,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 		offer = ""
 	}
 	n.log.Info("load config from zookeeper: " + o.Coordinator)
-	text, path, err := n.cluster.config(ctx, offer)
+	text, path, err := n.cluster.lockAndReadConfig(ctx, offer)
 	n.configPath = path
 	if errors.Is(err, errNoConfig) {
 		if own != "" {
@@ -212,7 +212,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	n.log.Info("get config from zookeeper: " + path)
 	n.log.InfoContext(activity.Lines, "config loaded: "+text)
 	// With a local file, the cluster's configuration must agree with that file, so it does not count as remote.
-	if err := n.build(text, "<zookeeper>", ownValue == nil); err != nil {
+	if err := n.buildEngine(text, "<zookeeper>", ownValue == nil); err != nil {
 		return err
 	}
 	if ownValue != nil && !itemsconfig.Agree(ownValue, n.config) {
@@ -226,9 +226,9 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	return nil
 }
 
-// build builds the engine from a configuration. source is where it was read
+// buildEngine builds the engine from a configuration. source is where it was read
 // from, for the log; remote becomes engine.Env.RemoteConfig.
-func (n *Node) build(text, source string, remote bool) error {
+func (n *Node) buildEngine(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {
 		return n.configError("syntax error in configuration: "+activity.Visible(source+":"+syntax.Error(), maxSetting), err)
@@ -251,8 +251,8 @@ func (n *Node) build(text, source string, remote bool) error {
 	}
 	n.config, n.configText = v, text
 	n.engine, n.stored = e, positioned.Configured(e, text, v)
-	n.can = capability.Of(e)
-	n.replica = replica.New(n.stored, &n.model, &n.common)
+	n.capabilities = capability.Of(e)
+	n.replica = replica.New(n.stored, &n.model, &n.version)
 	return nil
 }
 
@@ -260,7 +260,7 @@ func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) 
 	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.versionBefore}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, n.cluster
-		env.Clears = func() uint64 { return n.common.Clears }
+		env.Clears = func() uint64 { return n.version.Clears }
 	}
 	return n.factory(cfg, env)
 }
@@ -272,7 +272,7 @@ func (n *Node) startFrom(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := n.build(f.System.Config, path, false); err != nil {
+	if err := n.buildEngine(f.System.Config, path, false); err != nil {
 		return err
 	}
 	commit, err := n.unpack(f, path)
@@ -286,10 +286,10 @@ func (n *Node) startFrom(path string) error {
 
 // warnOfPart warns a standalone node whose file is known to have only one server's part of a model.
 func (n *Node) warnOfPart(path string) {
-	if n.can.Coverer == nil {
+	if n.capabilities.Coverer == nil {
 		return
 	}
-	if stored, total := n.can.Coverer.Coverage(); stored < total {
+	if stored, total := n.capabilities.Coverer.Coverage(); stored < total {
 		n.log.Warn(fmt.Sprintf("%s is only a part of a cluster's model, with the data of %d of its %d entries. "+
 			"jubatus cluster backup and extract write all of it", path, stored, total))
 	}

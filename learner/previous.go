@@ -26,8 +26,8 @@ import (
 // A replacement only sets the old model aside, by hard links. This file converts the old model to a model file
 // afterwards, for the version that undoes the replacement.
 
-// previous is the model that the node had before its last replacement.
-type previous struct {
+// previousModel is the model that the node had before its last replacement.
+type previousModel struct {
 	replica.Aside
 	report versions.Report // describes the model as it was when it was replaced
 }
@@ -38,15 +38,15 @@ type previousModels struct {
 	writeEmpty func(path string) (string, error)           // writes the file of an empty model, and returns path
 	replay     func(ctx context.Context, dir string) error // is used if Options.Checkpoint is nil
 
-	last       atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
-	converting waitlock.Mutex           // held while a previous model becomes a file
+	last       atomic.Pointer[previousModel] // only in a cluster; nil until the model is replaced
+	converting waitlock.Mutex                // held while a previous model becomes a file
 }
 
 // convertingDir is the folder of a state directory in which withFile works.
 const convertingDir = "converting"
 
 // ofEpoch returns the last previous model, or an error if there is none or it is of another epoch.
-func (m *previousModels) ofEpoch(epoch uint64) (*previous, error) {
+func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
 		return p, nil
 	}
@@ -67,7 +67,7 @@ func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte
 }
 
 // withFile calls use with the path of a file that has a previous model. The file is deleted afterwards.
-func (m *previousModels) withFile(ctx context.Context, p *previous, use func(path string) error) error {
+func (m *previousModels) withFile(ctx context.Context, p *previousModel, use func(path string) error) error {
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
 	}
@@ -135,7 +135,7 @@ func (n *Node) writeEmpty(path string) (string, error) {
 		return "", err
 	}
 
-	system := n.system("version")
+	system := n.newSystemBlock("version")
 	system.Config = n.configText // the declarations of the present model are not those of an empty one
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
@@ -152,11 +152,11 @@ func (n *Node) replay(ctx context.Context, dir string) error {
 	}).Repeat(ctx)
 }
 
-// retired remembers a model that was replaced and set aside, as member.Server.Retired does.
-func (n *Node) retired(aside replica.Aside, ended time.Time) {
+// rememberPrevious remembers a model that was replaced and set aside, as member.Server.Retired does.
+func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
 		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model
-		n.previous.last.Store(&previous{aside, r})
+		n.previous.last.Store(&previousModel{aside, r})
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 
 // This file repairs the data that an engine stores only on their owners, after the node was away.
 
-// returns reports whether the node must compare its data with other nodes' before it answers.
-func (n *Node) returns() bool {
+// mustCompareOnRejoin reports whether the node must compare its data with other nodes' before it answers.
+func (n *Node) mustCompareOnRejoin() bool {
 	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.collectsRows())
 }
 
@@ -40,31 +40,31 @@ func (n *Node) alignEpoch(ctx context.Context) error {
 }
 
 const (
-	returnAttempts = 3
-	returnPause    = time.Second
+	rejoinAttempts = 3
+	rejoinPause    = time.Second
 )
 
-// compare compares the data of an engine that stores it only on some nodes with theirs: this node
+// compareWithOwners compares the data of an engine that stores it only on some nodes with theirs: this node
 // may have been away. Nodes that cannot be reached compare theirs when they return.
-func (n *Node) compare(ctx context.Context) error {
+func (n *Node) compareWithOwners(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
 		err := n.tryCompare(ctx)
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if attempt == returnAttempts {
+		if attempt == rejoinAttempts {
 			n.log.Warn("this server may lack changes of others until they return: " + err.Error())
 			return nil
 		}
-		if !wait.Sleep(ctx, returnPause) {
+		if !wait.Sleep(ctx, rejoinPause) {
 			return ctx.Err()
 		}
 	}
 }
 
-// laterPauses is how long after its return a node compares its data again. Until processes have
+// recompareDelays is how long after its return a node compares its data again. Until processes have
 // noticed that it is back, they change data on the others alone, for a few seconds at most.
-var laterPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
+var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // compareLater compares the data again after these pauses, and repeats that whenever copies may differ again. The
 // returned function stops that. So does a ring in the manifest, for which the handover compares.
@@ -73,8 +73,8 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
 		for ctx.Err() == nil {
 			returned, session := time.Now(), n.cluster.coordinator.Session().ID
-			for _, pause := range laterPauses {
-				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || n.cluster.handover.Placement() != nil || n.compare(ctx) != nil {
+			for _, pause := range recompareDelays {
+				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || n.cluster.handover.Placement() != nil || n.compareWithOwners(ctx) != nil {
 					return
 				}
 			}
@@ -88,7 +88,7 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
 		case <-changed:
-		case <-n.second.partial:
+		case <-n.secondCopies.partial:
 			return
 		case <-ctx.Done():
 			return
@@ -103,15 +103,15 @@ func (n *Node) tryCompare(ctx context.Context) error {
 	}
 	defer n.comparing.Unlock()
 	n.reviewStamps(ctx)
-	return n.callAlone(ctx, n.replica.Rejoin.Compare.Return)
+	return n.callInternally(ctx, n.replica.Rejoin.Compare.Return)
 }
 
-// callAlone executes a call that no client has made, and commits its changes to the journal.
-func (n *Node) callAlone(ctx context.Context, handler engine.Handler) error {
+// callInternally executes a call that no client has made, and commits its changes to the journal.
+func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error {
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
 	if n.durable != nil {
-		if err := n.durable.Begin(alone{}); err != nil {
+		if err := n.durable.Begin(noPause{}); err != nil {
 			return err
 		}
 		defer n.durable.End()
@@ -125,10 +125,10 @@ func (n *Node) callAlone(ctx context.Context, handler engine.Handler) error {
 	return errors.Join(err, n.journal.Commit())
 }
 
-// alone is a durable.Pauser for a call that no client has made.
-type alone struct{}
+// noPause is a durable.Pauser for a call that no client has made.
+type noPause struct{}
 
-func (alone) Pause(wait func()) error {
+func (noPause) Pause(wait func()) error {
 	wait()
 	return nil
 }

@@ -40,9 +40,9 @@ type replacement struct {
 // replace replaces the model with that of a file, which it only reads while no other load runs. It returns the version
 // that has the old model, or why there is none.
 func (h *history) replace(ctx context.Context, r replacement) (undo versions.Undo, err error) {
-	err = h.during(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
-		old := replaced{history: h, base: h.settings.Base}
-		if err := h.switchTo(ctx, &r, &old.previous); err != nil {
+	err = h.withTurn(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
+		old := replacedModel{history: h, base: h.settings.Base}
+		if err := h.switchTo(ctx, &r, &old.previousModel); err != nil {
 			return err
 		}
 		undo = h.keepReplaced(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.from.Number})
@@ -53,7 +53,7 @@ func (h *history) replace(ctx context.Context, r replacement) (undo versions.Und
 
 // switchTo stages the model in a file, and switches to it. It records the ancestor once the model answers, even if that is
 // not on disk yet.
-func (h *history) switchTo(ctx context.Context, r *replacement, old *previous) error {
+func (h *history) switchTo(ctx context.Context, r *replacement, old *previousModel) error {
 	n := h.n
 	n.files.loading.Lock()
 	defer n.files.loading.Unlock()
@@ -76,7 +76,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previous) e
 	}
 
 	// Only a file that has passed all checks becomes a version.
-	if r.cause == versions.Rollback && r.from.Number == 0 && h.keeps() {
+	if r.cause == versions.Rollback && r.from.Number == 0 && h.keepsVersions() {
 		r.from = h.importFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
 	}
 
@@ -93,7 +93,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previous) e
 	}
 	old.Aside, err = n.durable.Switch(ctx, s)
 	if committed {
-		h.replaced(r.cause, r.from)
+		h.noteReplacement(r.cause, r.from)
 	}
 	return err
 }
@@ -107,7 +107,7 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 		return err
 	}
 
-	system := n.system("checkpoint")
+	system := n.newSystemBlock("checkpoint")
 	system.Config = n.configFor(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
 		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // which names the cause
@@ -116,8 +116,8 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 }
 
 // keepReplaced makes a version of the old model. Its directory stays unless that succeeds.
-func (h *history) keepReplaced(ctx context.Context, old replaced, r versions.Request) (undo versions.Undo) {
-	if !h.keeps() {
+func (h *history) keepReplaced(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
+	if !h.keepsVersions() {
 		undo.Lacking = "the server keeps no versions"
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
 		undo.Lacking = err.Error()
@@ -128,7 +128,7 @@ func (h *history) keepReplaced(ctx context.Context, old replaced, r versions.Req
 	if old.Dir != "" {
 		undo.Lacking += ". It is in " + old.Dir + ", of which jubatus journal --output makes a model file"
 	}
-	if text := "the replaced model is not a version, because " + undo.Lacking; h.keeps() {
+	if text := "the replaced model is not a version, because " + undo.Lacking; h.keepsVersions() {
 		h.n.log.Warn(text)
 	} else {
 		h.n.log.Info(text)
@@ -136,36 +136,36 @@ func (h *history) keepReplaced(ctx context.Context, old replaced, r versions.Req
 	return undo
 }
 
-// replaced is the model that a standalone node had before a replacement. It implements versions.Model.
-type replaced struct {
+// replacedModel is the model that a standalone node had before a replacement. It implements versions.Model.
+type replacedModel struct {
 	*history
-	previous
+	previousModel
 	base uint64
 }
 
-func (r replaced) Reports(context.Context) ([]versions.Report, error) {
+func (r replacedModel) Reports(context.Context) ([]versions.Report, error) {
 	return []versions.Report{r.report}, nil
 }
 
-func (r replaced) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.previous.withFile(ctx, &r.previous, func(from string) error { return linkVersion(from, path, room) })
+func (r replacedModel) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
+	return r.report.Examples, r.n.previous.withFile(ctx, &r.previousModel, func(from string) error { return linkVersion(from, path, room) })
 }
 
-func (r replaced) Base([]versions.Entry, uint64) uint64 { return r.base }
+func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
 
 // rollback handles versions.MethodRollback.
 func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)
 		defer os.Remove(path) //nolint:errcheck // the next start deletes it
-		if err := h.acceptsFiles(); err != nil {
+		if err := h.checkAcceptsFiles(); err != nil {
 			return versions.Undo{}, err
 		}
 		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // which is zero for a user's file
 		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
-		return undo, detailed(err)
+		return undo, withDetails(err)
 	}
-	if err := h.available(); err != nil {
+	if err := h.checkAvailable(); err != nil {
 		return versions.Undo{}, err
 	}
 	target, ok := versions.Find(h.archiver.Store.List(standaloneID), r.Number)
@@ -174,14 +174,14 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 	}
 	undo, err := h.replace(ctx, replacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, from: target.Version})
 	if err != nil {
-		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, detailed(err))
+		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, withDetails(err))
 	}
 	return undo, nil
 }
 
-// acceptsFiles returns an error unless the node serves, and can keep the model that a file would replace.
-func (h *history) acceptsFiles() error {
-	if err := h.n.ready(); err != nil || h.n.durable != nil {
+// checkAcceptsFiles returns an error unless the node serves, and can keep the model that a file would replace.
+func (h *history) checkAcceptsFiles() error {
+	if err := h.n.checkReady(); err != nil || h.n.durable != nil {
 		return err
 	}
 	return errors.New("this server has no state directory: start it with the file instead")
@@ -191,7 +191,7 @@ func (h *history) uploadPath(id string) string { return filepath.Join(h.n.opts.S
 
 // upload handles versions.MethodUpload.
 func (h *history) upload(id string, part []byte) (string, error) {
-	if err := h.acceptsFiles(); err != nil {
+	if err := h.checkAcceptsFiles(); err != nil {
 		return "", err
 	}
 	flags := os.O_WRONLY | os.O_APPEND

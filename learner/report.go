@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// report is what the engine reports about the model. It is not changed later.
-type report struct {
+// engineReport is what the engine reports about the model. It is not changed later.
+type engineReport struct {
 	status  map[string]string // of engine.Engine
 	quality []engine.Figure   // of engine.Evaluated
 }
@@ -16,27 +16,27 @@ type report struct {
 // saving while updates wait, takes longer.
 const modelWait = 100 * time.Millisecond
 
-// report returns the engine's current report or, if the model stays locked, the last
+// currentReport returns the engine's current report or, if the model stays locked, the last
 // one.
-func (n *Node) report() *report {
+func (n *Node) currentReport() *engineReport {
 	for began := time.Now(); !n.model.TryRLock(); time.Sleep(time.Millisecond) {
 		if time.Since(began) > modelWait {
-			if last := n.reported.Load(); last != nil {
+			if last := n.lastReport.Load(); last != nil {
 				return last
 			}
-			return &report{}
+			return &engineReport{}
 		}
 	}
 	defer n.model.RUnlock()
-	r := &report{status: make(map[string]string)}
+	r := &engineReport{status: make(map[string]string)}
 	set := func(key, value string) { r.status[key] = value }
 	n.engine.Status(set)
-	if store := n.can.Waiting; store != nil {
+	if store := n.capabilities.Waiting; store != nil {
 		store.Status(set)
 	}
-	if e := n.can.Evaluated; e != nil {
+	if e := n.capabilities.Evaluated; e != nil {
 		r.quality = e.Quality()
 	}
-	n.reported.Store(r)
+	n.lastReport.Store(r)
 	return r
 }

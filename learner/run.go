@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 )
 
-// run is one execution of Run.
-type run struct {
+// runner is one execution of Run.
+type runner struct {
 	*Node
 	listener net.Listener
 	served   chan error // receives the end of the RPC server; nil until that runs
@@ -37,7 +37,7 @@ type run struct {
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
 	n.useAgentState(supervised.FromContext(ctx))
-	r := &run{Node: n, serving: func() {}, stopWatchdog: func() {}}
+	r := &runner{Node: n, serving: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
 		r.serving = sync.OnceFunc(n.opts.Serving)
 	}
@@ -51,28 +51,28 @@ func (n *Node) Run(ctx context.Context) error {
 	err := start(ctx)
 	if err == nil {
 		r.serving()
-		err = r.wait(ctx)
+		err = r.awaitStop(ctx)
 	} else if ctx.Err() != nil && n.life.State().Cached {
 		err = nil // it has served
 	}
 	if failed := r.stop(ctx); failed != nil && err == nil {
-		return n.exit(context.WithoutCancel(ctx), failed)
+		return n.exitError(context.WithoutCancel(ctx), failed)
 	}
-	return n.exit(ctx, err)
+	return n.exitError(ctx, err)
 }
 
 // restoreWait is how long clients of a standalone node wait for a connection while it restores its model.
 const restoreWait = 2 * time.Second
 
 // startAlone starts a standalone node.
-func (r *run) startAlone(ctx context.Context) error {
+func (r *runner) startAlone(ctx context.Context) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	if err := r.listen(); err != nil {
 		return err
 	}
-	r.begin()
+	r.startBackground()
 	serve := sync.OnceFunc(r.serve)
 	defer serve()
 	defer time.AfterFunc(restoreWait, serve).Stop()
@@ -91,7 +91,7 @@ func (r *run) startAlone(ctx context.Context) error {
 
 // startInCluster starts a node of a cluster. Its port is open from the beginning, so that it can say
 // what it is waiting for.
-func (r *run) startInCluster(ctx context.Context) error {
+func (r *runner) startInCluster(ctx context.Context) error {
 	c := r.cluster
 	c.open()
 	if err := r.listen(); err != nil {
@@ -107,10 +107,10 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if offline {
 		err = r.checkCached(ctx)
 	} else if err = r.prepare(ctx); err == nil {
-		r.begin()
+		r.startBackground()
 	}
 	if err == nil {
-		err = c.supersede(ctx, r.life)
+		err = c.removePredecessor(ctx, r.life)
 	}
 	if err == nil && !offline {
 		if err = r.restore(ctx); err != nil {
@@ -118,7 +118,7 @@ func (r *run) startInCluster(ctx context.Context) error {
 		}
 	}
 	if err == nil {
-		err = r.enter(ctx)
+		err = r.enterCluster(ctx)
 	}
 	if err != nil {
 		return err
@@ -130,19 +130,19 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
-	if r.returns() {
+	if r.mustCompareOnRejoin() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}
 	return nil
 }
 
-// enter brings the restored model into the cluster's epoch, and registers the node.
-func (r *run) enter(ctx context.Context) error {
+// enterCluster brings the restored model into the cluster's epoch, and registers the node.
+func (r *runner) enterCluster(ctx context.Context) error {
 	c := r.cluster
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
 		return err
 	}
-	if r.returns() {
+	if r.mustCompareOnRejoin() {
 		if err := r.alignEpoch(ctx); err != nil {
 			return err
 		}
@@ -152,7 +152,7 @@ func (r *run) enter(ctx context.Context) error {
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	}
-	if r.stampKeeper() != nil { // after a crash, the node takes updates while it waits to register
+	if r.stampCorrector() != nil { // after a crash, the node takes updates while it waits to register
 		r.stops = append(r.stops, r.watchStamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
@@ -163,8 +163,8 @@ func (r *run) enter(ctx context.Context) error {
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
 	r.unshared.Announce(ctx)
-	if r.returns() {
-		if err := r.compare(ctx); err != nil {
+	if r.mustCompareOnRejoin() {
+		if err := r.compareWithOwners(ctx); err != nil {
 			return err
 		}
 	}
@@ -172,7 +172,7 @@ func (r *run) enter(ctx context.Context) error {
 }
 
 // listen opens the port.
-func (r *run) listen() (err error) {
+func (r *runner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
 	}
@@ -187,7 +187,7 @@ func (r *run) listen() (err error) {
 }
 
 // serve accepts connections.
-func (r *run) serve() {
+func (r *runner) serve() {
 	r.served = make(chan error, 1)
 	go func() {
 		r.served <- r.server.Serve(r.listener)
@@ -195,16 +195,16 @@ func (r *run) serve() {
 	}()
 }
 
-// begin is called when the port is open and the node is prepared.
-func (r *run) begin() {
+// startBackground is called when the port is open and the node is prepared.
+func (r *runner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
-	r.stops = append(r.stops, r.growth.start(), r.late.Start(), r.skew.start())
+	r.stops = append(r.stops, r.growth.start(), r.lateLabels.Start(), r.skew.start())
 }
 
-// wait waits until the node must stop.
-func (r *run) wait(ctx context.Context) error {
+// awaitStop waits until the node must stop.
+func (r *runner) awaitStop(ctx context.Context) error {
 	var shutdownRequested <-chan struct{}
 	if r.cluster != nil {
 		shutdownRequested = r.cluster.shutdownRequested
@@ -215,13 +215,13 @@ func (r *run) wait(ctx context.Context) error {
 	case err := <-r.served:
 		// Nothing else closes the listener, so this is an error of the
 		// operating system.
-		return r.exit(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
+		return r.exitError(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
 	}
 	return nil
 }
 
 // stop ends all that has been started, and returns an error if the model could not be kept.
-func (r *run) stop(ctx context.Context) error {
+func (r *runner) stop(ctx context.Context) error {
 	for _, stop := range r.stops {
 		stop()
 	}
@@ -230,7 +230,7 @@ func (r *run) stop(ctx context.Context) error {
 	if r.served == nil {
 		return nil
 	}
-	prepared := r.prepared()
+	prepared := r.isPrepared()
 	if prepared {
 		r.log.Info("stopping RPC server")
 	}
@@ -255,13 +255,13 @@ func (n *Node) shutdownCluster(leave bool) {
 		n.life.End(lifecycle.Draining)
 		if n.cluster.mixer != nil {
 			size := n.growth.size.Load()
-			if store := n.can.Waiting; store != nil && store.Size() > 0 {
+			if store := n.capabilities.Waiting; store != nil && store.Size() > 0 {
 				size += store.Size()
 				if n.hasLearningServer() {
 					n.drain.grace = labelGrace
 				}
 			}
-			bequeath := n.late.Bequeath
+			bequeath := n.lateLabels.Bequeath
 			if !joined { // its predictions may be from before a clear
 				bequeath = func(context.Context) error { return nil }
 			}
@@ -281,7 +281,7 @@ const offlineWait = 4 * time.Second
 
 // connect waits for the coordination service. If that takes long and the state directory is that of
 // a member, the node meanwhile serves its model, and offline is set.
-func (r *run) connect(ctx context.Context) (offline bool, err error) {
+func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
 	ctx, cancel := context.WithCancel(ctx)
@@ -307,7 +307,7 @@ func (r *run) connect(ctx context.Context) (offline bool, err error) {
 
 // startOffline restores the model with the cached configuration, and serves it if the cached
 // manifest admits it. It does nothing if the node's own file has another configuration.
-func (r *run) startOffline(ctx context.Context, text string) (prepared bool, err error) {
+func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
 		if err := r.configureFromFile(); err != nil {
@@ -319,13 +319,13 @@ func (r *run) startOffline(ctx context.Context, text string) (prepared bool, err
 		return false, nil //nolint:nilerr // the cluster's configuration decides
 	}
 	r.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)
-	if err := r.build(text, "<cached>", own == nil); err != nil {
+	if err := r.buildEngine(text, "<cached>", own == nil); err != nil {
 		return false, err
 	}
 	if err := r.assemble(); err != nil {
 		return false, err
 	}
-	r.begin()
+	r.startBackground()
 	if err := r.restore(ctx); err != nil {
 		return true, err
 	}
@@ -347,12 +347,12 @@ func (n *Node) servesCached() bool {
 
 // checkCached joins the cluster after an offline start, and returns an error if what was cached
 // has turned out to be wrong.
-func (r *run) checkCached(ctx context.Context) error {
+func (r *runner) checkCached(ctx context.Context) error {
 	c := r.cluster
 	if err := r.join(ctx); err != nil {
 		return err
 	}
-	text, _, err := c.config(ctx, r.ownConfig())
+	text, _, err := c.lockAndReadConfig(ctx, r.ownConfig())
 	if err != nil {
 		return err
 	}

@@ -19,8 +19,8 @@ type secondCopies struct {
 	partial chan struct{} // receives a value when this implementation's proxy updates a row while missing is set
 }
 
-// watch is the layer that notes whether updates of rows come from this implementation's proxy.
-func (s *secondCopies) watch(m *service.Method, h rpc.Handler) rpc.Handler {
+// noteOrigin is the layer that notes whether updates of rows come from this implementation's proxy.
+func (s *secondCopies) noteOrigin(m *service.Method, h rpc.Handler) rpc.Handler {
 	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
 	if !updatesRow {
 		return h

@@ -23,8 +23,8 @@ const (
 	reviewLimit = time.Second
 )
 
-// stampKeeper returns the keeper of the engine's stamps, or nil if there are none.
-func (n *Node) stampKeeper() *stamps.Keeper {
+// stampCorrector returns the corrector of the engine's stamps, or nil if there are none.
+func (n *Node) stampCorrector() *stamps.Corrector {
 	if holder, ok := n.replica.Rejoin.Compare.(stamps.Holder); ok && n.cluster != nil {
 		return holder.Stamps()
 	}
@@ -62,15 +62,15 @@ func (n *Node) reviewBeforeListing(m *service.Method, next rpc.Handler) rpc.Hand
 
 // readsWholeLog reports whether a call of get_records_here has no cursor. Other calls are part of every read of a graph.
 func readsWholeLog(req *rpc.Request) bool {
-	args := arguments(req)
+	args := argumentsOf(req)
 	log, err := args.Uint64()
 	return err == nil && log == 0
 }
 
 // reviewStamps corrects stamps from the future if other nodes confirm this node's clock.
 func (n *Node) reviewStamps(ctx context.Context) {
-	keeper := n.stampKeeper()
-	if keeper == nil || !keeper.MayBeAhead() {
+	corrector := n.stampCorrector()
+	if corrector == nil || !corrector.MayBeAhead() {
 		return
 	}
 	rpc.GiveWay(ctx)
@@ -80,14 +80,14 @@ func (n *Node) reviewStamps(ctx context.Context) {
 	defer n.reviewing.Unlock()
 
 	n.model.RLock()
-	ahead := keeper.Ahead()
+	ahead := corrector.Ahead()
 	n.model.RUnlock()
 	if !ahead || !n.clockIsConfirmed(ctx) {
 		return
 	}
 
-	err := n.callAlone(ctx, func(c *engine.Call) error {
-		if by := keeper.Correct(c); by > 0 {
+	err := n.callInternally(ctx, func(c *engine.Call) error {
+		if by := corrector.Correct(c); by > 0 {
 			n.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
 		}
 		return nil
@@ -113,12 +113,12 @@ func (n *Node) clockIsConfirmed(ctx context.Context) bool {
 			others = append(others, node.Addr())
 		}
 	}
-	return c.clocks().Confirmed(ctx, others, c.Name)
+	return c.clockReader().Confirmed(ctx, others, c.Name)
 }
 
-// clocks returns the reader of other nodes' clocks. It avoids the connection of the engine's calls: on that, two nodes that
+// clockReader returns the reader of other nodes' clocks. It avoids the connection of the engine's calls: on that, two nodes that
 // compare with each other would each wait for their own call.
-func (c *cluster) clocks() clocks.Reader {
+func (c *cluster) clockReader() clocks.Reader {
 	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 		return c.pool.Call(ctx, addr, probeConnection, method, params)
 	}}

@@ -28,10 +28,10 @@ func (n *Node) newStore() *durable.Store {
 		Locked: func() error { return member.Detach(n.opts.State) },
 	}
 	if c := n.cluster; c != nil {
-		o.Cluster, o.Foreign, o.Shared = n.opts.Name, n.opts.Foreign, &n.common
+		o.Cluster, o.Foreign, o.Shared = n.opts.Name, n.opts.Foreign, &n.version
 		o.Default, o.ID = n.opts.DefaultState, c.member.Service()
 		if n.opts.Mixer == mix.LinearMixer {
-			o.Mixing, o.Floor, o.First = mix.Repeating, c.floor, n.first
+			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.firstVersion
 		}
 		if n.unshared.Supervised() { // the journal in an agent's directory must not grow without limit, even if there is never a MIX
 			o.Floor = nil
@@ -42,7 +42,7 @@ func (n *Node) newStore() *durable.Store {
 			o.Ring = func() (string, *manifest.Placement) { return c.ServerID(), c.handover.Placement() }
 		}
 	}
-	o.Arrays = n.can.PacksArrays
+	o.Arrays = n.capabilities.PacksArrays
 	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Mixing != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
 	}
@@ -57,18 +57,18 @@ func (n *Node) restore(ctx context.Context) error {
 	if n.cluster == nil {
 		n.consumers.IdentifyDirectory(n.opts.State)
 	}
-	return n.late.Open(ctx, n.opts.State, n.opts.DefaultState)
+	return n.lateLabels.Open(ctx, n.opts.State, n.opts.DefaultState)
 }
 
 // closeState writes all that belongs into the state directory.
 func (n *Node) closeState() error {
-	err := n.late.Close()
+	err := n.lateLabels.Close()
 	return errors.Join(n.journal.Close(), err)
 }
 
-// floor returns what all models of the cluster must contain. A floor that is outdated only lets
+// readFloor returns what all models of the cluster must contain. A floor that is outdated only lets
 // the node delete less of its journal.
-func (c *cluster) floor(ctx context.Context) (changes.Floor, error) {
+func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
 	if c.member.Epochs {
 		return c.member.Cached().LegacyFloor(), nil
 	}
@@ -79,14 +79,14 @@ func (c *cluster) floor(ctx context.Context) (changes.Floor, error) {
 	return f, err
 }
 
-// first returns the version of the model with which the node begins in a new directory.
-func (n *Node) first(ctx context.Context) (version changes.Model, err error) {
+// firstVersion returns the version of the model with which the node begins in a new directory.
+func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err error) {
 	if cached := n.cluster.member.Cached(); !cached.Legacy {
 		return changes.Model{Clears: cached.Epoch.Number}, nil
 	}
 
 	if !n.unshared.Supervised() {
-		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fits)
+		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
 	}
 
 	// The floor may not show a clear or a load. Data of an earlier epoch would be dropped when the node joins.
@@ -97,24 +97,24 @@ func (n *Node) first(ctx context.Context) (version changes.Model, err error) {
 	return version, err
 }
 
-// fits reports whether the node can use a model that has learned with a configuration.
-func (n *Node) fits(config string) bool {
+// fitsConfig reports whether the node can use a model that has learned with a configuration.
+func (n *Node) fitsConfig(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
 }
 
-// keep returns the RPC handler of an engine's method. If the node has a state directory, the
+// journaledHandler returns the RPC handler of an engine's method. If the node has a state directory, the
 // handler records the changes of a call there before the call is answered.
-func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
+func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	if !durable.Records(m) {
-		return n.rereading(n.handler(m, h))
+		return n.retryIfRedeclared(n.wrapEngineHandler(m, h))
 	}
 	if n.durable == nil {
 		if m.Name == "clear" {
-			h = n.clear(h)
+			h = n.clearInMemory(h)
 		}
-		return n.handler(m, n.consumers.Advancing(m, h, h))
+		return n.wrapEngineHandler(m, n.consumers.Advancing(m, h, h))
 	}
-	handle := n.handler(m, n.consumers.Advancing(m, h, func(c *engine.Call) error {
+	handle := n.wrapEngineHandler(m, n.consumers.Advancing(m, h, func(c *engine.Call) error {
 		return replay.Record(n.durable, m.Name, n.durable.NextCall(), c, h)
 	}))
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -127,8 +127,8 @@ func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
 	}
 }
 
-// clear returns the handler of the method clear for a node without a state directory.
-func (n *Node) clear(h engine.Handler) engine.Handler {
+// clearInMemory returns the handler of the method clear for a node without a state directory.
+func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)
 		if err == nil {

@@ -22,7 +22,7 @@ func TestRestoring(t *testing.T) {
 func restoring(t *testing.T) {
 	n, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
 	if err == nil {
-		err = errors.Join(n.build(configText, "test", false), n.assemble())
+		err = errors.Join(n.buildEngine(configText, "test", false), n.assemble())
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +42,7 @@ func restoring(t *testing.T) {
 	if err := call("get_status"); err != nil {
 		t.Error(err)
 	}
-	if n.ready() == nil || ratio() != 0 {
+	if n.checkReady() == nil || ratio() != 0 {
 		t.Errorf("ready before the model was restored, ratio %v", ratio())
 	}
 	if err := n.journal.Open(t.Context()); err != nil {
@@ -50,7 +50,7 @@ func restoring(t *testing.T) {
 	}
 	defer n.journal.Close()
 	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
-	if err := call("clear"); err != nil || n.ready() != nil || ratio() < 1 {
-		t.Errorf("clear: %v, ready: %v, ratio %v", err, n.ready(), ratio())
+	if err := call("clear"); err != nil || n.checkReady() != nil || ratio() < 1 {
+		t.Errorf("clear: %v, ready: %v, ratio %v", err, n.checkReady(), ratio())
 	}
 }

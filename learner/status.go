@@ -16,7 +16,7 @@ import (
 func (n *Node) getStatus(c *engine.Call) error {
 	status := procinfo.Status(n.opts.Program, n.opts.Version, n.started, n.opts.Now())
 	set := func(key, value string) { status[key] = value }
-	maps.Copy(status, n.report().status)
+	maps.Copy(status, n.currentReport().status)
 	n.status(set)
 	c.Out = wire.AppendStatus(c.Out, n.opts.id(), status)
 	return nil
@@ -28,7 +28,7 @@ func (n *Node) status(set func(key, value string)) {
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
 	flag := func(key string, v bool) { number(key, int64(metrics.Flag(v))) }
 	set("type", o.Type)
-	set("timeout", n.timeout())
+	set("timeout", n.timeoutText())
 	number("threadnum", int64(o.Threads))
 	set("datadir", o.DataDir)
 	set("logdir", o.LogDir)
@@ -36,7 +36,7 @@ func (n *Node) status(set func(key, value string)) {
 	set("configpath", n.configPath)
 	flag("is_standalone", n.cluster == nil)
 	set("update_count", strconv.FormatUint(n.updates.Load(), 10))
-	saved, loaded := cmp.Or(n.files.saved.Load(), &event{}), cmp.Or(n.files.loaded.Load(), &event{})
+	saved, loaded := cmp.Or(n.files.saved.Load(), &fileEvent{}), cmp.Or(n.files.loaded.Load(), &fileEvent{})
 	number("last_saved", saved.at)
 	set("last_saved_path", saved.path)
 	number("last_loaded", loaded.at)
@@ -49,7 +49,7 @@ func (n *Node) status(set func(key, value string)) {
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))
 	number("model_memory", n.growth.size.Load())
 	number("max_model", o.MaxModel)
-	if n.growth.full() != nil {
+	if n.growth.fullError() != nil {
 		flag("model_full", true)
 	}
 	number("max_models", int64(n.files.Limit()))

@@ -8,17 +8,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// tally counts the calls of this run, from which package versions concludes whether the model has changed.
-type tally struct {
+// changeTally counts the calls of this run, from which package versions concludes whether the model has changed.
+type changeTally struct {
 	run                            string
 	changes, single, owned, shared atomic.Uint64 // as in versions.Tally
 }
 
-func newTally() *tally { return &tally{run: rand.Text()} }
+func newTally() *changeTally { return &changeTally{run: rand.Text()} }
 
 // counter returns the function that counts a call of a method with its examples, or nil if the method only reads
 // the model or replaces it.
-func (t *tally) counter(m *service.Method) func(examples int) {
+func (t *changeTally) counter(m *service.Method) func(examples int) {
 	to := &t.single
 	switch {
 	case m.Role != service.Write && m.Role != service.Node || m.Lock == service.Analysis:
@@ -41,8 +41,8 @@ var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": 
 
 // reportModel describes the present model.
 func (n *Node) reportModel() (r versions.Report, err error) {
-	if !n.prepared() {
-		return r, n.ready()
+	if !n.isPrepared() {
+		return r, n.checkReady()
 	}
 	if err := n.journal.Ready(); err != nil {
 		return r, err
@@ -52,16 +52,16 @@ func (n *Node) reportModel() (r versions.Report, err error) {
 		Run: t.run, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
 		Config: n.modelConfig(), Fresh: n.durable != nil && n.durable.Fresh(), Quality: map[string]float64{},
 	}
-	for _, f := range n.report().quality {
+	for _, f := range n.currentReport().quality {
 		if qualityFigures[f.Name] {
 			r.Quality[f.Name] = f.Value
 		}
 	}
 	n.model.RLock()
 	defer n.model.RUnlock()
-	if e := n.can.Counter; e != nil {
+	if e := n.capabilities.Counter; e != nil {
 		r.Examples = new(e.Examples())
 	}
-	r.Epoch = n.common.Clears
+	r.Epoch = n.version.Clears
 	return r, nil
 }

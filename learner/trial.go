@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// contestant executes the calls with a trial.Request for a node whose engine is a capability.Scorer.
-type contestant struct {
+// trialHandlers executes the calls with a trial.Request for a node whose engine is a capability.Scorer.
+type trialHandlers struct {
 	engine     capability.Scorer
 	model      *replica.Replica
 	configText string
@@ -35,17 +35,17 @@ type contestant struct {
 
 // trials returns the layer that makes the handlers understand a trial.Request.
 func (n *Node) trials() layer {
-	if n.can.Scorer == nil || n.cluster == nil {
-		return unchanged
+	if n.capabilities.Scorer == nil || n.cluster == nil {
+		return identityLayer
 	}
-	c := &contestant{
-		engine: n.can.Scorer, model: n.replica, configText: n.configText, waiting: n.can.Waiting, consumers: n.consumers, now: n.opts.Now,
+	c := &trialHandlers{
+		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, waiting: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
 	}
 	return c.wrap
 }
 
 // wrap is the layer that intercepts the calls with a trial.Request. It stores the inner handlers, which the contestant calls.
-func (c *contestant) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
+func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 	query, _ := c.engine.Measure()
 	switch m.Name {
 	case query:
@@ -78,8 +78,8 @@ func intercept(m *service.Method, usual rpc.Handler, handle trialHandler) rpc.Ha
 	}
 }
 
-// arguments returns a reader at the arguments of a call that follow the cluster's name.
-func arguments(req *rpc.Request) mpack.Reader {
+// argumentsOf returns a reader at the arguments of a call that follow the cluster's name.
+func argumentsOf(req *rpc.Request) mpack.Reader {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
 	d.Array()
@@ -97,28 +97,28 @@ func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 	return &other
 }
 
-// report returns a trial.Report without scores, and the model's epoch.
-func (c *contestant) report() (trial.Report, uint64) {
+// newReport returns a trial.Report without scores, and the model's epoch.
+func (c *trialHandlers) newReport() (trial.Report, uint64) {
 	_, measure := c.engine.Measure()
 	epoch := c.model.Current().Clears
 	return trial.Report{Model: trial.ModelID(epoch, c.configText), Measure: measure}, epoch
 }
 
-func (c *contestant) score(x trial.Example, answer []byte) trial.Score {
+func (c *trialHandlers) score(x trial.Example, answer []byte) trial.Score {
 	c.model.RLock()
 	defer c.model.RUnlock()
 	return c.engine.Score(x, answer)
 }
 
 // reportTrain answers a sample of the examples, and then learns all examples.
-func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
-	sample := r.Sample(arguments(req))
-	report, _ := c.report()
+func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+	sample := r.Sample(argumentsOf(req))
+	report, _ := c.newReport()
 	if len(r.ID) == 0 {
 		// The answer to a record that the model has learned already says nothing about its quality.
 		consumed, _, err := positions.Cut(req.Params)
 		if err == nil && !c.consumers.Repeats(consumed) {
-			report.Scores = c.answer(ctx, req, sample)
+			report.Scores = c.scoreSample(ctx, req, sample)
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
@@ -136,8 +136,8 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 // maxChunk is the largest number of examples in one query.
 const maxChunk = 32
 
-// answer returns the scores for as many examples as there is time for.
-func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
+// scoreSample returns the scores for as many examples as there is time for.
+func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
 	now := c.now
 	began := now()
 	limit := c.budget.available(began)
@@ -162,12 +162,12 @@ func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []tria
 
 // reportLabel adds the datum of a prediction to the result of label. It also adds the prediction's score, unless an earlier
 // model has made the prediction.
-func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
-	args := arguments(req)
+func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
+	args := argumentsOf(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
 	e, found := c.waiting.Peek(id)
-	report, epoch := c.report()
+	report, epoch := c.newReport()
 	report.Datum = e.Data
 	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.start.of(epoch, c.now())) {
 		report.Scores = []trial.Score{c.score(trial.Example{Head: head, Datum: e.Data}, e.Answer)}
@@ -196,7 +196,7 @@ func (s *epochStart) of(epoch uint64, now time.Time) time.Time {
 }
 
 // copyPrediction makes a prediction, and keeps it under the id of the other model's prediction.
-func (c *contestant) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	result, err := c.predict(ctx, req, nil)
 	if err != nil {
 		return nil, err

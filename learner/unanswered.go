@@ -16,24 +16,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// unanswered finds out why a model has no answer to a datum.
-type unanswered struct {
+// noAnswerExplainer finds out why a model has no answer to a datum.
+type noAnswerExplainer struct {
 	model      *sync.RWMutex
 	counter    capability.Counter // nil if the model does not count its examples
 	hasColumns bool               // whether the model records its columns; without them, no key counts as unknown
 }
 
 // explain is the layer that lets predict say on request why it has no answer.
-func (u unanswered) explain(m *service.Method, usual rpc.Handler) rpc.Handler {
+func (u noAnswerExplainer) explain(m *service.Method, usual rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		start := len(out)
 		out, err := usual(ctx, req, out)
-		if err != nil || !isUnanswered(out[start:]) || !optional.WantsRemarks(arguments(req), 1) {
+		if err != nil || !isUnanswered(out[start:]) || !optional.WantsRemarks(argumentsOf(req), 1) {
 			return out, err
 		}
 
 		prediction := mpack.Decode(new(mpack.NewReader(bytes.Clone(out[start:]))))
-		return optional.AppendWithRemark(out[:start], prediction, m, u.reason(arguments(req))), nil
+		return optional.AppendWithRemark(out[:start], prediction, m, u.reason(argumentsOf(req))), nil
 	}
 }
 
@@ -51,7 +51,7 @@ func isUnanswered(prediction []byte) bool {
 }
 
 // reason returns the reason for an empty answer to the datum in the arguments of predict.
-func (u unanswered) reason(args mpack.Reader) string {
+func (u noAnswerExplainer) reason(args mpack.Reader) string {
 	const untrained = "the model has learned no examples yet"
 	unknown := "the model knows none of the datum's keys (" + someKeys(args) + "), or their values are missing; get_columns lists the known keys"
 

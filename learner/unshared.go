@@ -7,10 +7,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// This file connects a node of a cluster with the unshared.Keeper of the data that only this node has.
+// This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
 
-// newUnshared returns the keeper for a node that has not started yet.
-func (n *Node) newUnshared() *unshared.Keeper {
+// newUnshared returns the persister for a node that has not started yet.
+func (n *Node) newUnshared() *unshared.Persister {
 	o := &n.opts
 	path, _ := n.files.path(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{

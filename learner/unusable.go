@@ -14,7 +14,7 @@ const maxDroppedNames = 100
 // from path, and logs them. found is the first one in the file. The model is locked.
 func (n *Node) dropUnusable(path string, found error) {
 	var dropped []string
-	if e := n.can.Dropper; e != nil {
+	if e := n.capabilities.Dropper; e != nil {
 		dropped = e.DropUnusable()
 	}
 	if more := len(dropped) - maxDroppedNames; more > 0 {

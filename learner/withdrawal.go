@@ -21,35 +21,35 @@ func (n *Node) addWatchdog() {
 	}
 
 	returning := func() {
-		c.returning.Store(true)
+		c.justRejoined.Store(true)
 		if c.handover != nil {
 			c.handover.Missed()
 		}
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
 		Member: c.member, Coordinator: c.coordinator, Returning: returning, Log: n.log,
-		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.contents,
+		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.watchdogContents,
 	})
 	c.watchdog.Handle(n.server)
 }
 
-// contents returns what the watchdog reports of the node's data.
-func (n *Node) contents() (c watchdog.Contents) {
-	if store := n.can.Waiting; store != nil {
+// watchdogContents returns what the watchdog reports of the node's data.
+func (n *Node) watchdogContents() (c watchdog.Contents) {
+	if store := n.capabilities.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
 	}
 
 	n.model.RLock()
 	defer n.model.RUnlock()
-	c.Model = n.common
+	c.Model = n.version
 	if n.durable != nil {
 		c.Acknowledged = n.cluster.member.Writes.Acknowledged(n.durable.Updates())
 	}
 	return c
 }
 
-// withdrawn returns an error while the node has withdrawn from its cluster.
-func (n *Node) withdrawn() error {
+// checkWithdrawn returns an error while the node has withdrawn from its cluster.
+func (n *Node) checkWithdrawn() error {
 	if n.cluster == nil {
 		return nil
 	}
@@ -59,15 +59,15 @@ func (n *Node) withdrawn() error {
 	return nil
 }
 
-// fenced returns an error if the node has withdrawn, and its cluster has continued with another model or without it.
-func (c *cluster) fenced(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
+// checkFence returns an error if the node has withdrawn, and its cluster has continued with another model or without it.
+func (c *cluster) checkFence(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
 	withdrawn := c.watchdog.Withdrawn() != ""
-	if !withdrawn && !c.returning.Load() {
+	if !withdrawn && !c.justRejoined.Load() {
 		return nil
 	}
 	fence := c.membership.Fence
 	if !withdrawn && fence.Needless() {
-		c.returning.Store(false)
+		c.justRejoined.Store(false)
 		return nil
 	}
 

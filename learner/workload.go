@@ -16,7 +16,7 @@ type loadMeters struct{ learning, querying *workload.Meter }
 // addWorkload creates the meters, and registers the method that reports them.
 func (n *Node) addWorkload() {
 	n.meters = loadMeters{workload.NewMeter(), workload.NewMeter()}
-	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workload().Encode() })
+	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workloadReport().Encode() })
 }
 
 // hasLearningServer reports whether proxies send the examples of the node's model to one server.
@@ -45,14 +45,14 @@ func (n *Node) measureLoad(m *service.Method, next rpc.Handler) rpc.Handler {
 	}
 }
 
-// workload returns the node's report. It waits for no lock and no disk, because proxies take a delay for a failure.
-func (n *Node) workload() workload.Report {
-	if !n.prepared() {
+// workloadReport returns the node's report. It waits for no lock and no disk, because proxies take a delay for a failure.
+func (n *Node) workloadReport() workload.Report {
+	if !n.isPrepared() {
 		return workload.Report{}
 	}
 	return workload.Report{
 		AlwaysSpread: !n.hasLearningServer(),
-		Crowded:      n.can.Waiting != nil && n.can.Waiting.Crowded(),
+		Crowded:      n.capabilities.Waiting != nil && n.capabilities.Waiting.Crowded(),
 		Learning:     n.meters.learning.Total(),
 		Querying:     n.meters.querying.Total(),
 	}

@@ -30,12 +30,12 @@ type member struct {
 	loaded uint64 // larger than the ids in loaded models, which the cluster may not have generated
 	peers  *peerClient
 	mirror mirror
-	stamps *stamps.Keeper
+	stamps *stamps.Corrector
 }
 
 func newMember(env engine.Env) *member {
 	m := &member{env: env, own: newLedger(), peers: &peerClient{Peers: env.Peers, now: env.Now}}
-	m.stamps = m.newKeeper()
+	m.stamps = m.newCorrector()
 	return m
 }
 

@@ -39,7 +39,7 @@ type Graph struct {
 	index
 	nextID  uint64 // of nodes and edges, unless in a cluster
 	removed removals
-	stamps  *stamps.Keeper // nil if standalone
+	stamps  *stamps.Corrector // nil if standalone
 
 	// Changes by clients before and after the last diff. These fields and the
 	// view are used only by MIX and with the model locked for writing.
@@ -88,7 +88,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		g.log = slog.New(slog.DiscardHandler)
 	}
 	if g.peers != nil {
-		g.stamps = g.newKeeper()
+		g.stamps = g.newCorrector()
 	}
 	g.mixables = []engine.Mixable{newShared(g)}
 	return g, nil

@@ -10,10 +10,10 @@ import (
 // This file lets package stamps correct the times of changes in a cluster.
 
 // Stamps implements stamps.Holder.
-func (g *Graph) Stamps() *stamps.Keeper { return g.stamps }
+func (g *Graph) Stamps() *stamps.Corrector { return g.stamps }
 
-func (g *Graph) newKeeper() *stamps.Keeper {
-	return stamps.NewKeeper(g.now, stamps.Data{
+func (g *Graph) newCorrector() *stamps.Corrector {
+	return stamps.NewCorrector(g.now, stamps.Data{
 		All:    g.allTimes,
 		Change: g.changeTimes,
 		Record: func(c *engine.Call) { c.Instead("put_nodes_here", noNumbers, noNumbers, noNumbers) },
@@ -59,7 +59,7 @@ func (g *Graph) changeTimes(correct func(uint64) uint64) {
 	g.removed.allAt = correct(g.removed.allAt)
 }
 
-// noteRaised tells the keeper if the change that the call c has just made to a node or an edge has a time from the future.
+// noteRaised tells the corrector if the change that the call c has just made to a node or an edge has a time from the future.
 func (g *Graph) noteRaised(c *engine.Call, id uint64) {
 	stamp := g.removed.times[id]
 	if n := g.nodes.get(id); n != nil {
@@ -73,7 +73,7 @@ func (g *Graph) noteRaised(c *engine.Call, id uint64) {
 	g.stamps.Note(c, stamp, now)
 }
 
-// noteCopies reports the times in copies of nodes, which the call c has merged, to the keeper.
+// noteCopies reports the times in copies of nodes, which the call c has merged, to the corrector.
 func (g *Graph) noteCopies(c *engine.Call, nodes ...nodeCopy) {
 	var latest uint64
 	for _, n := range nodes {
@@ -97,10 +97,10 @@ func (g *Graph) noteParcel(c *engine.Call, p parcel) {
 }
 
 // Stamps implements stamps.Holder.
-func (m *member) Stamps() *stamps.Keeper { return m.stamps }
+func (m *member) Stamps() *stamps.Corrector { return m.stamps }
 
-func (m *member) newKeeper() *stamps.Keeper {
-	return stamps.NewKeeper(m.env.Now, stamps.Data{
+func (m *member) newCorrector() *stamps.Corrector {
+	return stamps.NewCorrector(m.env.Now, stamps.Data{
 		// A clear or load replaces m.own.
 		All:    func(yield func(uint64) bool) { m.own.allTimes(yield) },
 		Change: func(correct func(uint64) uint64) { m.own.changeTimes(correct) },

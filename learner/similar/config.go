@@ -61,7 +61,7 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 	}
 	x := &Index{originals: sparse.New(), env: env, keys: owning.Present(env.Peers)}
 	if env.Peers != nil {
-		x.stamps = x.newKeeper()
+		x.stamps = x.newCorrector()
 	}
 	if e > edition.First {
 		x.optional = points.Standardized

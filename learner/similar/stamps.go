@@ -7,11 +7,11 @@ import (
 )
 
 // Stamps implements stamps.Holder.
-func (h *Homes) Stamps() *stamps.Keeper { return h.index.stamps }
+func (h *Homes) Stamps() *stamps.Corrector { return h.index.stamps }
 
-// newKeeper returns the keeper of the times at which values were set and rows were removed.
-func (x *Index) newKeeper() *stamps.Keeper {
-	return stamps.NewKeeper(x.env.Now, stamps.Data{
+// newCorrector returns the corrector of the times at which values were set and rows were removed.
+func (x *Index) newCorrector() *stamps.Corrector {
+	return stamps.NewCorrector(x.env.Now, stamps.Data{
 		All:    x.originals.AllTimes,
 		Change: x.originals.ChangeTimes,
 		Record: func(c *engine.Call) { c.Instead(putRows, mpack.AppendUint(nil, 0), new(copyList).append(nil)) },

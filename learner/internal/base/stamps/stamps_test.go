@@ -14,7 +14,7 @@ import (
 
 // server has a list of stamps, and a journal for corrections.
 type server struct {
-	*Keeper
+	*Corrector
 	clock   clocktest.Clock
 	began   time.Time
 	list    []uint64
@@ -28,7 +28,7 @@ func newServer() *server {
 }
 
 func (s *server) restart() {
-	s.Keeper = NewKeeper(s.clock.Now, Data{
+	s.Corrector = NewCorrector(s.clock.Now, Data{
 		All: func(yield func(uint64) bool) { slices.Values(s.list)(yield) },
 		Change: func(correct func(uint64) uint64) {
 			for i := range s.list {

@@ -15,7 +15,7 @@ import (
 // The two latest parts that were set aside stay, and so does an older one that is much larger. A link displaces none of them.
 func TestOlderPartsAreDeleted(t *testing.T) {
 	p := newProcess(t)
-	part := p.keeper().file
+	part := p.persister().file
 	p.must(os.Symlink("nowhere", p.SavePath+".9"+retention.Suffix))
 	p.must(part.setAside())
 

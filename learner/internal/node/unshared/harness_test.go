@@ -72,8 +72,8 @@ func (p *process) must(err error) {
 	}
 }
 
-// keeper returns the keeper of a process that starts with the present fields.
-func (p *process) keeper() *Keeper {
+// persister returns the persister of a process that starts with the present fields.
+func (p *process) persister() *Persister {
 	p.Helper()
 	k := New(p.Server)
 	if p.agent && !k.UseAgentState(&supervised.State{Dir: p.dir, Since: began}) {

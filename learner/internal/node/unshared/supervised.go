@@ -18,78 +18,78 @@ const stampFile = "unshared-time"
 
 // UseAgentState accepts the directory from the server's agent if it can be written, and reports whether it has done so. It is
 // called before the server starts.
-func (k *Keeper) UseAgentState(state *supervised.State) bool {
+func (p *Persister) UseAgentState(state *supervised.State) bool {
 	err := supervised.Prepare(state.Dir)
 	if err == nil && isNewState(state.Dir) {
-		size, _ := k.file.savedSince(state.Since)
+		size, _ := p.file.savedSince(state.Since)
 		err = saves.CheckSpace(state.Dir, size)
 	}
 	if err != nil {
-		k.server.Log.Warn("this server keeps its model only in memory, because it cannot use its state directory: " + modelfile.Detailed(err).Error())
-		k.abandonState(state.Dir)
+		p.server.Log.Warn("this server keeps its model only in memory, because it cannot use its state directory: " + modelfile.Detailed(err).Error())
+		p.abandonState(state.Dir)
 		return false
 	}
 
-	k.supervised = state
-	k.state = state.Dir
+	p.supervised = state
+	p.state = state.Dir
 	return true
 }
 
 // Supervised reports whether the server uses a state directory from its agent.
-func (k *Keeper) Supervised() bool { return k.supervised != nil }
+func (p *Persister) Supervised() bool { return p.supervised != nil }
 
 // RestoreFailed lets the next process start, although this process cannot restore its model: the directory is damaged, or
 // has another configuration.
-func (k *Keeper) RestoreFailed(ctx context.Context) {
-	if k.supervised == nil || ctx.Err() != nil {
+func (p *Persister) RestoreFailed(ctx context.Context) {
+	if p.supervised == nil || ctx.Err() != nil {
 		return
 	}
 
 	// The file is older than the directory, so it could bring back what was cleared.
-	if _, saved := k.file.savedSince(k.supervised.Since); saved {
-		if err := k.file.setAside(); err != nil {
-			k.server.Log.Warn(err.Error())
+	if _, saved := p.file.savedSince(p.supervised.Since); saved {
+		if err := p.file.setAside(); err != nil {
+			p.server.Log.Warn(err.Error())
 		}
 	}
-	k.abandonState(k.state)
+	p.abandonState(p.state)
 }
 
 // resumePredecessor begins a new directory with the file that the server's previous process has saved, if there is one.
-func (k *Keeper) resumePredecessor() {
-	if _, saved := k.file.savedSince(k.supervised.Since); !saved || !isNewState(k.state) {
+func (p *Persister) resumePredecessor() {
+	if _, saved := p.file.savedSince(p.supervised.Since); !saved || !isNewState(p.state) {
 		return
 	}
 
-	if err := k.server.Model.Load(k.file.path); err != nil {
-		k.server.Log.Error("this server begins without the data in " + k.file.path + ": " + modelfile.Detailed(err).Error())
+	if err := p.server.Model.Load(p.file.path); err != nil {
+		p.server.Log.Error("this server begins without the data in " + p.file.path + ": " + modelfile.Detailed(err).Error())
 		return
 	}
-	k.rememberPart()
+	p.rememberPart()
 }
 
 // rememberPart records in the state directory that its model descends from the saved part.
-func (k *Keeper) rememberPart() {
-	if err := files.Replace(filepath.Join(k.state, stampFile), []byte(k.file.stamp())); err != nil {
-		k.server.Log.Warn(err.Error()) // the next process sets the saved part aside instead of replacing it
+func (p *Persister) rememberPart() {
+	if err := files.Replace(filepath.Join(p.state, stampFile), []byte(p.file.stamp())); err != nil {
+		p.server.Log.Warn(err.Error()) // the next process sets the saved part aside instead of replacing it
 	}
 }
 
 // remembersPart reports whether rememberPart has recorded the part that is saved now.
-func (k *Keeper) remembersPart() bool {
-	stamp, err := os.ReadFile(filepath.Join(k.state, stampFile))
-	return err == nil && string(stamp) == k.file.stamp()
+func (p *Persister) remembersPart() bool {
+	stamp, err := os.ReadFile(filepath.Join(p.state, stampFile))
+	return err == nil && string(stamp) == p.file.stamp()
 }
 
 // abandonState renames a directory that does not have the server's present model, so that no later process continues with it.
-func (k *Keeper) abandonState(dir string) {
+func (p *Persister) abandonState(dir string) {
 	if entries, _ := os.ReadDir(dir); len(entries) == 0 {
 		return
 	}
 
-	to := dir + "." + k.server.Now().UTC().Format(asideTime) + ".old"
+	to := dir + "." + p.server.Now().UTC().Format(asideTime) + ".old"
 	if err := os.Rename(dir, to); err != nil {
-		k.server.Log.Warn("cannot set the state directory aside: " + err.Error())
+		p.server.Log.Warn("cannot set the state directory aside: " + err.Error())
 		return
 	}
-	k.server.Log.Warn("the state directory is set aside in " + to + " until you delete it")
+	p.server.Log.Warn("the state directory is set aside in " + to + " until you delete it")
 }

@@ -40,7 +40,7 @@ func TestRestoreFailed(t *testing.T) {
 				cancel()
 			}
 
-			p.keeper().RestoreFailed(ctx)
+			p.persister().RestoreFailed(ctx)
 
 			p.expectAbandoned(test.abandoned)
 			p.expectParts("old")

@@ -25,7 +25,7 @@ const SaveID = "unshared"
 // stoppingLimit is how long a stopping server waits for the coordination service, which may be stopping, too.
 const stoppingLimit = time.Second
 
-// Server is what a Keeper needs of its server, which belongs to a cluster.
+// Server is what a Persister needs of its server, which belongs to a cluster.
 type Server struct {
 	Member  *member.Member
 	Divided bool // as in service.Service
@@ -60,8 +60,8 @@ type Model struct {
 	Close func() error
 }
 
-// Keeper keeps the part of one server through restarts. Only the goroutine that starts and stops the server changes it.
-type Keeper struct {
+// Persister keeps the part of one server through restarts. Only the goroutine that starts and stops the server changes it.
+type Persister struct {
 	server Server
 	file   file
 
@@ -69,47 +69,47 @@ type Keeper struct {
 	supervised *supervised.State // nil unless that directory is from the server's agent
 }
 
-// New returns the keeper for a server that has not started yet.
-func New(server Server) *Keeper {
-	return &Keeper{server: server, state: server.State, file: file{path: server.SavePath, dir: server.DataDir, log: server.Log}}
+// New returns the persister for a server that has not started yet.
+func New(server Server) *Persister {
+	return &Persister{server: server, state: server.State, file: file{path: server.SavePath, dir: server.DataDir, log: server.Log}}
 }
 
 // Resume begins a new state directory with the file that the previous server at this address has saved.
-func (k *Keeper) Resume() error {
-	path := k.server.ModelPath
+func (p *Persister) Resume() error {
+	path := p.server.ModelPath
 	switch {
-	case k.supervised != nil:
-		k.resumePredecessor()
+	case p.supervised != nil:
+		p.resumePredecessor()
 		return nil
 	case path == "":
 		return nil
-	case k.server.Member.Epochs:
-		k.server.Log.Warn("--model_file is ignored in this cluster: use jubatus cluster load")
+	case p.server.Member.Epochs:
+		p.server.Log.Warn("--model_file is ignored in this cluster: use jubatus cluster load")
 		return nil
-	case k.state == "":
-		k.server.Log.Warn("--model_file is ignored in a cluster, unless the server also has --state")
+	case p.state == "":
+		p.server.Log.Warn("--model_file is ignored in a cluster, unless the server also has --state")
 		return nil
-	case !isNewState(k.state):
+	case !isNewState(p.state):
 		return nil
 	}
-	return k.server.Model.Load(path)
+	return p.server.Model.Load(path)
 }
 
 // Announce records where a starting server keeps its part, or warns that it keeps the part only in memory.
-func (k *Keeper) Announce(ctx context.Context) {
+func (p *Persister) Announce(ctx context.Context) {
 	switch {
-	case !k.hasPart(), k.supervised != nil:
-	case k.state != "":
-		k.recordPart(ctx, k.state)
+	case !p.hasPart(), p.supervised != nil:
+	case p.state != "":
+		p.recordPart(ctx, p.state)
 	default:
-		k.server.Log.Warn("each server of this cluster has data that the others lack, and this one keeps them only in memory: " +
+		p.server.Log.Warn("each server of this cluster has data that the others lack, and this one keeps them only in memory: " +
 			"start it with --state DIR to keep them through restarts")
 	}
 }
 
 // Report says what becomes of a stopping server's data. It is called after the last MIX, while the server has its session.
-func (k *Keeper) Report() {
-	tree := k.server.Member.Store
+func (p *Persister) Report() {
+	tree := p.server.Member.Store
 	ctx, cancel := context.WithTimeout(context.Background(), stoppingLimit)
 	defer cancel()
 	if !tree.Coordinator.Session().Valid {
@@ -117,47 +117,47 @@ func (k *Keeper) Report() {
 	}
 
 	switch {
-	case k.hasChosenState() && k.hasPart():
-		k.server.Log.Warn("other servers do not take over this one's data: start it again at the same address with --state " + shell.Quote(k.state))
-	case k.hasChosenState(), k.hasPart() && !k.hasOwnData():
-	case k.hasPart():
-		k.recordPart(ctx, k.file.path)
-	case tree.Type == "stat" || !k.othersActive(ctx):
-		k.server.Log.Warn("no other server is known to have this one's data, so what was not saved is lost. With --state DIR, a server keeps them")
+	case p.hasChosenState() && p.hasPart():
+		p.server.Log.Warn("other servers do not take over this one's data: start it again at the same address with --state " + shell.Quote(p.state))
+	case p.hasChosenState(), p.hasPart() && !p.hasOwnData():
+	case p.hasPart():
+		p.recordPart(ctx, p.file.path)
+	case tree.Type == "stat" || !p.othersActive(ctx):
+		p.server.Log.Warn("no other server is known to have this one's data, so what was not saved is lost. With --state DIR, a server keeps them")
 	}
 }
 
 // Close writes the model to the disk, after the server's last call. A directory of the agent never causes an error.
-func (k *Keeper) Close(ctx context.Context) error {
-	saved := k.savePart(ctx)
-	err := k.server.Model.Close()
-	if k.supervised == nil {
+func (p *Persister) Close(ctx context.Context) error {
+	saved := p.savePart(ctx)
+	err := p.server.Model.Close()
+	if p.supervised == nil {
 		return err
 	}
 
 	if err != nil {
-		k.server.Log.Warn("the state directory lacks the latest updates: " + err.Error())
+		p.server.Log.Warn("the state directory lacks the latest updates: " + err.Error())
 		if saved { // the next process begins with the file instead
-			k.abandonState(k.state)
+			p.abandonState(p.state)
 		}
 	}
 	return nil
 }
 
 // hasPart reports whether the server has a part of the model that neither MIX nor a handover carries.
-func (k *Keeper) hasPart() bool { return k.server.Divided && !k.server.Member.Epochs }
+func (p *Persister) hasPart() bool { return p.server.Divided && !p.server.Member.Epochs }
 
 // hasChosenState reports whether the server has a state directory that outlasts jubactl's stop.
-func (k *Keeper) hasChosenState() bool { return k.state != "" && k.supervised == nil }
+func (p *Persister) hasChosenState() bool { return p.state != "" && p.supervised == nil }
 
 // hasOwnData reports whether the server, or an earlier process with its directory, may have received data other than by MIX.
-func (k *Keeper) hasOwnData() bool {
-	model := k.server.Model
-	if k.supervised != nil {
+func (p *Persister) hasOwnData() bool {
+	model := p.server.Model
+	if p.supervised != nil {
 		if !model.Complete() {
 			return false
 		}
-		if !model.Fresh() || k.descendsFromPart() {
+		if !model.Fresh() || p.descendsFromPart() {
 			return true
 		}
 	}
@@ -167,59 +167,59 @@ func (k *Keeper) hasOwnData() bool {
 }
 
 // recordPart records in the coordination tree that the server's part is in a directory or a file.
-func (k *Keeper) recordPart(ctx context.Context, path string) {
-	if !k.server.Foreign {
+func (p *Persister) recordPart(ctx context.Context, path string) {
+	if !p.server.Foreign {
 		return
 	}
 
-	self := k.server.Member
+	self := p.server.Member
 	store := absent.Store{Coordinator: self.Store.Coordinator, Type: self.Store.Type, Name: self.Store.Name}
 	if err := store.Record(ctx, absent.Part{Server: self.Identity, Path: path}); err != nil {
-		k.server.Log.Warn(err.Error())
+		p.server.Log.Warn(err.Error())
 	}
 }
 
 // othersActive reports whether another server is known to have a current model. After an error, no server is known.
-func (k *Keeper) othersActive(ctx context.Context) bool {
-	self := k.server.Member
+func (p *Persister) othersActive(ctx context.Context) bool {
+	self := p.server.Member
 	actives, _ := coord.FetchNodes(ctx, self.Store.Coordinator, coord.ActivesPath(self.Store.Type, self.Store.Name))
 	return slices.ContainsFunc(actives, func(id coord.Identity) bool { return id != self.Identity })
 }
 
 // savePart saves the part of a server without a lasting state directory, and reports whether it has written the file.
-func (k *Keeper) savePart(ctx context.Context) (saved bool) {
-	if k.hasChosenState() || !k.hasPart() || !k.hasOwnData() {
+func (p *Persister) savePart(ctx context.Context) (saved bool) {
+	if p.hasChosenState() || !p.hasPart() || !p.hasOwnData() {
 		return false
 	}
 
 	var err error
-	if !k.descendsFromPart() {
-		err = k.file.setAside()
+	if !p.descendsFromPart() {
+		err = p.file.setAside()
 	}
 	if err == nil {
-		_, err = k.server.Model.Save(ctx, SaveID)
+		_, err = p.server.Model.Save(ctx, SaveID)
 	}
 
-	switch log := k.server.Log; {
-	case err != nil && k.supervised != nil:
+	switch log := p.server.Log; {
+	case err != nil && p.supervised != nil:
 		log.Error(fmt.Sprintf("data that only this server has are lost unless its agent restarts it, because it cannot save them: %v", modelfile.Detailed(err)))
 	case err != nil:
 		log.Error(fmt.Sprintf("data that only this server has are lost, because it has no --state and cannot save them: %v", modelfile.Detailed(err)))
-	case k.supervised != nil:
-		k.rememberPart()
+	case p.supervised != nil:
+		p.rememberPart()
 	default:
 		log.Warn("other servers do not take over this one's data. To continue with them, start it at the same address with --state DIR --model_file " +
-			shell.Quote(k.file.path))
+			shell.Quote(p.file.path))
 	}
 	return err == nil
 }
 
 // descendsFromPart reports whether the server's model descends from the saved part, so that it may replace that file.
-func (k *Keeper) descendsFromPart() bool {
-	if path, loaded := k.server.Model.Loaded(); loaded && path == k.file.path {
+func (p *Persister) descendsFromPart() bool {
+	if path, loaded := p.server.Model.Loaded(); loaded && path == p.file.path {
 		return true
 	}
-	return k.supervised != nil && k.remembersPart()
+	return p.supervised != nil && p.remembersPart()
 }
 
 // isNewState reports whether a state directory has no model yet.

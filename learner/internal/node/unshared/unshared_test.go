@@ -33,7 +33,7 @@ func TestResume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := processWith(t, test.changes)
 
-			p.must(p.keeper().Resume())
+			p.must(p.persister().Resume())
 			if loads := p.loaded == p.SavePath; loads != test.loads {
 				t.Errorf("the server loads %q", p.loaded)
 			}
@@ -47,7 +47,7 @@ func TestResumeFails(t *testing.T) {
 	p.ModelPath = p.SavePath
 	p.loadErr = os.ErrNotExist
 
-	if err := p.keeper().Resume(); !errors.Is(err, os.ErrNotExist) {
+	if err := p.persister().Resume(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -76,7 +76,7 @@ func TestClose(t *testing.T) {
 			p := processWith(t, test.changes)
 			strangersPart(p)
 
-			p.must(p.keeper().Close(t.Context()))
+			p.must(p.persister().Close(t.Context()))
 			p.expectParts(test.want...)
 		})
 	}
@@ -85,7 +85,7 @@ func TestClose(t *testing.T) {
 // An earlier part that cannot be set aside is not overwritten.
 func TestCloseKeepsAPartThatCannotMove(t *testing.T) {
 	p := processWith(t, []change{updated, strangersPart})
-	k := p.keeper()
+	k := p.persister()
 	occupied := p.SavePath + "." + k.file.stamp() + retention.Suffix
 	p.must(os.Mkdir(occupied, 0o700))
 
@@ -111,7 +111,7 @@ func TestCloseWithAFailingDirectory(t *testing.T) {
 			p.saveErr = test.saveErr
 			p.closeErr = test.closeErr
 
-			if err := p.keeper().Close(t.Context()); !errors.Is(err, test.want) {
+			if err := p.persister().Close(t.Context()); !errors.Is(err, test.want) {
 				t.Errorf("got %v, want %v", err, test.want)
 			}
 			p.expectAbandoned(test.abandoned)
@@ -121,8 +121,8 @@ func TestCloseWithAFailingDirectory(t *testing.T) {
 
 // The processes of an agent's server overwrite the part from which their directory descends, and no other.
 func TestPartThroughRestarts(t *testing.T) {
-	resume := func(p *process) { p.must(p.keeper().Resume()) }
-	stop := func(p *process) { p.must(p.keeper().Close(p.Context())) }
+	resume := func(p *process) { p.must(p.persister().Resume()) }
+	stop := func(p *process) { p.must(p.persister().Close(p.Context())) }
 	for name, test := range map[string]struct {
 		earlier []change // what the process before has done
 		want    []string
@@ -177,7 +177,7 @@ func TestAnnounceAndReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := processWith(t, test.changes)
-			k := p.keeper()
+			k := p.persister()
 			expect := func(when, want string) {
 				if got := strings.TrimPrefix(p.recorded(), p.DataDir+"/"); got != want {
 					t.Errorf("%s, the record is %q, want %q", when, got, want)
