@@ -14,7 +14,7 @@ import (
 
 // This file lets the node's lifecycle decide about each call, and about readiness.
 
-// callKindOf returns the kind of a method's calls.
+// callKindOf returns how the lifecycle treats calls of m, a method of the service s.
 func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	switch {
 	case m.Name == "get_status" || m.Name == "get_config":
@@ -31,8 +31,8 @@ func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	return lifecycle.Update
 }
 
-// withAdmission returns the RPC handler that passes calls to the handler *to as far as the lifecycle
-// allows. *to is set before the node leaves lifecycle.Starting.
+// withAdmission returns the RPC handler for m. It passes a call on to the handler *to if the node's lifecycle and the
+// manifest allow that, and otherwise delays or refuses it. *to is set before the node leaves lifecycle.Starting.
 func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := callKindOf(n.service, m)
 	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
@@ -54,7 +54,9 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, n.refusalError(m, s)
 			}
 		}
-		if named { // this check follows the wait, because a starting node has not read the names
+
+		// Check the name only after the wait, because a starting node has not read the names of the other models.
+		if named {
 			if err := n.names.check(req, kind); err != nil {
 				return nil, err
 			}
@@ -64,7 +66,9 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 		}
-		if holdable && kind != lifecycle.Query { // count before the check, so that get_status sees the call or the call sees the hold
+
+		// Count the call before checking for a hold. Then either get_status sees the call, or the call sees the hold.
+		if holdable && kind != lifecycle.Query {
 			n.drain.changes.Add(1)
 			defer n.drain.changes.Add(-1)
 		}
@@ -73,7 +77,10 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 		}
-		if counted { // count before the check, so that the last MIX waits for the call or the call sees that it is too late
+
+		// Count the call before checking the phase. Then either the last MIX waits for it, or it sees that it is too
+		// late.
+		if counted {
 			n.drain.updates.Add(1)
 			defer n.drain.updates.Add(-1)
 			if n.life.State().Phase >= lifecycle.Leaving {
@@ -89,7 +96,7 @@ var (
 	errReplacing = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// checkHold returns an error if the cluster's manifest keeps the node from executing a client's call.
+// checkHold returns an error if the manifest has a hold that keeps the node from executing a call of the given kind.
 func (n *Node) checkHold(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil
@@ -111,7 +118,7 @@ func (n *Node) stoppingError() error {
 	return lifecycle.Refusal(service.NotReady + ": it is stopping")
 }
 
-// refusalError returns the error for a call that a state does not admit.
+// refusalError returns the error for a call of m that the state s does not admit.
 func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	switch progress := n.replayProgress(s); {
 	case s.Phase >= lifecycle.Draining:
@@ -126,7 +133,8 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }
 
-// replayProgress returns the progress of the journal's replay as an error, or nil. The replay can end at any time.
+// replayProgress returns an error with the progress of the journal's replay if the state s is restoring, and otherwise
+// nil. The result is also nil if the replay has just ended.
 func (n *Node) replayProgress(s *lifecycle.State) error {
 	if s.Phase != lifecycle.Restoring {
 		return nil
@@ -137,8 +145,8 @@ func (n *Node) replayProgress(s *lifecycle.State) error {
 // isPrepared reports whether the node has its engine, its journal and its mixer.
 func (n *Node) isPrepared() bool { return n.life.State().Phase > lifecycle.Starting }
 
-// checkReady returns an error if the node should receive no calls. A node that has lost its session still
-// answers calls.
+// checkReady returns nil if the node should receive calls, and otherwise the reason. A node that has only lost its
+// session is still ready.
 func (n *Node) checkReady() error {
 	if err := n.checkWithdrawn(); err != nil {
 		return err

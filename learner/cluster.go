@@ -34,30 +34,46 @@ type cluster struct {
 
 	coordinator *connecting.Coordinator
 	member      *member.Member
-	handover    *handover.Handover // nil unless a manifest can assign keys to the node
-	watchdog    *watchdog.Watchdog // nil unless the node supports manifests
 
-	justRejoined atomic.Bool // it has ended a withdrawal, and may not have checked the manifest since
+	// handover moves keys between servers. It is nil unless a manifest can assign keys to the node.
+	handover *handover.Handover
 
-	// Set by open.
+	// watchdog withdraws the node while it cannot work. It is nil unless the node supports manifests.
+	watchdog *watchdog.Watchdog
+
+	// justRejoined is set from the end of a withdrawal until the node has checked the manifest again.
+	justRejoined atomic.Bool
+
+	// presence, view and pool are set by open. pool has the connections for the engine's calls to other nodes.
 	presence *coord.Presence
 	view     *coord.View
-	pool     *rpc.Pool // for the engine's calls to other nodes
+	pool     *rpc.Pool
 
-	storedConfig string                       // set by config
-	mixer        mix.Mixer                    // set by attach
-	membership   *member.Server               // nil before attach
-	stopHandover func()                       // set when the handover starts
-	losses       atomic.Pointer[coord.Losses] // set by register
+	// storedConfig is the cluster's configuration, as lockAndReadConfig has read it.
+	storedConfig string
 
-	shutdownRequested chan struct{} // closed when the node must stop
-	requestShutdown   func()        // closes it
-	stopped           chan struct{} // closed by shutdown
-	watching          sync.WaitGroup
+	// mixer and membership are nil until createMixer.
+	mixer      mix.Mixer
+	membership *member.Server
 
+	// stopHandover stops the handover. It does nothing until that has started.
+	stopHandover func()
+
+	// losses tracks the servers that have lost their sessions. It is nil until register.
+	losses atomic.Pointer[coord.Losses]
+
+	// shutdownRequested is closed by requestShutdown when the node must stop.
+	shutdownRequested chan struct{}
+	requestShutdown   func()
+
+	// stopped is closed by shutdown, which then waits for the goroutines in watching.
+	stopped  chan struct{}
+	watching sync.WaitGroup
+
+	// mu guards lastRing and generation, which counts how often the ring has changed.
 	mu         sync.Mutex
-	lastRing   *coord.Ring // guarded by mu
-	generation uint64      // of lastRing; guarded by mu
+	lastRing   *coord.Ring
+	generation uint64
 }
 
 func newCluster(o *Options, s *service.Service) *cluster {
@@ -87,8 +103,8 @@ func (c *cluster) open() {
 	}})
 }
 
-// connect connects to the coordination service. With persist, it tries again after attempts that
-// have timed out; those that fail at once have wrong settings.
+// connect connects to the coordination service. If persist is set, it tries again after an attempt that has timed out.
+// An attempt that fails at once has wrong settings, and is not repeated.
 func (c *cluster) connect(ctx context.Context, persist bool) error {
 	for {
 		began := time.Now()
@@ -103,7 +119,7 @@ func (c *cluster) connect(ctx context.Context, persist bool) error {
 	}
 }
 
-// join creates the common part of the tree.
+// join creates the coordination nodes that all servers of the cluster share.
 func (c *cluster) join(ctx context.Context) error {
 	if err := coord.Prepare(ctx, c.coordinator, c.Type, c.Name); err != nil {
 		return err
@@ -117,9 +133,8 @@ func (c *cluster) join(ctx context.Context) error {
 // errNoConfig is the error for a cluster without a configuration.
 var errNoConfig = errors.New("config does not exist")
 
-// lockAndReadConfig returns the cluster's configuration and its path. If the cluster has
-// none, config stores the node's own, unless that is empty. The path is also
-// valid if the error is errNoConfig.
+// lockAndReadConfig returns the cluster's configuration and its path. If the cluster has none, it stores own, the
+// node's configuration, unless that is empty. The path is also valid if the error is errNoConfig.
 //
 // The configuration is locked for reading as long as the node is in the cluster:
 // it cannot be changed while nodes use it.
@@ -175,8 +190,8 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	return err
 }
 
-// keepVersion is member.Server.Keep. A model is also replaced without a version, because clear and load must work
-// while servers are away, and each server sets its model aside.
+// keepVersion implements member.Server.Keep. It only logs a failure, because clear and load must work while servers are
+// away, and each server sets its old model aside anyway.
 func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	if keep := c.Versions.Keep; keep != nil {
 		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch, Previous: cause == versions.Load}); err != nil {
@@ -185,8 +200,8 @@ func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	}
 }
 
-// entersRingLate reports whether the node enters the ring only when it serves. Those that own data
-// need the ring to compare them.
+// entersRingLate reports whether the node enters the ring only once it serves. A node that owns data must enter
+// earlier, because it needs the ring to compare them.
 func (c *cluster) entersRingLate() bool { return c.member.Epochs && !c.service.Divided }
 
 // ringEntries returns the paths of the node's entries in the ring, if the service has one.
@@ -256,7 +271,7 @@ func (c *cluster) register(ctx context.Context) error {
 	return nil
 }
 
-// watchOwnEntry makes the node stop when another process deletes its entry in the tree.
+// watchOwnEntry makes the node stop when another process deletes own, its entry in the coordination tree.
 func (c *cluster) watchOwnEntry(own string) {
 	for {
 		select {
@@ -271,8 +286,11 @@ func (c *cluster) watchOwnEntry(own string) {
 	}
 }
 
-// stopMixing shares what the node has learned since the last MIX, and with leave removes it from the roster.
-// size is that of its data, in bytes. bequeath hands over those that MIX does not carry. grace is further time for last calls.
+// stopMixing shares what the node has learned since the last MIX, and stops the mixer. If leave is set, it also removes
+// the node from the roster.
+//
+// size is the size of the node's data in bytes, and grace further time for the last calls. Both extend the time limit.
+// bequeath hands over the data that MIX does not carry.
 func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
@@ -301,8 +319,8 @@ func (c *cluster) shutdown() {
 // slowestHandover is the rate, in bytes of a model per second, that a leaving node allows for.
 const slowestHandover = 256 << 10
 
-// drain removes the node from the ring and shares what it has learned since the
-// last MIX. Leaving may take the longer the larger the model is.
+// drain removes the node from the ring, and shares what it has learned since the last MIX. Its arguments are those of
+// stopMixing.
 func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
 	limit := c.DrainTimeout + grace
 	if leave && c.member.Epochs {
@@ -346,7 +364,7 @@ func (c *cluster) handOver(ctx context.Context) {
 	c.handover.ForgetIfDiskless(ctx)
 }
 
-// status reports the cluster's keys of get_status.
+// status calls set with the cluster's entries of get_status.
 func (c *cluster) status(set func(key, value string)) {
 	set("connected_zookeeper", c.coordinator.Endpoint())
 	if id := c.member.Server().ID; id != "" {

@@ -10,14 +10,16 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// pinnedKey is a node of the tree that no command changes while a server is registered. If it changes all the
-// same, that is a manual edit, which an external etcd does not refuse. The server undoes it, because the next one to
-// start would take it for an order to begin with an empty model.
+// pinnedKey is a coordination node that no command changes while a server is registered. If it changes anyway, that is
+// a manual edit, which an external etcd does not refuse. The server undoes it, because the next server to start would
+// take it for an order to begin with an empty model.
 type pinnedKey struct {
 	c           coord.Coordinator
 	log         *slog.Logger
 	path, value string
-	server      string // the path of the server's own node
+
+	// server is the path of the server's own entry.
+	server string
 
 	// session is the last one in which the key had the value while the server was registered. Between two
 	// sessions, a command can change it.

@@ -91,14 +91,13 @@ var canceledContext = func() context.Context {
 	return ctx
 }()
 
-// cachedRing returns the cached ring, as in proxies. It waits only before the node
-// has registered.
+// cachedRing returns the ring from the view. It blocks only before the node has registered.
 func (c *cluster) cachedRing(ctx context.Context) (*coord.Ring, error) {
 	return c.view.Ring(ctx, coord.RingPath(c.Type, c.Name))
 }
 
-// memberHosts returns the addresses of the cluster's processes. If again is set, it reads the
-// servers, which a view may not have yet.
+// memberHosts returns the hosts of the cluster's processes. If again is set, it reads the servers from the coordination
+// service, because the view may not have a new one yet.
 func (c *cluster) memberHosts(ctx context.Context, again bool) ([]string, error) {
 	var hosts []string
 	if again {
@@ -129,7 +128,8 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 	return result, err
 }
 
-// The connections to each other node. A node executes the calls of a connection one after another.
+// These are the connections to each other node. A node executes the calls of one connection in order, so probes have
+// their own.
 const (
 	callConnection = iota
 	probeConnection

@@ -11,7 +11,7 @@ import (
 // modelConfig returns the text of the configuration with the declarations of the present model.
 func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Text }
 
-// configFor is member.Server.ConfigFor.
+// configFor implements member.Server.ConfigFor.
 func (n *Node) configFor(learned string) string {
 	c, err := n.stored.Declarations.For(learned)
 	if err != nil {
@@ -20,8 +20,8 @@ func (n *Node) configFor(learned string) string {
 	return c.Text
 }
 
-// retryIfRedeclared returns a handler that repeats a query if the declarations have changed during it. A query reads its data
-// before it locks the model, so it may have passed them to another model than they were read for.
+// retryIfRedeclared returns a handler that calls query again if the declarations have changed meanwhile. A query
+// decodes its data before it locks the model, so it may have passed them to another model than they were decoded for.
 func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
 	declarations := n.stored.Declarations
 	if !declarations.Variable() {

@@ -34,16 +34,21 @@ func (n *Node) finishUpdates(ctx context.Context) {
 	n.drain.awaitUpdates(ctx)
 }
 
-// callTracker counts the calls that change the model, so that a node that leaves can wait for them.
-// A lock would not do, because a call may cause another one through other servers.
+// callTracker counts the calls in progress that change the model, so that a leaving node can wait for them. A lock
+// would deadlock, because a call may cause another one through other servers.
 type callTracker struct {
-	updates atomic.Int64 // current calls that change the model
-	changes atomic.Int64 // current calls that change or replace the model, also those for all servers
+	// updates counts the calls in progress that the last MIX must wait for.
+	updates atomic.Int64
 
-	grace time.Duration // extends quietLimit; it is set before the node begins to leave
+	// changes counts the calls in progress that change or replace the model, including those for all servers.
+	changes atomic.Int64
 
+	// grace extends quietLimit. It is set before the node begins to leave.
+	grace time.Duration
+
+	// counting is set once awaitQuiet has begun. From then on, calls counts all calls of clients.
 	counting atomic.Bool
-	calls    atomic.Int64 // counts the calls of clients while counting is set
+	calls    atomic.Int64
 }
 
 // countCall counts a call, whether it changes the model or not, once awaitQuiet has begun.
@@ -62,7 +67,7 @@ func (d *callTracker) asUpdate(h rpc.Handler) rpc.Handler {
 	}
 }
 
-// awaitQuiet waits until there are no calls.
+// awaitQuiet waits until no call has arrived for quietPeriod, for at most quietLimit and the grace.
 func (d *callTracker) awaitQuiet(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quietLimit+d.grace)
 	defer cancel()

@@ -9,9 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
-// exitError returns nil or the *daemon.ExitError for a node that ends with err, and
-// logs the error with all details unless it has been logged. Being stopped
-// during startup is an error, too.
+// exitError turns err, with which the node ends, into a *daemon.ExitError, and logs it with all details unless it
+// already is one. It returns nil if err is nil. Being stopped during startup is an error, too.
 func (n *Node) exitError(ctx context.Context, err error) error {
 	var exit *daemon.ExitError
 	switch {
@@ -28,8 +27,7 @@ func (n *Node) exitError(ctx context.Context, err error) error {
 	}
 }
 
-// configError is like fatal for an invalid configuration, which is logged at
-// level ERROR.
+// configError logs message about an invalid configuration at level ERROR, and returns the *daemon.ExitError for it.
 func (n *Node) configError(message string, err error) error {
 	n.log.ErrorContext(activity.Lines, message)
 	return &daemon.ExitError{Code: 1, Message: message, Err: err}

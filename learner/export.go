@@ -10,11 +10,14 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// exportCopy has a copy of a standalone node's model while a command reads it. That needs neither a version nor the disk.
+// exportCopy holds a copy of a standalone node's model while a command reads it. So an export needs neither a version
+// nor the disk.
 type exportCopy struct {
-	mu      sync.Mutex
-	id      string
-	head    []byte // of the model file
+	mu sync.Mutex
+	id string
+
+	// head is the header of the model file, and model its contents.
+	head    []byte
 	model   []byte
 	release func()
 	expiry  *time.Timer
@@ -65,7 +68,8 @@ func (e *exportCopy) drop() {
 	}
 }
 
-// read fills part with bytes of the file of a copy, and returns their number. The copy is dropped after its last byte.
+// read fills part with the bytes at offset in the file of the copy id, and returns their number. The copy is dropped
+// after its last byte.
 func (e *exportCopy) read(id string, part []byte, offset int64) (int, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -28,21 +28,26 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// modelFiles are the files that the method save writes, and load reads.
+// modelFiles manages the files that the method save writes, and load reads.
 type modelFiles struct {
 	saves.Saver
-	opts          *Options
-	loading       waitlock.Mutex // one load at a time, so that at most two models are in memory
+	opts *Options
+
+	// loading allows one load at a time, so that at most two models are in memory.
+	loading       waitlock.Mutex
 	saved, loaded atomic.Pointer[fileEvent]
 }
 
-// fileEvent is the last time that a model file was saved, or loaded.
+// fileEvent describes the last time that a model file was saved or loaded.
 type fileEvent struct {
-	at       int64  // Unix seconds
-	path, id string // id is the one in the file
+	// at is the time in Unix seconds.
+	at int64
+
+	// path is the file's path, and id the id that is stored in it.
+	path, id string
 }
 
-// path returns the path of the model file with an id.
+// path returns the path of this node's model file for id, or an error if id is not valid.
 func (m *modelFiles) path(id string) (string, error) {
 	if id == "" {
 		return "", &modelfile.Error{Text: "empty id is not allowed"}
@@ -63,8 +68,8 @@ func (m *modelFiles) lastLoaded() (path string, ok bool) {
 	return "", false
 }
 
-// find returns the path of the model file with an id. If this node has none, but one other
-// node has, that is it: the node may have had another address when it saved the model.
+// find returns the path of the model file to load for id. If this node has none, but exactly one other node has, it is
+// that one: the node may have had another address when it saved the model.
 func (m *modelFiles) find(id string) (string, error) {
 	own, err := m.path(id)
 	if err != nil {
@@ -115,7 +120,7 @@ func (n *Node) save(c *engine.Call) error {
 	return nil
 }
 
-// mixBeforeSave handles optional.MethodShare.
+// mixBeforeSave handles optional.MethodShare, by which a proxy asks for a MIX before it saves all servers.
 func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := n.checkReady(); err != nil {
 		return nil, err
@@ -130,7 +135,7 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 	return append(out, result...), err
 }
 
-// saveAs writes the model to the file with an id, and returns its path.
+// saveAs writes the model to this node's file for id, and returns its path.
 func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	path, err := n.files.path(id)
 	if err != nil {
@@ -138,7 +143,10 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	}
 	n.log.Info("starting save to " + path)
 	var system modelfile.System
-	for current := false; !current; current = system.Config == n.modelConfig() { // a load or clear may change the declarations
+
+	// A load or clear can change the declarations during the save. The file is then written again, so that they fit its
+	// model.
+	for current := false; !current; current = system.Config == n.modelConfig() {
 		system = n.newSystemBlock(id)
 		if err := n.files.Save(ctx, path, system); err != nil {
 			return "", err
@@ -149,7 +157,7 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	return path, nil
 }
 
-// exportTo passes the content of a model file with an id to a receiver.
+// exportTo passes the contents of a model file with the given id to receive, without writing it.
 func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
 	head, model, err := n.copyFile(ctx, id)
 	if err != nil {
@@ -161,7 +169,7 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 	return nil
 }
 
-// copyFile returns the two parts of a model file with an id. The model must be released.
+// copyFile returns the header and the contents of a model file with the given id. The caller must release model.
 func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
 		system := n.newSystemBlock(id)
@@ -175,7 +183,7 @@ func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *pac
 	}
 }
 
-// newSystemBlock describes a file with the node's model that is written now.
+// newSystemBlock returns the metadata for a file with the present model and the given id.
 func (n *Node) newSystemBlock(id string) modelfile.System {
 	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.modelConfig()}
 }
@@ -193,7 +201,7 @@ func (n *Node) load(c *engine.Call) error {
 	return err
 }
 
-// loadSaved loads a saved model without a manifest.
+// loadSaved replaces the model of this node alone by that of its file for id. It is used if there is no manifest.
 func (n *Node) loadSaved(ctx context.Context, id string) error {
 	path, err := n.files.find(id)
 	if err != nil {
@@ -213,7 +221,7 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 	return n.replaceFromFile(f, path, changes.Model.Cleared)
 }
 
-// loadBackup replaces the model with that of a file from a backup, as mix.Node.Load does.
+// loadBackup implements mix.Node.Load.
 func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) changes.Model) error {
 	if err := n.journal.Ready(); err != nil {
 		return err
@@ -231,7 +239,8 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	return err
 }
 
-// replaceFromFile replaces the model with that of a file. replaced returns its version, as in mix.Node.Load.
+// replaceFromFile replaces the model by that of f. path names f in the log. replaced returns the new model's version,
+// as in mix.Node.Load.
 func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
 	commit, err := n.unpack(f, path)
 	if err != nil {
@@ -244,7 +253,8 @@ func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(bef
 	return n.journal.Replace(context.Background(), len(f.User), replace)
 }
 
-// unpack checks and decodes the model in a file. commit replaces the present one, which is locked.
+// unpack checks and decodes the model in f, without changing the node. commit then installs it, and must be called with
+// the model locked. path names f in the log.
 func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
 	r, err := n.modelIn(f)
 	if err != nil {
@@ -280,7 +290,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	}, nil
 }
 
-// modelIn returns the model in a file, if that fits the node.
+// modelIn returns a reader for the model in f, or an error if its type or configuration does not fit the node.
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
 	if err == nil && !n.fitsConfig(f.System.Config) {
@@ -292,14 +302,14 @@ func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	return f.Model()
 }
 
-// loadsExactly reports whether the node has exactly the model of a file after loading it. An engine that generates ids
-// also keeps its last one, and numbers that are not finite are left out.
+// loadsExactly reports whether the node would have exactly the model of f after loading it. That is not so if the
+// engine generates ids, because it keeps its last one, or if f has numbers that are not finite, which are left out.
 func (n *Node) loadsExactly(f *modelfile.File) bool {
 	model, err := f.Model()
 	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
 }
 
-// scratchEngine is member.Server.Scratch.
+// scratchEngine implements member.Server.Scratch.
 func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 	r, err := n.modelIn(f)
 	if err != nil || !n.loadsExactly(f) {

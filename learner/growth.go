@@ -19,66 +19,93 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// sizeLimiter limits the size of the model: updates fail while it is too large. Its size is
-// what is left on the heap after a garbage collection, without what is only there for
-// some time, such as requests.
+// sizeLimiter limits the size of the model: updates fail while it is too large. The size is the live heap after a
+// garbage collection, less temporary memory such as that of requests.
 //
 // In a cluster, the next MIX adds what all nodes have learned. So each node uses only its part of
 // the room that the last MIX has left.
 //
-// A model that bounds itself is only measured, and says itself when it cannot grow.
+// A model that bounds itself is only measured, and reports itself when it cannot grow.
 type sizeLimiter struct {
-	max            int64        // bytes
-	temporaryBytes func() int64 // bytes on the heap that do not belong to the model
-	isLoading      func() bool  // whether there may be a second model on the heap
-	sharing        func() mixState
+	// max is the limit in bytes. Zero means none.
+	max int64
 
-	overflow      atomic.Pointer[func() error] // set if the configuration lets the model bound itself
-	refusal       atomic.Pointer[error]        // why the model is full, if it is
-	awaitsMix     atomic.Bool                  // the node has used its part of the room until the next MIX
-	size          atomic.Int64                 // of the model after the last garbage collection
-	shrunk        atomic.Bool                  // a client has deleted or replaced data since last
-	updateSignal  chan struct{}                // receives a value when a call may change the model
-	last          garbageCollection
-	rounds        uint64 // of MIX at the last check
-	sizeAtLastMix int64  // size of the model when the other nodes had all of it last
+	// temporaryBytes returns how much of the heap does not belong to the model.
+	temporaryBytes func() int64
+
+	// isLoading reports whether a second model may be on the heap, so that measuring would mislead.
+	isLoading func() bool
+	sharing   func() mixState
+
+	// overflow is set if the model bounds itself. It returns why the model cannot grow, or nil.
+	overflow atomic.Pointer[func() error]
+
+	// refusal is the error for updates while the model is full.
+	refusal atomic.Pointer[error]
+
+	// awaitsMix is set while the node has used up its share of the room until the next MIX.
+	awaitsMix atomic.Bool
+
+	// size is the model's size after the last garbage collection.
+	size atomic.Int64
+
+	// shrunk is set if a client has deleted or replaced data since the last forced collection.
+	shrunk atomic.Bool
+
+	// updateSignal receives a value when a call may change the model.
+	updateSignal chan struct{}
+	last         garbageCollection
+
+	// rounds is the number of rounds of MIX at the last check.
+	rounds uint64
+
+	// sizeAtLastMix is the model's size when the other nodes last had all of it.
+	sizeAtLastMix int64
 }
 
-// mixState is the state of MIX. It is zero for a standalone node.
+// mixState is what sizeLimiter needs to know about MIX. It is zero for a standalone node.
 type mixState struct {
-	peers    int    // other nodes
-	rounds   uint64 // so far
-	unshared bool   // whether the node has learned something that no MIX covers
+	// peers counts the other nodes, and rounds the rounds of MIX so far.
+	peers  int
+	rounds uint64
+
+	// unshared is set if the node has learned something that no MIX has shared yet.
+	unshared bool
 }
 
-// heapSizes is the state of the heap, without what does not belong to the model.
+// heapSizes describes the heap in bytes, without what does not belong to the model.
 type heapSizes struct {
-	live int64 // after the last garbage collection
-	all  int64 // with garbage, and what was added since
+	// live is the size after the last garbage collection.
+	live int64
+
+	// all also includes garbage, and what was allocated since.
+	all int64
 }
 
-// garbageCollection is the last garbage collection that growth has caused.
+// garbageCollection describes the last collection that sizeLimiter has forced.
 type garbageCollection struct {
 	ended time.Time
 	took  time.Duration
-	left  int64 // on the heap
+
+	// left is the size of the heap afterwards.
+	left int64
 }
 
 const (
 	// growthPeriod is the time between checks. Within it, a model can grow by some ten
 	// megabytes.
 	growthPeriod = 250 * time.Millisecond
-	// fastPeriod replaces it while that would be a large part of what the model may have.
+	// fastPeriod takes the place of growthPeriod while the heap changes quickly in relation to the limit.
 	fastPeriod = growthPeriod / 10
-	// idlePeriod replaces it after quietChecks checks without such a call. Only other nodes can then change the model,
-	// and the next call ends the wait.
+	// idlePeriod takes its place after quietChecks checks without an update. Only other nodes can then change the
+	// model, and the next update ends the wait.
 	idlePeriod  = 10 * time.Second
 	quietChecks = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
-	// collectionPause is the longest time between them while the heap is large. Other
-	// nodes can make the model smaller, too.
+	// collectionPause is the longest time between such collections while the heap is large, because other nodes can
+	// shrink the model, too.
 	collectionPause = time.Minute
 )
 
@@ -124,7 +151,8 @@ func (g *sizeLimiter) noteDeletion() {
 	wait.Wake(g.updateSignal)
 }
 
-// checkInterval returns the time until the next check, if the heap has changed by some bytes since the last.
+// checkInterval returns the time until the next check. change is by how many bytes the heap has changed since the last
+// one.
 func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 	if max(change, -change) > g.max/256 {
 		return fastPeriod
@@ -132,7 +160,8 @@ func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 	return growthPeriod
 }
 
-// check measures the model, if necessary after a garbage collection.
+// check measures the model with read, and decides whether updates are refused. If the model may be too large, it first
+// calls collect, because the heap may only be full of garbage.
 func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.ownLimit(); !errors.Is(err, bounded.ErrUnbounded) {
@@ -171,13 +200,13 @@ func (g *sizeLimiter) ownLimit() error {
 	return bounded.ErrUnbounded
 }
 
-// storeResult sets the size of the model, and why it is full, or nil.
+// storeResult stores the model's size, and full, which is why updates are refused, or nil.
 func (g *sizeLimiter) storeResult(size int64, full error) {
 	g.size.Store(size)
 	g.refusal.Store(&full)
 }
 
-// noteReplaced lets updates through until another model has been measured.
+// noteReplaced is called after another model was loaded. It lets updates through until that has been measured.
 func (g *sizeLimiter) noteReplaced() {
 	g.noteDeletion()
 	g.refusal.Store(nil)
@@ -191,7 +220,8 @@ func (g *sizeLimiter) fullError() error {
 	return nil
 }
 
-// sizeAfterMix returns the size of the model after the next MIX, if each peer adds as much as this node.
+// sizeAfterMix estimates the size of a model of size bytes after the next MIX, if each peer adds as much as this node
+// has.
 func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
@@ -223,7 +253,7 @@ func (g *sizeLimiter) checkMayGrow() error {
 		service.NotReady, g.size.Load()>>20, g.max>>20))
 }
 
-// delegateLimit passes the limit to an engine that can stay within it by itself. e is nil for other engines.
+// delegateLimit passes the limit to e, an engine that can stay within it by itself. e is nil for other engines.
 func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 	if e == nil || g.max <= 0 {
 		return
@@ -231,7 +261,7 @@ func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 
 	// The model stays at its limit forever, so checkpoints must fit beside it.
 	overflow := e.Bound(uint64(min(g.max, debug.SetMemoryLimit(-1)/2)))
-	if overflow == nil { // not with this configuration
+	if overflow == nil { // the engine cannot do that with this configuration
 		return
 	}
 	g.overflow.Store(new(func() error {

@@ -105,8 +105,8 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 	}
 }
 
-// commitHandler returns the handler of a method whose calls are commits. Without a manifest, a proxy sends
-// each call to all nodes, so the call goes to alone, the handler that changes only this node.
+// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, a MIX carries the
+// call. Without one, a proxy sends it to each node, so it goes to alone, the handler that changes only this node.
 func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -145,8 +145,8 @@ func (n *Node) callsPeers() bool {
 	return slices.ContainsFunc(n.service.Methods, func(m service.Method) bool { return m.Lock == service.None })
 }
 
-// wrapEngineHandler returns the RPC handler of a method, which decodes the envelope of a
-// call and passes it to the engine's handler.
+// wrapEngineHandler returns an RPC handler for the method m. It decodes the envelope of a call, passes the call to the
+// engine's handler h, and counts what that has learned.
 func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	grows, count := m.Grows(), n.tally.counter(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
@@ -209,13 +209,13 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 	}
 }
 
-// refusesExample reports whether the error of an update is about one of its examples, and is sent as a text.
+// refusesExample reports whether err, the error of an update, is about one of its examples, and is sent as a text.
 func refusesExample(err error) bool {
 	kind := outcome.Of(err)
 	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect
 }
 
-// countUpdate counts a call that has changed the model by learning examples.
+// countUpdate counts one call that has changed the model, and has learned the given number of examples.
 func (n *Node) countUpdate(examples int) {
 	n.updates.Add(1)
 	n.learned.Add(uint64(examples))

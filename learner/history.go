@@ -16,19 +16,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// history has the versions of a standalone node. In a cluster, agents keep them.
+// history manages the versions of a standalone node. In a cluster, agents do that.
 type history struct {
 	n        *Node
 	archiver versions.Archiver
 
-	// settings are set before the node serves. Afterwards, the archiver's turn guards all but the policy, which is constant.
+	// settings is set before the node serves. Afterwards, the archiver's turn guards all of it but the policy, which is
+	// constant.
 	settings versions.Standalone
-	origin   atomic.Pointer[versions.Replacement] // of the present model
-	renewed  chan struct{}                        // receives a value when origin has changed
-	exports  exportCopy
+
+	// origin is the replacement with which the present model began.
+	origin atomic.Pointer[versions.Replacement]
+
+	// renewed receives a value when origin has changed.
+	renewed chan struct{}
+	exports exportCopy
 }
 
-// standaloneID is that of a standalone node's only history.
+// standaloneID is the id of a standalone node's only history.
 const standaloneID = "model"
 
 // handleVersions registers the methods for versions.
@@ -65,7 +70,7 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the last version from which the model at a time has descended, or 0.
+// versionBefore returns the number of the latest version from which the model at the time t descends, or 0.
 func (n *Node) versionBefore(t time.Time) uint64 {
 	entries, lineage := n.storedVersions()
 	e, _ := lineage.At(entries, t)
@@ -127,7 +132,8 @@ func (h *history) importFirstModel(ctx context.Context) {
 
 const notImported = "the model file is not kept as a version: "
 
-// importFile returns the new version with a file, or zero. A full disk must prevent neither a start nor a rollback.
+// importFile archives f as a version, and returns that. After a failure, it returns zero: a full disk must prevent
+// neither a start nor a rollback.
 func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
@@ -136,7 +142,7 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 	return v
 }
 
-// runSchedule keeps the versions that are due, and deletes those that have expired.
+// runSchedule archives versions when they are due, and deletes those that have expired, until ctx is done.
 func (h *history) runSchedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
 		origin := *h.origin.Load()
@@ -157,7 +163,8 @@ func (h *history) runSchedule(ctx context.Context) {
 	}
 }
 
-// withTurn calls do with the archiver's turn, and then deletes the versions that the policy no longer keeps.
+// withTurn calls do while no other version is being archived, and then deletes the versions that the policy no longer
+// keeps. cause says why do runs.
 func (h *history) withTurn(ctx context.Context, cause string, do func(context.Context) error) error {
 	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {
@@ -211,7 +218,8 @@ func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Ve
 	return v, err
 }
 
-// noteReplacement records that the model has been replaced. from is zero unless that was by a version. The caller has the turn.
+// noteReplacement records in the lineage that the model was replaced for cause. from is the version that was loaded, or
+// zero. The caller has the archiver's turn.
 func (h *history) noteReplacement(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return
@@ -226,8 +234,8 @@ func (h *history) noteReplacement(cause string, from versions.Version) {
 	}
 }
 
-// beforeClear returns a handler that keeps a version, and then calls that of the method clear. That also works without
-// a version, as it does in servers that keep none.
+// beforeClear returns a handler that archives a version, and then calls the handler clear. A failure to archive does
+// not prevent that, just as in servers that keep no versions.
 func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		if !h.keepsVersions() {
@@ -246,14 +254,14 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	}
 }
 
-// Reports implements versions.Model, like the next methods.
+// Reports implements versions.Model.
 func (h *history) Reports(context.Context) ([]versions.Report, error) {
 	r, err := h.n.reportModel()
 	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
 
-// Save links a checkpoint, so that no call waits.
+// Save implements versions.Model. It links a checkpoint, so that no call waits.
 func (h *history) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
 	r, failed := h.n.reportModel()
 	from, err := h.n.durable.Snapshot(ctx)
@@ -263,7 +271,7 @@ func (h *history) Save(ctx context.Context, path string, room func(int64) error)
 	return r.Examples, linkVersion(from, path, room)
 }
 
-// linkVersion gives a model file the path of a version. room is as in versions.Model.Save.
+// linkVersion links the model file from to path, if room accepts its size; see versions.Model.Save.
 func linkVersion(from, path string, room func(int64) error) error {
 	info, err := os.Stat(from)
 	if err == nil {

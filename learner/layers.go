@@ -65,7 +65,8 @@ func (n *Node) layers(mode startMode) []layer {
 	}
 }
 
-// bindMethods sets the handlers that registerMethods has announced. The node must have its engine and its journal.
+// bindMethods builds the handlers for the methods that registerMethods has registered. The node must have its engine
+// and its journal.
 func (n *Node) bindMethods(mode startMode) error {
 	n.lateLabels.Attach(n.capabilities, n.journal)
 	n.consumers = n.newConsumers()
@@ -110,7 +111,7 @@ func (n *Node) coreHandlers() (map[*service.Method]rpc.Handler, error) {
 	return cores, nil
 }
 
-// checkHandlers returns an error unless the handlers of an engine are exactly those for the methods of a service.
+// checkHandlers returns an error unless handlers has exactly one entry for each method of s.
 func checkHandlers(s *service.Service, handlers map[string]engine.Handler) error {
 	var missing []string
 	surplus := maps.Clone(handlers)
@@ -128,7 +129,7 @@ func checkHandlers(s *service.Service, handlers map[string]engine.Handler) error
 		s.Type, strings.Join(missing, ", "), strings.Join(slices.Sorted(maps.Keys(surplus)), ", ")))
 }
 
-// forMethod restricts a layer to the method with a name.
+// forMethod restricts the layer wrap to the method called name.
 func forMethod(name string, wrap layer) layer {
 	return func(m *service.Method, next rpc.Handler) rpc.Handler {
 		if m.Name != name {
@@ -138,7 +139,7 @@ func forMethod(name string, wrap layer) layer {
 	}
 }
 
-// forEngine restricts a layer to the methods that the engine of a service implements.
+// forEngine restricts the layer wrap to the methods of s that its engine implements.
 func forEngine(s *service.Service, wrap layer) layer {
 	return func(m *service.Method, next rpc.Handler) rpc.Handler {
 		if !slices.ContainsFunc(s.Methods, func(own service.Method) bool { return own.Name == m.Name }) {
@@ -148,7 +149,7 @@ func forEngine(s *service.Service, wrap layer) layer {
 	}
 }
 
-// onlyIf returns wrap if it is needed, and otherwise the layer unchanged.
+// onlyIf returns wrap if needed is set, and otherwise identityLayer.
 func onlyIf(needed bool, wrap layer) layer {
 	if !needed {
 		return identityLayer

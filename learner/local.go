@@ -32,7 +32,7 @@ func (n *Node) Open(configuration string) error {
 	return nil
 }
 
-// withDetails adds to an error the details that are otherwise only logged.
+// withDetails returns err with the details that are otherwise only logged.
 func withDetails(err error) error {
 	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
-// This file reports the figures of a node and its model to Prometheus.
+// This file reports the metrics of a node and its model to Prometheus.
 
 var (
 	updateCalls = metrics.Counter("jubatus_updates_total",
@@ -43,8 +43,8 @@ var (
 		"Age of the oldest update that the server has not shared yet; 0 if there is none.")
 )
 
-// modelSizes are the keys of Status that say how large a model is. Those with the
-// same metric are added.
+// modelSizes maps the entries of the engine's status that say how large the model is to metrics. Entries with the same
+// metric are added up.
 var modelSizes = []struct {
 	key    string
 	metric *metrics.Metric
@@ -84,7 +84,7 @@ var (
 	predictionsDisplaced = metrics.Counter("jubatus_predictions_displaced_total", "Answers of predict or choose that were dropped before their timeout, for lack of room.")
 )
 
-// qualityMetrics are the figures of engine.Evaluated.
+// qualityMetrics maps the names of the figures of engine.Evaluated to metrics.
 var qualityMetrics = map[string]*metrics.Metric{
 	"evaluated": metrics.Counter("jubatus_quality_evaluated_total",
 		"Examples or rewards with which the model was evaluated before it learned them."),
@@ -108,7 +108,7 @@ var qualityMetrics = map[string]*metrics.Metric{
 		"Mean of the last 500 rewards."),
 }
 
-// metrics returns a collector for the node's figures.
+// metrics returns the collector of the node's metrics.
 func (n *Node) metrics() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return n.cluster.coordinator })
 	return func(set metrics.Set) {
@@ -154,7 +154,7 @@ func collectMix(s mix.Stats, set metrics.Set) {
 	set(mixDelay, s.Delay.Seconds())
 }
 
-// metricValues returns the figures of a model.
+// metricValues returns the values of the model's metrics in r.
 func (r *engineReport) metricValues() map[*metrics.Metric]float64 {
 	figures := make(map[*metrics.Metric]float64)
 	for _, size := range modelSizes {

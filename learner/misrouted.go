@@ -23,9 +23,12 @@ var errNamesUnknown = lifecycle.Refusal(service.NotReady + ": until it reaches t
 
 // modelNames knows which names in calls mean the node's model, and which mean another model of its coordination service.
 type modelNames struct {
-	cluster activity.Cluster // the node's type, and the name of its cluster
-	port    int              // the node's port, for messages
-	others  names.Others
+	// cluster has the node's type and the name of its cluster.
+	cluster activity.Cluster
+
+	// port is the node's port, for error messages.
+	port   int
+	others names.Others
 }
 
 // follow keeps the names of the other models current, until stop is called.
@@ -33,7 +36,8 @@ func (m *modelNames) follow(ctx context.Context, c coord.Coordinator) (stop func
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 
-// ownName returns the name by which users know the node's model. Until that name has been read, it returns the cluster's name.
+// ownName returns the name by which users know the node's model. Until that has been read, it returns the cluster's
+// name.
 func (m *modelNames) ownName() string {
 	if name, known := m.others.Own(); known {
 		return name
@@ -69,7 +73,7 @@ func (m *modelNames) check(req *rpc.Request, kind lifecycle.Call) error {
 	return nil
 }
 
-// isOwnCluster reports whether a name is the node's NAME or TYPE/NAME. It allocates nothing, because every call needs it.
+// isOwnCluster reports whether name is the node's NAME or TYPE/NAME. It allocates nothing, because every call needs it.
 func (m *modelNames) isOwnCluster(name []byte) bool {
 	if string(name) == m.cluster.Name {
 		return true

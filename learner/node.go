@@ -37,7 +37,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// Node is a learner node. It cannot be reused.
+// Node is one server: an engine with its port, its files and its place in a cluster. It cannot be reused.
 type Node struct {
 	opts     Options
 	service  *service.Service
@@ -45,34 +45,62 @@ type Node struct {
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
-	cluster  *cluster // nil if the node is standalone
-	names    modelNames
-	life     *lifecycle.Lifecycle
-	handlers map[string]*rpc.Handler // the handler of each method, by name; empty until bindMethods sets it
+
+	// cluster is nil if the node is standalone.
+	cluster *cluster
+	names   modelNames
+	life    *lifecycle.Lifecycle
+
+	// handlers has the handler of each method, by name. They are nil until bindMethods.
+	handlers map[string]*rpc.Handler
 
 	// These fields are set while the lifecycle is Starting, and constant afterwards.
-	replica      *replica.Replica
-	journal      replica.Journal
-	durable      *durable.Store // the implementation of journal; nil if what the node learns is only in memory
-	config       *config.Value  // the configuration as it was given; stored.Declarations has the present model's
-	configText   string
-	configPath   string // the configuration's source, as get_status reports it
-	engine       engine.Engine
-	capabilities capability.Set     // what the engine can do beyond engine.Engine
-	stored       *positioned.Engine // the engine with its positions in topics, for files, the journal and MIX
-	consumers    *consumers.Service
-	skew         *skewWatcher // nil if the model records no columns
-	started      time.Time
+	replica *replica.Replica
+	journal replica.Journal
 
-	model     sync.RWMutex   // guards the engine, and common
-	version   changes.Model  // the version of the model; only replica changes it
-	calls     sync.Pool      // holds unused *engine.Call
-	updates   atomic.Uint64  // counts the calls that have changed the model
-	learned   atomic.Uint64  // counts the examples of such calls
-	comparing waitlock.Mutex // allows one comparison with other owners at a time
-	reviewing waitlock.Mutex // held during reviewStamps
+	// durable is the implementation of journal. It is nil if the node has no state directory.
+	durable *durable.Store
 
-	lastReport atomic.Pointer[engineReport] // the engine's last report
+	// config is the configuration as it was given. stored.Declarations has that of the present model.
+	config     *config.Value
+	configText string
+
+	// configPath says where the configuration came from, for get_status.
+	configPath string
+	engine     engine.Engine
+
+	// capabilities lists what the engine can do beyond engine.Engine.
+	capabilities capability.Set
+
+	// stored is the engine together with its positions in topics. Files, the journal and MIX use it instead of engine.
+	stored    *positioned.Engine
+	consumers *consumers.Service
+
+	// skew is nil if the model records no columns.
+	skew    *skewWatcher
+	started time.Time
+
+	// model guards the engine and version.
+	model sync.RWMutex
+
+	// version says what the model has in common with those of other nodes. Only replica changes it.
+	version changes.Model
+
+	// calls is the pool of unused *engine.Call values.
+	calls sync.Pool
+
+	// updates counts the calls that have changed the model, and learned their examples.
+	updates atomic.Uint64
+	learned atomic.Uint64
+
+	// comparing allows one comparison with other owners at a time.
+	comparing waitlock.Mutex
+
+	// reviewing is held during reviewStamps.
+	reviewing waitlock.Mutex
+
+	// lastReport is returned instead of a current one while the model stays locked.
+	lastReport atomic.Pointer[engineReport]
 
 	tally        *changeTally
 	history      *history // nil in a cluster

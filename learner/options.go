@@ -1,45 +1,3 @@
-// Package learner implements a learner node: it runs one engine with a network
-// port, a configuration, model files and, optionally, a cluster.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
-// # Running a node
-//
-//	n, err := learner.New(opts, classifier.New)
-//	err = n.Run(ctx)
-//
-// Run logs the startup, reads the configuration, creates the engine, opens the
-// port and answers calls until ctx is done. Then it completes pending calls
-// and stops. Test only reads the configuration and creates the engine. Both
-// return nil or a *daemon.ExitError with the exit code of the process.
-//
-// In a cluster, the node opens its port first, is registered in the coordination tree, gets its
-// configuration from there, and shares what it learns through package mix. One lifecycle state
-// decides whether it is ready, and which calls it executes.
-//
-// # Packages
-//
-// The packages below this one form groups. The assembly imports the node and the engines, and the
-// node only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
-//
-//   - Assembly: engines lists all engines, and embedded runs one without a port.
-//   - Node and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
-//     packed and saves.
-//   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
-//     regression, stat and weight. None imports another.
-//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors,
-//     evaluation and pending.
-//   - Storage of weights and rows: storage and unlearner.
-//   - Features: fv, the converter, and moments.
-//   - Base: engine, service, config, datum, shared, finite, ids, confidence and mt19937.
-//
-// # Locks
-//
-// One read-write lock protects the model. Handlers lock it in the mode that the
-// service table declares. Saving and get_status lock it for reading, loading
-// and the mixer for writing. Arguments are decoded before the lock is taken,
-// and files are decoded and written without it.
 package learner
 
 import (
@@ -76,45 +34,71 @@ import (
 
 // Options are the settings of a node. Paths are absolute.
 type Options struct {
-	Type    string // of the service
-	Program string // its name; only the last element of a path is used
-	Version string // of the program
+	// Type is the type of the service, such as "classifier".
+	Type string
 
-	Addr string // the node's own address, part of its identity
-	Bind string // the address or host name to listen on
+	// Program and Version identify the program in the status. Of a path, only the last element is used.
+	Program string
+	Version string
+
+	// Addr is the node's own IP address, which is part of its identity.
+	Addr string
+
+	// Bind is the address or host name to listen on.
+	Bind string
 	Port int
 
 	// Machine is equal for nodes that fail together, so that they do not get both copies of a row.
 	// The default is Addr.
 	Machine string
 
-	Threads int           // calls that execute at the same time
-	Timeout time.Duration // for idle connections; 0 means no timeout
+	// Threads is how many calls execute at the same time.
+	Threads int
 
-	Limits rpc.Limits // for clients
+	// Timeout is how long a connection may be idle. Zero means no limit.
+	Timeout time.Duration
 
-	// MaxModel is the size of the model in bytes at which it drops features, if it can. Otherwise
-	// it learns no more, and only answers and deletes. 0 means no limit.
+	// Limits bounds the connections and the memory of clients.
+	Limits rpc.Limits
+
+	// MaxModel limits the model's size in bytes. At that size, a model drops features if it can. Otherwise it refuses
+	// to learn more, and only answers and deletes. Zero means no limit.
 	MaxModel int64
 
-	DataDir    string      // where models are saved
-	FileMode   os.FileMode // of saved models; 0 means files.Private
-	MaxModels  int         // saved models of this node; 0 means 1000, and there is no limit if it is negative
-	LogDir     string      // only reported
-	LogConfig  string      // only reported
-	ConfigPath string      // the configuration; may be empty with ModelPath, and in a cluster that has one
-	ModelPath  string      // a model to start with, which brings its configuration; in a cluster, only for a new State without a manifest
+	// DataDir is the directory in which the method save writes its files.
+	DataDir string
 
-	// State is a directory in which the node keeps all that it learns, as Sync demands: it
-	// continues from there after a restart. If it is empty, the node keeps nothing.
-	State        string
-	DefaultState bool         // as in durable.Options.Default
-	Sync         durable.Sync // empty means that it survives the end of the process
-	// CheckpointPeriod is the time between checkpoints in State; 0 means 5 minutes.
+	// FileMode is the mode of these files. Zero means files.Private.
+	FileMode os.FileMode
+
+	// MaxModels limits how many such files this node has. Zero means 1000, and a negative value no limit.
+	MaxModels int
+
+	// LogDir and LogConfig are only reported in the status.
+	LogDir    string
+	LogConfig string
+
+	// ConfigPath is the configuration file. It may be empty with ModelPath, and in a cluster that has a configuration.
+	ConfigPath string
+
+	// ModelPath is a model file to start with, which brings its own configuration. In a cluster, it only applies to a
+	// new State without a manifest.
+	ModelPath string
+
+	// State is the directory in which the node keeps all that it learns, and from which it continues after a restart.
+	// If it is empty, the model is only in memory.
+	State string
+
+	// DefaultState is set if the user has not chosen State; see durable.Options.Default.
+	DefaultState bool
+
+	// Sync says which failures an acknowledged update survives. By default, it survives a crash of the process.
+	Sync durable.Sync
+	// CheckpointPeriod is the time between checkpoints in State. Zero means five minutes.
 	CheckpointPeriod time.Duration
 
-	// Checkpoint calls durable.Store.Repeat for the directory and a node with the given id, in
-	// a process of its own. If it is nil, calls wait while large models are copied.
+	// Checkpoint runs a child process that calls durable.Store.Repeat for the directory dir of the node id. If it is
+	// nil, calls wait while large models are copied.
 	Checkpoint func(ctx context.Context, dir, id string) error
 
 	Versions versions.Options
@@ -122,21 +106,30 @@ type Options struct {
 	// Connect connects to the coordination service of the node's cluster. It fails
 	// if the service cannot be reached within the session timeout. If it is nil, the
 	// node is standalone, and the options up to DrainTimeout are only reported.
-	Connect          func(ctx context.Context) (coord.Coordinator, error)
-	Coordinator      string // the service's hosts, for messages
-	ZooKeeperTimeout int    // the session timeout in seconds, for messages
-	Name             string // of the cluster
-	Foreign          bool   // whether the cluster may have nodes of the original
+	Connect func(ctx context.Context) (coord.Coordinator, error)
+
+	// Coordinator and ZooKeeperTimeout are the service's hosts and its session timeout in seconds. They are only used
+	// in messages.
+	Coordinator      string
+	ZooKeeperTimeout int
+
+	// Name is the name of the cluster.
+	Name string
+
+	// Foreign is set if the cluster may have servers of the original Jubatus.
+	Foreign bool
 	mix.Settings
 
 	// DrainTimeout is the maximum time for sharing what the node has learned
 	// since the last MIX when it stops. If it is 0, the node does not share it.
 	DrainTimeout time.Duration
 
-	Access     access.Settings
-	HTTP       web.Settings
-	Collectors []prometheus.Collector // of further figures for Prometheus
-	Log        *slog.Logger           // nil discards the log
+	Access access.Settings
+	HTTP   web.Settings
+
+	// Collectors add further metrics to those of the node.
+	Collectors []prometheus.Collector
+	Log        *slog.Logger // nil discards the log
 	Overview   overview.Settings
 
 	// Serving, if not nil, is called once the node answers calls and, in a
@@ -152,7 +145,7 @@ type Options struct {
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 
-	// Predicted is as in engine.Env.
+	// Predicted is passed to the engine as engine.Env.Predicted.
 	Predicted func(label string, value float64)
 }
 

@@ -12,7 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// newOverview returns the part of the node that shows what it and its cluster do.
+// newOverview returns the component that serves the activity of the node and its cluster to "jubatus top" and the web
+// page.
 func (n *Node) newOverview() *overview.Node {
 	o := overview.Options{
 		Settings: n.opts.Overview,
@@ -50,7 +51,7 @@ func (c *cluster) members(ctx context.Context, of activity.Cluster) ([]activity.
 	return c.view.Members(ctx, of)
 }
 
-// lostServers returns the servers of the cluster that were lost lately.
+// lostServers returns the servers of the cluster that have recently lost their sessions.
 func (c *cluster) lostServers() []activity.Loss {
 	list := []activity.Loss{}
 	if l := c.losses.Load(); l != nil {

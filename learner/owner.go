@@ -32,13 +32,14 @@ func (n *Node) newHandover() *handover.Handover {
 	})
 }
 
-// needsCompleteOwner reports whether only an owner with complete data may execute a method. A graph of edition 1 refuses to remove
-// a node if its own copy has edges. Later editions ask all servers, so a stand-in can keep the second copy of the removal.
+// needsCompleteOwner reports whether only an owner with complete data may execute method. A graph of edition 1 refuses
+// to remove a node if its own copy has edges. Later editions ask all servers, so a stand-in can keep the second copy of
+// the removal.
 func (n *Node) needsCompleteOwner(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
-// collectFromOwners compares the node's data with those of other nodes, and puts the result on disk.
+// collectFromOwners fetches the data that this node lacks from the other nodes, and returns once they are on disk.
 func (n *Node) collectFromOwners(ctx context.Context) error {
 	if n.replica.Rejoin.Compare != nil { // otherwise MIX carries everything
 		if err := n.tryCompare(ctx); err != nil {
@@ -55,7 +56,8 @@ func (n *Node) isEmpty() bool {
 	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
 }
 
-// routingOf returns what decides whether a call has reached the right server.
+// routingOf returns the parts of req, a call of m, from which the handover decides whether it has reached the right
+// server.
 func routingOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {
@@ -70,7 +72,7 @@ func routingOf(m *service.Method, req *rpc.Request) handover.Call {
 	return c
 }
 
-// requireOwnership returns a handler that passes on only the calls that the node may execute as an owner.
+// requireOwnership returns a handler that passes a call of m to h only if the manifest lets this node execute it.
 func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 	if n.cluster == nil || n.cluster.handover == nil || m.Routing == service.Broadcast {
 		return h
@@ -85,7 +87,8 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 	}
 }
 
-// asRefusal marks a refusal of the handover, which is no failure of this node.
+// asRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not logged as a
+// failure of this node.
 func asRefusal(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
 		return lifecycle.Refusal(err.Error())

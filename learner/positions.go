@@ -19,8 +19,8 @@ func (n *Node) newConsumers() *consumers.Service {
 	return consumers.New(server)
 }
 
-// emptyForReplacement calls empty to clear a model that is being replaced, as member.Server.Preserve does. The predictions
-// that wait for labels stay, and the positions do not.
+// emptyForReplacement implements member.Server.Preserve. It calls empty to clear a model that is being replaced. The
+// predictions that wait for labels stay, and the positions in topics do not.
 func (n *Node) emptyForReplacement(empty func() error) error {
 	n.consumers.Forget()
 	return n.lateLabels.Preserve(empty)

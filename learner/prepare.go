@@ -64,10 +64,10 @@ func (n *Node) logStartup() {
 	n.log.InfoContext(activity.Lines, b.String())
 }
 
-// timeoutText returns the idle timeout in seconds.
+// timeoutText returns the timeout for idle connections in seconds.
 func (n *Node) timeoutText() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
 
-// dryRun builds all parts of the node, but changes nothing in its cluster.
+// dryRun builds all parts of the node for Test, but changes nothing in its cluster.
 func (n *Node) dryRun(ctx context.Context) error {
 	n.opts.State = ""
 	if n.cluster != nil {
@@ -226,8 +226,8 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	return nil
 }
 
-// buildEngine builds the engine from a configuration. source is where it was read
-// from, for the log; remote becomes engine.Env.RemoteConfig.
+// buildEngine builds the engine from the configuration text. source says where that was read from, for the log. remote
+// becomes engine.Env.RemoteConfig.
 func (n *Node) buildEngine(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {
@@ -265,7 +265,7 @@ func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) 
 	return n.factory(cfg, env)
 }
 
-// startFrom builds the engine with the configuration and the model of a file.
+// startFrom builds the engine with the configuration and the model in the file at path.
 func (n *Node) startFrom(path string) error {
 	n.log.Info("starting load from " + path)
 	f, err := modelfile.Read(path)
@@ -284,7 +284,8 @@ func (n *Node) startFrom(path string) error {
 	return nil
 }
 
-// warnOfPart warns a standalone node whose file is known to have only one server's part of a model.
+// warnOfPart logs a warning if the model that a standalone node has loaded from path is only one server's part of a
+// cluster's model.
 func (n *Node) warnOfPart(path string) {
 	if n.capabilities.Coverer == nil {
 		return

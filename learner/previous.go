@@ -29,23 +29,32 @@ import (
 // previousModel is the model that the node had before its last replacement.
 type previousModel struct {
 	replica.Aside
-	report versions.Report // describes the model as it was when it was replaced
+
+	// report describes the model at the time when it was replaced.
+	report versions.Report
 }
 
 // previousModels remembers the last previous model of a node, and converts previous models to files.
 type previousModels struct {
-	opts       *Options
-	writeEmpty func(path string) (string, error)           // writes the file of an empty model, and returns path
-	replay     func(ctx context.Context, dir string) error // is used if Options.Checkpoint is nil
+	opts *Options
 
-	last       atomic.Pointer[previousModel] // only in a cluster; nil until the model is replaced
-	converting waitlock.Mutex                // held while a previous model becomes a file
+	// writeEmpty writes the file of an empty model, and returns path.
+	writeEmpty func(path string) (string, error)
+
+	// replay turns the journal in dir into a checkpoint. It is used if Options.Checkpoint is nil.
+	replay func(ctx context.Context, dir string) error
+
+	// last is nil until the model is replaced, and always in a standalone node.
+	last atomic.Pointer[previousModel]
+
+	// converting is held while a previous model is converted to a file.
+	converting waitlock.Mutex
 }
 
 // convertingDir is the folder of a state directory in which withFile works.
 const convertingDir = "converting"
 
-// ofEpoch returns the last previous model, or an error if there is none or it is of another epoch.
+// ofEpoch returns the last previous model if it belongs to epoch, and otherwise an error.
 func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
 		return p, nil
@@ -53,7 +62,7 @@ func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
 }
 
-// read returns the content of a file with the previous model of an epoch, as member.Server.Previous does.
+// read implements member.Server.Previous.
 func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
 	p, err := m.ofEpoch(epoch)
 	if err != nil {
@@ -66,7 +75,7 @@ func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte
 	return content, release, err
 }
 
-// withFile calls use with the path of a file that has a previous model. The file is deleted afterwards.
+// withFile converts p to a model file, calls use with its path, and deletes the file.
 func (m *previousModels) withFile(ctx context.Context, p *previousModel, use func(path string) error) error {
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
@@ -119,7 +128,7 @@ func (m *previousModels) convert(ctx context.Context, aside, dir string) (string
 	return checkpoint.ModelPath(dir, list[0]), nil
 }
 
-// offlineEngine returns an empty engine that has no part in the node.
+// offlineEngine returns an empty engine that is not connected to the node, for conversions.
 func (n *Node) offlineEngine() (engine.Engine, error) {
 	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: slog.New(slog.DiscardHandler)}
 	if n.cluster != nil {
@@ -152,7 +161,7 @@ func (n *Node) replay(ctx context.Context, dir string) error {
 	}).Repeat(ctx)
 }
 
-// rememberPrevious remembers a model that was replaced and set aside, as member.Server.Retired does.
+// rememberPrevious implements member.Server.Retired.
 func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
 		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model

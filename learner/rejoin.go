@@ -26,7 +26,8 @@ func (n *Node) collectsRows() bool {
 	return onZooKeeper && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
 }
 
-// alignEpoch precedes the first comparison, in which only models of the same epoch take part.
+// alignEpoch brings the model into the cluster's epoch. That must precede the first comparison, in which only models of
+// the same epoch take part.
 func (n *Node) alignEpoch(ctx context.Context) error {
 	if n.durable != nil {
 		return n.durable.ClearOutdated(ctx)
@@ -44,8 +45,8 @@ const (
 	rejoinPause    = time.Second
 )
 
-// compareWithOwners compares the data of an engine that stores it only on some nodes with theirs: this node
-// may have been away. Nodes that cannot be reached compare theirs when they return.
+// compareWithOwners reconciles this node's rows or graph with the other nodes' copies, because it may have been away.
+// It only logs a failure: nodes that cannot be reached compare their data when they rejoin.
 func (n *Node) compareWithOwners(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
 		err := n.tryCompare(ctx)
@@ -62,12 +63,12 @@ func (n *Node) compareWithOwners(ctx context.Context) error {
 	}
 }
 
-// recompareDelays is how long after its return a node compares its data again. Until processes have
-// noticed that it is back, they change data on the others alone, for a few seconds at most.
+// recompareDelays says how long after rejoining a node compares its data again. Until all processes have noticed that
+// it is back, they change data on the other nodes alone, for a few seconds at most.
 var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// compareLater compares the data again after these pauses, and repeats that whenever copies may differ again. The
-// returned function stops that. So does a ring in the manifest, for which the handover compares.
+// compareLater repeats the comparison after each of recompareDelays, and starts over whenever the copies may have
+// diverged again. It ends when stop is called, or once the manifest has a ring, for which the handover compares.
 func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
@@ -83,7 +84,8 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	})
 }
 
-// awaitDivergence waits until the node has another session, and so was missing in the ring, or until second copies may be partial.
+// awaitDivergence waits until the node's session differs from session, which means that it was missing from the ring,
+// or until second copies may be partial. changed signals changes of the session.
 func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
@@ -96,7 +98,8 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 	}
 }
 
-// tryCompare compares the data once. While a ring is founded, the handover may do that beside compareLater.
+// tryCompare makes one attempt to compare the data. While the manifest's ring is being created, the handover may call
+// it concurrently with compareLater.
 func (n *Node) tryCompare(ctx context.Context) error {
 	if err := n.comparing.LockContext(ctx); err != nil {
 		return err
@@ -106,7 +109,7 @@ func (n *Node) tryCompare(ctx context.Context) error {
 	return n.callInternally(ctx, n.replica.Rejoin.Compare.Return)
 }
 
-// callInternally executes a call that no client has made, and commits its changes to the journal.
+// callInternally executes handler as a call that no client has made, and commits its changes to the journal.
 func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error {
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
@@ -125,7 +128,7 @@ func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error
 	return errors.Join(err, n.journal.Commit())
 }
 
-// noPause is a durable.Pauser for a call that no client has made.
+// noPause is the durable.Pauser of a call that no client has made, and that therefore has no thread to give up.
 type noPause struct{}
 
 func (noPause) Pause(wait func()) error {

@@ -19,11 +19,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// This file replaces the model of a standalone node that has a state directory, for load and rollback alike. It stages
-// the new model while the old one answers, sets that aside, switches, records the ancestor, and then makes a version of
-// the old model if it can. Updates wait only for the switch.
+// This file replaces the model of a standalone node that has a state directory, for load and rollback alike. The new
+// model is staged while the old one still answers. Then the old one is set aside, the node switches, and the lineage is
+// updated. Finally, the old model is archived as a version if possible. Updates wait only for the switch.
 
-// Files in the state directory that exist only during a replacement.
+// These files exist in the state directory only during a replacement.
 const (
 	stagedFile   = "staged.jubatus"
 	uploadPrefix = "upload-"
@@ -31,14 +31,20 @@ const (
 
 // replacement is a model file that is to take the place of the model.
 type replacement struct {
-	path     string
-	cause    string           // versions.Load or versions.Rollback
-	from     versions.Version // the target of a rollback; zero until a file has become a version
-	examples uint64           // of such a file
+	path string
+
+	// cause is versions.Load or versions.Rollback.
+	cause string
+
+	// from is the target of a rollback. For a user's file, it is zero until that has been archived as a version.
+	from versions.Version
+
+	// examples is how many examples the model in such a file has learned.
+	examples uint64
 }
 
-// replace replaces the model with that of a file, which it only reads while no other load runs. It returns the version
-// that has the old model, or why there is none.
+// replace replaces the model by that of the file in r. It returns the version that contains the old model, or why there
+// is none.
 func (h *history) replace(ctx context.Context, r replacement) (undo versions.Undo, err error) {
 	err = h.withTurn(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
 		old := replacedModel{history: h, base: h.settings.Base}
@@ -51,8 +57,8 @@ func (h *history) replace(ctx context.Context, r replacement) (undo versions.Und
 	return undo, err
 }
 
-// switchTo stages the model in a file, and switches to it. It records the ancestor once the model answers, even if that is
-// not on disk yet.
+// switchTo stages the model in the file of r, switches to it, and describes the replaced model in old. It updates the
+// lineage as soon as the new model answers, even if that is not on disk yet.
 func (h *history) switchTo(ctx context.Context, r *replacement, old *previousModel) error {
 	n := h.n
 	n.files.loading.Lock()
@@ -115,7 +121,7 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	return nil
 }
 
-// keepReplaced makes a version of the old model. Its directory stays unless that succeeds.
+// keepReplaced archives old as a version. If that fails, the directory in which it was set aside stays.
 func (h *history) keepReplaced(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
 	if !h.keepsVersions() {
 		undo.Lacking = "the server keeps no versions"
@@ -214,7 +220,7 @@ func (h *history) upload(id string, part []byte) (string, error) {
 	return id, errors.Join(err, f.Close())
 }
 
-// removeRemains deletes the entries of the state directory that match some patterns.
+// removeRemains deletes the entries of the state directory that match any of patterns.
 func (h *history) removeRemains(patterns ...string) {
 	for _, pattern := range patterns {
 		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid

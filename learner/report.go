@@ -6,14 +6,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// engineReport is what the engine reports about the model. It is not changed later.
+// engineReport is an immutable snapshot of what the engine reports about the model.
 type engineReport struct {
-	status  map[string]string // of engine.Engine
-	quality []engine.Figure   // of engine.Evaluated
+	// status has the engine's entries of get_status.
+	status map[string]string
+
+	// quality has the figures of engine.Evaluated.
+	quality []engine.Figure
 }
 
-// modelWait is how long reports wait for the model. Learning from a large datum, or
-// saving while updates wait, takes longer.
+// modelWait is how long a report waits for the model's lock. Learning from a large datum, or saving while updates wait,
+// takes longer.
 const modelWait = 100 * time.Millisecond
 
 // currentReport returns the engine's current report or, if the model stays locked, the last

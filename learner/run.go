@@ -19,13 +19,19 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 )
 
-// runner is one execution of Run.
+// runner has the state of one execution of Run.
 type runner struct {
 	*Node
 	listener net.Listener
-	served   chan error // receives the end of the RPC server; nil until that runs
-	stops    []func()   // of what runs in the background
-	serving  func()     // calls Options.Serving, only once
+
+	// served receives the error with which the RPC server ends. It is nil until that runs.
+	served chan error
+
+	// stops has the functions that stop the background tasks.
+	stops []func()
+
+	// serving calls Options.Serving, at most once.
+	serving func()
 
 	stopWatchdog func()
 }
@@ -73,6 +79,9 @@ func (r *runner) startAlone(ctx context.Context) error {
 		return err
 	}
 	r.startBackground()
+
+	// Accept connections once the model is restored. If that takes long, accept them earlier, so that clients get the
+	// progress.
 	serve := sync.OnceFunc(r.serve)
 	defer serve()
 	defer time.AfterFunc(restoreWait, serve).Stop()
@@ -195,7 +204,7 @@ func (r *runner) serve() {
 	}()
 }
 
-// startBackground is called when the port is open and the node is prepared.
+// startBackground starts the node's background tasks. The port must be open, and the node prepared.
 func (r *runner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
@@ -226,7 +235,9 @@ func (r *runner) stop(ctx context.Context) error {
 		stop()
 	}
 	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
-	r.stopWatchdog() // only now, because a node whose disk hangs may never get here, and must be able to withdraw
+
+	// Stop the watchdog only now. A node whose disk hangs may never get here, and must still be able to withdraw.
+	r.stopWatchdog()
 	if r.served == nil {
 		return nil
 	}
@@ -279,8 +290,8 @@ func (n *Node) shutdownCluster(leave bool) {
 // Until it has read the manifest, it cannot know whether the model was cleared or replaced.
 const offlineWait = 4 * time.Second
 
-// connect waits for the coordination service. If that takes long and the state directory is that of
-// a member, the node meanwhile serves its model, and offline is set.
+// connect waits for the coordination service. If that takes long and the state directory belongs to a member, the node
+// meanwhile serves its stored model, and offline is set.
 func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
@@ -305,8 +316,8 @@ func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 	return offline, <-connected
 }
 
-// startOffline restores the model with the cached configuration, and serves it if the cached
-// manifest admits it. It does nothing if the node's own file has another configuration.
+// startOffline restores the model with text, the cached configuration, and serves it if the cached manifest admits it.
+// It does nothing if the node's own file has another configuration.
 func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
@@ -362,7 +373,7 @@ func (r *runner) checkCached(ctx context.Context) error {
 	return c.member.Connect(ctx)
 }
 
-// ownConfig returns the configuration if the node has a file with it.
+// ownConfig returns the text of the node's configuration file, or "" if it has none.
 func (n *Node) ownConfig() string {
 	if n.opts.ConfigPath == "" {
 		return ""

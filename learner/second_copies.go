@@ -15,8 +15,12 @@ import (
 // updates through both, the second owner has only the later features, and MIX can bring those into the index in place
 // of the whole row. A comparison repairs that. Clusters with one kind of proxy need no comparison.
 type secondCopies struct {
-	missing atomic.Bool   // rows have come from a file, or from another client than this implementation's proxy
-	partial chan struct{} // receives a value when this implementation's proxy updates a row while missing is set
+	// missing is set if rows have come from a file, or from a client other than this implementation's proxy, and so may
+	// lack a second copy.
+	missing atomic.Bool
+
+	// partial receives a value when this implementation's proxy updates a row while missing is set.
+	partial chan struct{}
 }
 
 // noteOrigin is the layer that notes whether updates of rows come from this implementation's proxy.

@@ -66,8 +66,8 @@ func (n *Node) closeState() error {
 	return errors.Join(n.journal.Close(), err)
 }
 
-// readFloor returns what all models of the cluster must contain. A floor that is outdated only lets
-// the node delete less of its journal.
+// readFloor returns the changes that all models of the cluster must contain. An outdated floor is harmless: the node
+// only keeps more of its journal.
 func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
 	if c.member.Epochs {
 		return c.member.Cached().LegacyFloor(), nil
@@ -97,13 +97,13 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 	return version, err
 }
 
-// fitsConfig reports whether the node can use a model that has learned with a configuration.
+// fitsConfig reports whether the node can use a model that was learned with the configuration text config.
 func (n *Node) fitsConfig(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
 }
 
-// journaledHandler returns the RPC handler of an engine's method. If the node has a state directory, the
-// handler records the changes of a call there before the call is answered.
+// journaledHandler returns the RPC handler for m, which the engine's handler h implements. If the node has a state
+// directory, the changes of a call are journaled before it is answered.
 func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	if !durable.Records(m) {
 		return n.retryIfRedeclared(n.wrapEngineHandler(m, h))
@@ -127,7 +127,8 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 }
 
-// clearInMemory returns the handler of the method clear for a node without a state directory.
+// clearInMemory wraps h, the engine's handler of clear, for a node without a state directory, so that it also begins an
+// epoch.
 func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)

@@ -22,7 +22,7 @@ func (n *Node) getStatus(c *engine.Call) error {
 	return nil
 }
 
-// status reports the state of the node and of its cluster.
+// status calls set with the node's own entries of get_status, and those of its cluster.
 func (n *Node) status(set func(key, value string)) {
 	o := &n.opts
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
@@ -80,7 +80,7 @@ func (n *Node) status(set func(key, value string)) {
 		if last := len(mixing.Recent) - 1; last >= 0 {
 			seconds("mix_duration", mixing.Recent[last].Took)
 		}
-		// The hold is read first, so that no call can change the model after it was reported.
+		// Read the hold before the count of calls, so that no call can change the model after the hold was reported.
 		if hold := n.cluster.member.Placement().Hold; hold != "" && n.drain.changes.Load() == 0 {
 			set("hold", hold)
 		}

@@ -8,16 +8,18 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// changeTally counts the calls of this run, from which package versions concludes whether the model has changed.
+// changeTally counts the updates of this run, from which package versions concludes whether the model has changed.
 type changeTally struct {
-	run                            string
-	changes, single, owned, shared atomic.Uint64 // as in versions.Tally
+	run string
+
+	// These are the counters of versions.Tally with the same names.
+	changes, single, owned, shared atomic.Uint64
 }
 
 func newTally() *changeTally { return &changeTally{run: rand.Text()} }
 
-// counter returns the function that counts a call of a method with its examples, or nil if the method only reads
-// the model or replaces it.
+// counter returns the function that counts a call of m and its examples. It returns nil if m only reads the model, or
+// replaces it.
 func (t *changeTally) counter(m *service.Method) func(examples int) {
 	to := &t.single
 	switch {

@@ -19,7 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// trialHandlers executes the calls with a trial.Request for a node whose engine is a capability.Scorer.
+// trialHandlers executes the calls that carry a trial.Request, by which a proxy compares a model with its challenger.
 type trialHandlers struct {
 	engine     capability.Scorer
 	model      *replica.Replica
@@ -30,7 +30,8 @@ type trialHandlers struct {
 	budget     scoringBudget
 	start      epochStart
 
-	train, label, predict, query rpc.Handler // execute calls without a trial.Request
+	// These are the inner handlers, which execute calls without a trial.Request.
+	train, label, predict, query rpc.Handler
 }
 
 // trials returns the layer that makes the handlers understand a trial.Request.
@@ -44,7 +45,8 @@ func (n *Node) trials() layer {
 	return c.wrap
 }
 
-// wrap is the layer that intercepts the calls with a trial.Request. It stores the inner handlers, which the contestant calls.
+// wrap is the layer that intercepts the calls with a trial.Request. It also stores the inner handlers, which these
+// calls use.
 func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 	query, _ := c.engine.Measure()
 	switch m.Name {
@@ -87,7 +89,7 @@ func argumentsOf(req *rpc.Request) mpack.Reader {
 	return r
 }
 
-// withArguments returns a copy of req with other arguments, which are encoded.
+// withArguments returns a copy of req that has the encoded arguments args instead of its own.
 func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
 	other := *req
 	other.Params = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1+len(args)), "")
@@ -110,7 +112,7 @@ func (c *trialHandlers) score(x trial.Example, answer []byte) trial.Score {
 	return c.engine.Score(x, answer)
 }
 
-// reportTrain answers a sample of the examples, and then learns all examples.
+// reportTrain scores the model's answers to a sample of the examples in req, and then learns all of them.
 func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	sample := r.Sample(argumentsOf(req))
 	report, _ := c.newReport()
@@ -136,7 +138,7 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 // maxChunk is the largest number of examples in one query.
 const maxChunk = 32
 
-// scoreSample returns the scores for as many examples as there is time for.
+// scoreSample queries the model with the examples in sample, as far as the budget allows, and returns their scores.
 func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
 	now := c.now
 	began := now()
@@ -182,7 +184,7 @@ type epochStart struct {
 	began time.Time
 }
 
-// of returns when the epoch with a number began. For a number from the future, that is when this was first noticed.
+// of returns when the given epoch began. If its number is a time after now, it returns when that was first noticed.
 func (s *epochStart) of(epoch uint64, now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -224,7 +226,7 @@ const (
 	scoringPerCall = 50 * time.Millisecond
 )
 
-// available returns how much time a call may spend on scoring.
+// available returns how much time a call at the time now may spend on scoring.
 func (b *scoringBudget) available(now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

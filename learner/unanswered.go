@@ -18,9 +18,13 @@ import (
 
 // noAnswerExplainer finds out why a model has no answer to a datum.
 type noAnswerExplainer struct {
-	model      *sync.RWMutex
-	counter    capability.Counter // nil if the model does not count its examples
-	hasColumns bool               // whether the model records its columns; without them, no key counts as unknown
+	model *sync.RWMutex
+
+	// counter is nil if the model does not count its examples.
+	counter capability.Counter
+
+	// hasColumns is set if the model records its columns. Without them, no key counts as unknown.
+	hasColumns bool
 }
 
 // explain is the layer that lets predict say on request why it has no answer.
@@ -37,7 +41,8 @@ func (u noAnswerExplainer) explain(m *service.Method, usual rpc.Handler) rpc.Han
 	}
 }
 
-// isUnanswered reports whether a prediction is [id, NaN], or [id, label, scores] without scores.
+// isUnanswered reports whether prediction, an encoded result of predict, is [id, NaN], or [id, label, scores] without
+// scores.
 func isUnanswered(prediction []byte) bool {
 	r := mpack.NewReader(prediction)
 	d := mpack.Decode(&r)
@@ -50,7 +55,7 @@ func isUnanswered(prediction []byte) bool {
 	return d.Array() == 0
 }
 
-// reason returns the reason for an empty answer to the datum in the arguments of predict.
+// reason explains why the model has no answer to the datum in args, the arguments of predict.
 func (u noAnswerExplainer) reason(args mpack.Reader) string {
 	const untrained = "the model has learned no examples yet"
 	unknown := "the model knows none of the datum's keys (" + someKeys(args) + "), or their values are missing; get_columns lists the known keys"
@@ -66,7 +71,7 @@ func (u noAnswerExplainer) reason(args mpack.Reader) string {
 	return untrained + ", or " + unknown
 }
 
-// someKeys quotes the first keys of a valid datum.
+// someKeys returns the first keys of encoded, a valid datum, quoted for a message.
 func someKeys(encoded mpack.Reader) string {
 	const most = 3
 	var d datum.Datum

@@ -25,8 +25,8 @@ func (n *Node) newUnshared() *unshared.Persister {
 	})
 }
 
-// useAgentState makes the directory from an agent the state directory of a node on ZooKeeper, if it can be written. state is
-// nil without an agent. useAgentState is called before the node starts.
+// useAgentState makes the directory that an agent has provided in state the state directory of a node on ZooKeeper, if
+// it can be written. state is nil without an agent. It must be called before the node starts.
 func (n *Node) useAgentState(state *supervised.State) {
 	if state == nil || n.cluster == nil || !n.opts.Foreign {
 		return
@@ -37,7 +37,7 @@ func (n *Node) useAgentState(state *supervised.State) {
 	}
 }
 
-// loadPart gives a starting node the model in a file.
+// loadPart gives a starting node the model in the file at path.
 func (n *Node) loadPart(path string) error {
 	f, err := modelfile.Read(path)
 	if err != nil {

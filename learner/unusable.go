@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 )
 
-// maxDroppedNames is how many of the values that were left out of a model the log names.
+// maxDroppedNames limits how many of the values that were dropped from a model are named in the log.
 const maxDroppedNames = 100
 
 // dropUnusable removes numbers that are not finite from the model that was just loaded

@@ -59,7 +59,8 @@ func (n *Node) checkWithdrawn() error {
 	return nil
 }
 
-// checkFence returns an error if the node has withdrawn, and its cluster has continued with another model or without it.
+// checkFence refuses the call req if the node has withdrawn, and its cluster has meanwhile replaced the model or
+// forgotten this node.
 func (c *cluster) checkFence(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
 	withdrawn := c.watchdog.Withdrawn() != ""
 	if !withdrawn && !c.justRejoined.Load() {
@@ -76,7 +77,9 @@ func (c *cluster) checkFence(ctx context.Context, req *rpc.Request, kind lifecyc
 	if err := req.Pause(check); err != nil {
 		return err
 	}
-	if wait.Closed(c.stopped) { // It can no longer read the manifest, and a disk that hangs keeps it from ending.
+
+	// The node can no longer read the manifest, and a hung disk may keep it from exiting.
+	if wait.Closed(c.stopped) {
 		return lifecycle.ErrLeaving
 	}
 	if refusal != nil {

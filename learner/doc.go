@@ -1,0 +1,51 @@
+// Package learner implements one server, which it calls a [Node]: it runs one engine with a network
+// port, a configuration, model files and, optionally, a cluster. [Options] has its settings.
+//
+// This package is an implementation detail of Jubatus, and is not meant for other programs.
+// They should use rpc/client or learner/embedded.
+//
+// # Running a node
+//
+//	n, err := learner.New(opts, classifier.New)
+//	err = n.Run(ctx)
+//
+// Run logs the startup, reads the configuration, creates the engine, opens the
+// port and answers calls until ctx is done. Then it completes pending calls
+// and stops. Test only reads the configuration and creates the engine. Both
+// return nil or a *daemon.ExitError with the exit code of the process.
+//
+// In a cluster, the node opens its port first, is registered in the coordination tree, gets its
+// configuration from there, and shares what it learns through package mix. One lifecycle state
+// decides whether it is ready, and which calls it executes.
+//
+// # The path of a call
+//
+// The hard part is that a node answers calls while it starts, catches up, hands its data over and stops. So every call first
+// passes admission control (admit.go), which asks the lifecycle and the cluster's manifest whether the call may run now, must wait,
+// or should go to another server. Then it passes a fixed list of middleware layers (layers.go), such as ownership of keys and late
+// labels. The innermost handler decodes the call, runs the engine's handler, and journals its changes (handle.go, state.go). The
+// reply is only sent once the journal has them.
+//
+// # Packages
+//
+// The packages below this one form groups. The assembly imports the node and the engines, and the
+// node only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
+//
+//   - Assembly: engines lists all engines, and embedded runs one without a port.
+//   - Node and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
+//     packed and saves.
+//   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
+//     regression, stat and weight. None imports another.
+//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors,
+//     evaluation and pending.
+//   - Storage of weights and rows: storage and unlearner.
+//   - Features: fv, the converter, and moments.
+//   - Base: engine, service, config, datum, shared, finite, ids, confidence and mt19937.
+//
+// # Locks
+//
+// One read-write lock protects the model. Handlers lock it in the mode that the
+// service table declares. Saving and get_status lock it for reading, loading
+// and the mixer for writing. Arguments are decoded before the lock is taken,
+// and files are decoded and written without it.
+package learner
