@@ -84,7 +84,7 @@ func TestKilledAgentIsSucceeded(t *testing.T) {
 				t.Errorf("stop: %d", code)
 			}
 			for _, c := range before {
-				if !gone(c.PID) || !usable("127.0.0.1", c.Port) {
+				if !gone(c.PID) || !isPortFree("127.0.0.1", c.Port) {
 					t.Errorf("left: %+v", c)
 				}
 			}

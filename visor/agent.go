@@ -29,31 +29,31 @@ import (
 // Agent is a process agent. It cannot be reused.
 type Agent struct {
 	Options
-	server    *rpc.Server
-	boot      string // see bootID
-	leave     atomic.Bool
-	crashes   atomic.Uint64 // of children
-	overview  *overview.Node
-	created   time.Time
-	resumed   atomic.Bool // see resuming
-	confirmed sync.Map    // has the ports of the servers that have reported to be ready
+	server         *rpc.Server
+	bootID         string // see bootID
+	leavesChildren atomic.Bool
+	crashes        atomic.Uint64 // of children
+	overview       *overview.Node
+	created        time.Time
+	resumed        atomic.Bool // see resuming
+	readyPorts     sync.Map    // has the ports of the servers that have reported to be ready
 
 	// Only Run's goroutine uses these fields. It also calls all methods, unless
 	// their comment states otherwise.
-	plan    plan
-	state   stateFile
-	running map[*child]*process
-	waiting map[*child][]chan struct{} // closed when the child has ended or was restarted
-	ready   []chan struct{}            // of those: to be closed when the state is saved
-	closing bool
+	plan       plan
+	state      stateFile
+	running    map[*child]*process
+	waiters    map[*child][]chan struct{} // closed when the child has ended or was restarted
+	dueWaiters []chan struct{}            // of those: to be closed when the state is saved
+	closing    bool
 
-	calls       chan func() // executed by Run
-	ended       chan struct{}
-	work        sync.WaitGroup  // goroutines that watch processes and delete their nodes
-	watch       context.Context // for work
-	unwatch     context.CancelFunc
-	coordinator atomic.Pointer[coord.Coordinator]
-	view        atomic.Pointer[coord.View]
+	calls        chan func() // executed by Run
+	loopEnded    chan struct{}
+	watchers     sync.WaitGroup  // goroutines that watch processes and delete their nodes
+	watchCtx     context.Context // for work
+	stopWatching context.CancelFunc
+	coordinator  atomic.Pointer[coord.Coordinator]
+	view         atomic.Pointer[coord.View]
 }
 
 // New returns an agent.
@@ -66,31 +66,31 @@ func New(o Options) *Agent {
 	}
 	o.Log = o.Overview.Logger(o.Log)
 	a := &Agent{
-		Options: o,
-		boot:    bootID(),
-		created: time.Now(),
-		plan:    plan{ports: newPorts(o.Port, o.maxChildren()), grace: o.Grace, backoff: defaultBackoff},
-		running: make(map[*child]*process),
-		waiting: make(map[*child][]chan struct{}),
-		calls:   make(chan func()),
-		ended:   make(chan struct{}),
+		Options:   o,
+		bootID:    bootID(),
+		created:   time.Now(),
+		plan:      plan{ports: newPorts(o.Port, o.maxChildren()), grace: o.Grace, backoff: defaultBackoff},
+		running:   make(map[*child]*process),
+		waiters:   make(map[*child][]chan struct{}),
+		calls:     make(chan func()),
+		loopEnded: make(chan struct{}),
 	}
 	a.plan.pace = newPace(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
-	a.watch, a.unwatch = context.WithCancel(context.Background())
+	a.watchCtx, a.stopWatching = context.WithCancel(context.Background())
 	a.server = a.newServer()
 	a.overview = a.newOverview()
 	web.Attach(a.server, web.Options{
 		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
-		Overview: a.overview, Ready: a.readiness, Log: o.Log,
-		Collectors: append(slices.Clone(o.Collectors), a.metrics()), Processes: a.processes,
+		Overview: a.overview, Ready: a.checkReady, Log: o.Log,
+		Collectors: append(slices.Clone(o.Collectors), a.newCollector()), Processes: a.processes,
 	})
 	return a
 }
 
-// connected returns an error while the agent is not connected to the coordination
+// checkConnected returns an error while the agent is not connected to the coordination
 // service, so that controllers do not find it.
-func (a *Agent) connected() error {
+func (a *Agent) checkConnected() error {
 	if a.coordinator.Load() == nil {
 		return errors.New("the agent is not connected to the coordination service yet")
 	}
@@ -103,7 +103,7 @@ func (a *Agent) identity() coord.Identity { return coord.Identity{Host: a.Host, 
 // LeaveChildren lets children continue when the agent stops. The next agent
 // with the same address and port adopts them. LeaveChildren may be called by
 // any goroutine.
-func (a *Agent) LeaveChildren() { a.leave.Store(true) }
+func (a *Agent) LeaveChildren() { a.leavesChildren.Store(true) }
 
 // exitFailure is the exit code of an agent that fails.
 const exitFailure = 255
@@ -119,7 +119,7 @@ func (a *Agent) fail(message string, err error) error {
 // next agent starts them again. If the agent cannot start, Run returns a *daemon.ExitError,
 // and children continue.
 func (a *Agent) Run(ctx context.Context) error {
-	defer a.unwatch()
+	defer a.stopWatching()
 	listener, err := daemon.Listen(a.Bind, a.Port)
 	if err != nil {
 		return a.fail(err.Error(), err)
@@ -128,7 +128,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		listener.Close()
 		return a.fail("directory for the state of the agent: "+err.Error(), err)
 	}
-	if err := a.adopt(); err != nil {
+	if err := a.adoptChildren(); err != nil {
 		listener.Close()
 		return a.fail(err.Error(), err)
 	}
@@ -142,13 +142,13 @@ func (a *Agent) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
 	adopted := len(a.running) > 0
-	go func() { joined <- a.join(ctx, adopted) }()
+	go func() { joined <- a.stayRegistered(ctx, adopted) }()
 
 	err = a.loop(ctx, joined)
 	cancel()
-	close(a.ended)
-	a.unwatch()
-	a.work.Wait()
+	close(a.loopEnded)
+	a.stopWatching()
+	a.watchers.Wait()
 	for _, p := range a.running {
 		p.release()
 	}
@@ -178,22 +178,22 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 	if a.Wanted != nil {
 		reachable = a.Wanted.Reachable
 	}
-	a.plan.held = reachable != nil
+	a.plan.restartsHeld = reachable != nil
 	for {
-		a.act(a.plan.tick(time.Now()))
-		a.save()
+		a.executeActions(a.plan.tick(time.Now()))
+		a.saveState()
 		a.releaseWaiters()
-		if a.closing && (a.leave.Load() || len(a.plan.children) == 0) {
+		if a.closing && (a.leavesChildren.Load() || len(a.plan.children) == 0) {
 			return nil
 		}
 		var due <-chan time.Time
-		if next := a.plan.next(); !next.IsZero() {
+		if next := a.plan.nextTick(); !next.IsZero() {
 			due = time.After(time.Until(next))
 		}
 		select {
 		case <-due:
 		case <-reachable:
-			reachable, a.plan.held = nil, ctx.Err() != nil
+			reachable, a.plan.restartsHeld = nil, ctx.Err() != nil
 		case call := <-a.calls:
 			call()
 		case err := <-joined:
@@ -205,24 +205,24 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		case <-done:
 			done = nil
 			a.closing = true
-			if !a.leave.Load() {
+			if !a.leavesChildren.Load() {
 				a.Log.Info("stopping all processes")
-				a.act(a.plan.stop(func(*child) bool { return true }, time.Now()))
+				a.executeActions(a.plan.stop(func(*child) bool { return true }, time.Now()))
 			}
 		}
 	}
 }
 
-// do calls a function on Run's goroutine and reports whether it was called. Any
+// runOnLoop calls a function on Run's goroutine and reports whether it was called. Any
 // goroutine may call do.
-func (a *Agent) do(ctx context.Context, call func()) bool {
+func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	done := make(chan struct{})
 	select {
 	case a.calls <- func() { defer close(done); call() }:
 		<-done
 		return true
 	case <-ctx.Done():
-	case <-a.ended:
+	case <-a.loopEnded:
 	}
 	return false
 }
@@ -231,8 +231,8 @@ func (a *Agent) do(ctx context.Context, call func()) bool {
 // the original treat both alike.
 var stopSignals = map[verb]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
-// act executes actions of the plan.
-func (a *Agent) act(actions []action) (failures int) {
+// executeActions executes actions of the plan.
+func (a *Agent) executeActions(actions []action) (failures int) {
 	for _, next := range actions {
 		c := next.child
 		switch next.verb {
@@ -240,8 +240,8 @@ func (a *Agent) act(actions []action) (failures int) {
 			if err := a.spawn(c); err != nil {
 				a.Log.Error(err.Error())
 				failures++
-				a.act(a.plan.startFailed(c, err.Error(), time.Now()))
-				a.processChanged(c)
+				a.executeActions(a.plan.recordStartFailure(c, err.Error(), time.Now()))
+				a.markWaitersDue(c)
 			}
 		case terminate, retire:
 			if err := a.running[c].signal(stopSignals[next.verb]); err != nil {
@@ -254,50 +254,50 @@ func (a *Agent) act(actions []action) (failures int) {
 				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.label(), err), "pid", c.PID)
 			}
 		case clean:
-			a.clean(c)
+			a.deleteNodesLater(c)
 		case release:
 			if a.LogDir == "" {
 				os.Remove(a.outputPath(c)) // it may not exist
 			}
 			a.releaseDirectory(c)
-			a.processChanged(c)
+			a.markWaitersDue(c)
 		}
 	}
 	return failures
 }
 
-// processChanged releases the calls that wait until a child's process has ended or
+// markWaitersDue releases the calls that wait until a child's process has ended or
 // was started again, after the state is saved: a call must not report a server as
 // stopped that the next agent would start again.
-func (a *Agent) processChanged(c *child) {
-	a.ready = append(a.ready, a.waiting[c]...)
-	delete(a.waiting, c)
+func (a *Agent) markWaitersDue(c *child) {
+	a.dueWaiters = append(a.dueWaiters, a.waiters[c]...)
+	delete(a.waiters, c)
 }
 
 // releaseWaiters is called after the state has been saved.
 func (a *Agent) releaseWaiters() {
-	for _, w := range a.ready {
+	for _, w := range a.dueWaiters {
 		close(w)
 	}
-	a.ready = nil
+	a.dueWaiters = nil
 }
 
 // spawn starts a child's process.
 func (a *Agent) spawn(c *child) error {
 	if c.Port == a.Gateway {
-		if err := a.plan.relocate(c, func(port int) bool { return port != a.Gateway && usable(a.Bind, port) }); err != nil {
+		if err := a.plan.relocate(c, func(port int) bool { return port != a.Gateway && isPortFree(a.Bind, port) }); err != nil {
 			return err
 		}
 	}
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
-	if a.serves(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
+	if a.belongsTo(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
 		if c.Options.BindInterface == "" {
 			c.Host = a.Host // the machine may have a new address
 		}
-		c.Cluster, c.Args = locate(a.Where), a.command(&c.server)
+		c.Cluster, c.Args = parseLocation(a.Where), a.commandLine(&c.server)
 	}
 	a.assignDirectory(c, time.Now())
-	a.save() // in case the agent is killed before the process id is recorded
+	a.saveState() // in case the agent is killed before the process id is recorded
 	out, err := openAppend(a.outputPath(c), a.outputMode())
 	if err != nil {
 		return err
@@ -308,14 +308,14 @@ func (a *Agent) spawn(c *child) error {
 	if c.Directory != nil {
 		env = append(env, c.Directory.Variable())
 	}
-	p, err := run(a.Executable, &c.server, env, out)
+	p, err := startProcess(a.Executable, &c.server, env, out)
 	if err != nil {
 		return err
 	}
 	a.Log.Info(fmt.Sprintf("forked - pid: %d", p.pid))
-	a.plan.spawned(c, p.pid, p.startTime, time.Now())
-	a.observe(c, p)
-	a.processChanged(c)
+	a.plan.recordSpawn(c, p.pid, p.startTime, time.Now())
+	a.watchProcess(c, p)
+	a.markWaitersDue(c)
 	return nil
 }
 
@@ -334,8 +334,8 @@ func (a *Agent) outputMode() os.FileMode {
 	return files.Private
 }
 
-// observe logs a process's output and updates the plan when the process has ended.
-func (a *Agent) observe(c *child, p *process) {
+// watchProcess logs a process's output and updates the plan when the process has ended.
+func (a *Agent) watchProcess(c *child, p *process) {
 	a.running[c] = p
 	var output *follower
 	var last tail // written by the goroutine that follows, until it ends
@@ -352,20 +352,20 @@ func (a *Agent) observe(c *child, p *process) {
 	}
 	ended := make(chan struct{})
 	followed := make(chan struct{})
-	a.work.Go(func() {
+	a.watchers.Go(func() {
 		defer close(followed)
 		if output == nil {
 			return
 		}
-		if err := output.run(a.watch, ended); err != nil {
+		if err := output.run(a.watchCtx, ended); err != nil {
 			a.Log.Warn(err.Error())
 		}
 	})
 	pid, path := p.pid, a.outputPath(c)
-	a.work.Go(func() {
-		how, err := p.wait(a.watch)
+	a.watchers.Go(func() {
+		how, err := p.wait(a.watchCtx)
 		if err != nil {
-			if a.watch.Err() == nil {
+			if a.watchCtx.Err() == nil {
 				a.Log.Error(fmt.Sprintf("cannot wait for process %d: %v", pid, err))
 			}
 			return
@@ -378,12 +378,12 @@ func (a *Agent) observe(c *child, p *process) {
 			}
 		}
 		how.output = last
-		a.do(a.watch, func() { a.exited(c, p, how) })
+		a.runOnLoop(a.watchCtx, func() { a.handleExit(c, p, how) })
 	})
 }
 
-// exited updates the plan when a process has ended.
-func (a *Agent) exited(c *child, p *process, how exit) {
+// handleExit updates the plan when a process has ended.
+func (a *Agent) handleExit(c *child, p *process, how exit) {
 	p.release()
 	delete(a.running, c)
 	asked := c.State == Stopping
@@ -391,7 +391,7 @@ func (a *Agent) exited(c *child, p *process, how exit) {
 		a.crashes.Add(1)
 	}
 	a.Log.Info(fmt.Sprintf("%s with port %d exited pid: %d", c.Program, c.Port, p.pid), "status", how.text)
-	a.act(a.plan.exited(c, how, time.Now()))
+	a.executeActions(a.plan.recordExit(c, how, time.Now()))
 	switch {
 	case asked:
 	case c.State == Failed:
@@ -405,17 +405,17 @@ func (a *Agent) exited(c *child, p *process, how exit) {
 // when its session expires.
 const cleanTimeout = 2 * time.Second
 
-// clean deletes the nodes of a process that crashed, so that proxies do not call it
+// deleteNodesLater deletes the nodes of a process that crashed, so that proxies do not call it
 // and the next server with its identity need not wait.
-func (a *Agent) clean(c *child) {
+func (a *Agent) deleteNodesLater(c *child) {
 	s := c.server
-	a.work.Go(func() {
-		ctx, cancel := context.WithTimeout(a.watch, cleanTimeout)
+	a.watchers.Go(func() {
+		ctx, cancel := context.WithTimeout(a.watchCtx, cleanTimeout)
 		defer cancel()
 		if err := a.deleteNodes(ctx, &s); err != nil {
 			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.label(), err))
 		}
-		a.do(a.watch, func() { a.act(a.plan.cleaned(c, time.Now())) })
+		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.plan.recordCleanup(c, time.Now())) })
 	})
 }
 
@@ -438,19 +438,19 @@ func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
 	return nil
 }
 
-// save records all children for the next agent.
-func (a *Agent) save() {
+// saveState records all children for the next agent.
+func (a *Agent) saveState() {
 	if a.Resume && a.closing {
 		return // it starts those that this one stops now
 	}
-	err := a.state.save(savedState{Boot: a.boot, Children: a.plan.children, Former: a.plan.ports.former})
+	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.former})
 	if err != nil {
 		a.Log.Error(err.Error())
 	}
 }
 
-// adopt takes over the children of the previous agent. After an error, it has changed nothing.
-func (a *Agent) adopt() error {
+// adoptChildren takes over the children of the previous agent. After an error, it has changed nothing.
+func (a *Agent) adoptChildren() error {
 	left, err := a.state.load()
 	if later := (*format.LaterError)(nil); errors.As(err, &later) {
 		return err
@@ -461,55 +461,55 @@ func (a *Agent) adopt() error {
 		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.setAside())
 	}
 	kept := ""
-	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.valid(c) || !a.serves(c.Cluster) }) {
+	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.belongsTo(c.Cluster) }) {
 		if kept, err = a.state.keepCopy(); err != nil {
 			return err
 		}
 	}
 	for _, f := range left.Former {
-		a.plan.ports.remember(f)
+		a.plan.ports.rememberFormer(f)
 	}
-	sameBoot := left.Boot == a.boot
+	sameBoot := left.Boot == a.bootID
 	for _, c := range left.Children {
-		if !a.valid(c) {
+		if !a.isValidChild(c) {
 			a.Log.Error("the state file has an invalid child", "kept", kept)
 			continue
 		}
 		var p *process
 		if sameBoot && len(c.Args) > 0 {
-			p = find(c)
+			p = findProcess(c)
 		}
 		switch {
 		case p != nil:
 			c.PID, c.StartTime = p.pid, p.startTime
-			a.observe(c, p)
+			a.watchProcess(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
-			a.act(a.plan.adopt(c, true, time.Now()))
-			if c.State != Stopping && (a.outdated(&c.server) || c.Port == a.Gateway) {
+			a.executeActions(a.plan.adopt(c, true, time.Now()))
+			if c.State != Stopping && (a.isOutdated(&c.server) || c.Port == a.Gateway) {
 				a.Log.Info(c.label() + " is restarted, because the options for servers have changed")
-				a.act(a.plan.restart(c, time.Now()))
+				a.executeActions(a.plan.restart(c, time.Now()))
 			}
-		case !a.serves(c.Cluster):
+		case !a.belongsTo(c.Cluster):
 			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
 				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
 			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted")
 			a.releaseDirectory(c)
-			a.plan.ports.remember(formerPort{Program: c.Program, Name: c.Name, Port: c.Port})
+			a.plan.ports.rememberFormer(formerPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
 			a.plan.resume(c, time.Now())
 		default:
-			a.act(a.plan.adopt(c, false, time.Now()))
+			a.executeActions(a.plan.adopt(c, false, time.Now()))
 		}
 	}
 	return nil
 }
 
-// valid reports whether a child in a state file is a server that the agent may start.
-func (a *Agent) valid(c *child) bool {
+// isValidChild reports whether a child in a state file is a server that the agent may start.
+func (a *Agent) isValidChild(c *child) bool {
 	return c != nil && c.Type != "" && a.Programs[c.Program] == c.Type && checkName(c.Name) == nil
 }
 
-// usable reports whether no process listens on a port.
-func usable(bind string, port int) bool { return daemon.CheckPort(bind, port) == nil }
+// isPortFree reports whether no process listens on a port.
+func isPortFree(bind string, port int) bool { return daemon.CheckPort(bind, port) == nil }

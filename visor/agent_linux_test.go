@@ -70,7 +70,7 @@ func TestStartAndStop(t *testing.T) {
 		t.Errorf("stop: %d", code)
 	}
 	for _, c := range list {
-		if !gone(c.PID) || !usable("127.0.0.1", c.Port) {
+		if !gone(c.PID) || !isPortFree("127.0.0.1", c.Port) {
 			t.Errorf("left: %+v", c)
 		}
 	}
@@ -254,7 +254,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 		t.Errorf("processes are left: %v", pids)
 	}
 	for _, port := range ports {
-		if !usable("127.0.0.1", port) {
+		if !isPortFree("127.0.0.1", port) {
 			t.Errorf("port %d is taken", port)
 		}
 	}

@@ -69,12 +69,12 @@ func (a *Agent) newServer() *rpc.Server {
 			return mpack.AppendInt(out, int64(result)), nil
 		}
 	}
-	s.Handle(MethodStart, code(a.callStart))
-	s.Handle(MethodStop, code(a.callStop))
-	s.Handle(MethodStopServer, code(a.callServer(func(c *child) []action {
+	s.Handle(MethodStart, code(a.handleStart))
+	s.Handle(MethodStop, code(a.handleStop))
+	s.Handle(MethodStopServer, code(a.serverHandler(func(c *child) []action {
 		return a.plan.remove(c, time.Now())
 	}, func(*child) bool { return true })))
-	s.Handle(MethodRestartServer, code(a.callServer(func(c *child) []action {
+	s.Handle(MethodRestartServer, code(a.serverHandler(func(c *child) []action {
 		return a.plan.restart(c, time.Now())
 	}, func(c *child) bool { return c.State == Running })))
 	s.Handle(MethodList, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -83,8 +83,8 @@ func (a *Agent) newServer() *rpc.Server {
 			return out, err
 		}
 		var list []Child
-		if !a.do(ctx, func() { list = a.plan.list() }) {
-			return out, errEnding
+		if !a.runOnLoop(ctx, func() { list = a.plan.list() }) {
+			return out, errAgentStopping
 		}
 		out = mpack.AppendArrayHeader(out, len(list))
 		for _, c := range list {
@@ -92,7 +92,7 @@ func (a *Agent) newServer() *rpc.Server {
 		}
 		return out, nil
 	})
-	s.Handle(supervised.MethodCheck, a.callCheck)
+	s.Handle(supervised.MethodCheck, a.handleCheck)
 	if a.Wanted != nil {
 		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.reservePorts)
 	}
@@ -102,10 +102,10 @@ func (a *Agent) newServer() *rpc.Server {
 	return s
 }
 
-var errEnding = errors.New("the agent is being stopped")
+var errAgentStopping = errors.New("the agent is being stopped")
 
-// callStart handles the method start.
-func (a *Agent) callStart(ctx context.Context, args *mpack.Reader, n int) (int, error) {
+// handleStart handles the method start.
+func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 	if n != 3 {
 		return 0, mpack.ErrLength
 	}
@@ -122,8 +122,8 @@ func (a *Agent) callStart(ctx context.Context, args *mpack.Reader, n int) (int, 
 		return 0, err
 	}
 	result := -1
-	a.do(ctx, func() {
-		if err := a.start(target, number, &o); err != nil {
+	a.runOnLoop(ctx, func() {
+		if err := a.startTarget(target, number, &o); err != nil {
 			a.logRejected(err)
 			return
 		}
@@ -147,7 +147,7 @@ func (a *Agent) logRejected(err error) {
 // logged.
 var errStart = errors.New("not all processes could be started")
 
-func (a *Agent) start(target string, number uint32, o *StartOptions) error {
+func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
 		return refusedf("cannot parse %s", activity.Visible(target, maxQuoted))
@@ -162,11 +162,11 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	if err := o.confine(a.Allow); err != nil {
+	if err := o.confinePaths(a.Allow); err != nil {
 		return err
 	}
 	if a.closing {
-		return errEnding
+		return errAgentStopping
 	}
 	if a.Wanted.Has(typ, name) {
 		return errWanted(name)
@@ -191,9 +191,9 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 		bind = a.DefaultBind
 	}
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, like.Program, like.Name))
-	like.Host, like.Cluster, like.Options = host, locate(a.Where), o.own()
+	like.Host, like.Cluster, like.Options = host, parseLocation(a.Where), o.serverOptions()
 	actions, err := a.plan.start(like.Program, like.Name, n,
-		func(port int) bool { return port != a.Gateway && usable(bind, port) },
+		func(port int) bool { return port != a.Gateway && isPortFree(bind, port) },
 		func(port int) server {
 			like.Port = port
 			return like
@@ -201,14 +201,14 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	if err != nil {
 		return err
 	}
-	if a.act(actions) > 0 {
+	if a.executeActions(actions) > 0 {
 		return errStart
 	}
 	return nil
 }
 
-// callStop handles the method stop.
-func (a *Agent) callStop(ctx context.Context, args *mpack.Reader, n int) (int, error) {
+// handleStop handles the method stop.
+func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 	if n != 2 {
 		return 0, mpack.ErrLength
 	}
@@ -227,25 +227,25 @@ func (a *Agent) callStop(ctx context.Context, args *mpack.Reader, n int) (int, e
 	}
 	failures := 0
 	var ends []chan struct{}
-	if !a.do(ctx, func() {
-		ends = a.expect(of)
+	if !a.runOnLoop(ctx, func() {
+		ends = a.addWaiters(of)
 		if !ok || len(ends) == 0 {
 			a.Log.Info(activity.Visible(name, maxQuoted) + " is not in children.")
 			return
 		}
-		failures = a.act(a.plan.stop(of, time.Now()))
+		failures = a.executeActions(a.plan.stop(of, time.Now()))
 	}) {
 		return -1, nil
 	}
 	if failures > 0 {
 		return -failures, nil
 	}
-	return 0, a.await(ctx, ends)
+	return 0, a.awaitAll(ctx, ends)
 }
 
-// callServer returns a handler for a method about one server. do returns what to
+// serverHandler returns a handler for a method about one server. do returns what to
 // execute, and done reports whether it was successful.
-func (a *Agent) callServer(do func(*child) []action, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
+func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
 	return func(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 		if n != 1 {
 			return 0, mpack.ErrLength
@@ -257,24 +257,24 @@ func (a *Agent) callServer(do func(*child) []action, done func(*child) bool) fun
 		result := -1
 		var c *child
 		var ends []chan struct{}
-		a.do(ctx, func() {
+		a.runOnLoop(ctx, func() {
 			c = a.plan.find(id)
 			if c == nil || a.closing {
 				a.Log.Info(activity.Visible(id, maxQuoted) + " is not in children.")
 				return
 			}
-			ends = a.expect(func(other *child) bool { return other == c })
-			if a.act(do(c)) == 0 {
+			ends = a.addWaiters(func(other *child) bool { return other == c })
+			if a.executeActions(do(c)) == 0 {
 				result = 0
 			}
 		})
 		if result != 0 {
 			return result, nil
 		}
-		if err := a.await(ctx, ends); err != nil {
+		if err := a.awaitAll(ctx, ends); err != nil {
 			return -1, err
 		}
-		a.do(ctx, func() {
+		a.runOnLoop(ctx, func() {
 			if !done(c) {
 				result = -1
 			}
@@ -283,37 +283,37 @@ func (a *Agent) callServer(do func(*child) []action, done func(*child) bool) fun
 	}
 }
 
-// expect returns channels that are closed when the children's processes have ended
+// addWaiters returns channels that are closed when the children's processes have ended
 // or were started again.
-func (a *Agent) expect(which func(*child) bool) []chan struct{} {
+func (a *Agent) addWaiters(which func(*child) bool) []chan struct{} {
 	var ends []chan struct{}
 	for _, c := range a.plan.children {
 		if which(c) {
 			end := make(chan struct{})
-			a.waiting[c] = append(a.waiting[c], end)
+			a.waiters[c] = append(a.waiters[c], end)
 			ends = append(ends, end)
 		}
 	}
 	return ends
 }
 
-// await waits until all channels are closed or the client has disconnected.
-func (a *Agent) await(ctx context.Context, ends []chan struct{}) error {
+// awaitAll waits until all channels are closed or the client has disconnected.
+func (a *Agent) awaitAll(ctx context.Context, ends []chan struct{}) error {
 	for _, end := range ends {
 		select {
 		case <-end:
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-a.ended:
-			return errEnding
+		case <-a.loopEnded:
+			return errAgentStopping
 		}
 	}
 	return nil
 }
 
-// join connects to the coordination service and keeps the agent registered
+// stayRegistered connects to the coordination service and keeps the agent registered
 // until ctx is done. adopted is whether servers of the previous agent still run.
-func (a *Agent) join(ctx context.Context, adopted bool) error {
+func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	c, err := a.Open(ctx)
 	if ctx.Err() != nil {
 		if err == nil {
@@ -328,7 +328,7 @@ func (a *Agent) join(ctx context.Context, adopted bool) error {
 	path := coord.SupervisorPath(a.identity())
 	// If the servers were killed too, their registrations are as stale. Scripts that wait for the agent then also outwait those.
 	if adopted {
-		if err := takeOver(ctx, c, path); err != nil {
+		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
 		}
 	}
@@ -341,7 +341,7 @@ func (a *Agent) join(ctx context.Context, adopted bool) error {
 		beside.Go(func() { a.Connected(ctx, c) })
 	}
 	if a.Wanted != nil {
-		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), directed{a}) })
+		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), reconciledAgent{a}) })
 	}
 	presence := coord.NewPresence(c, a.Log)
 	defer func() {
@@ -356,10 +356,10 @@ func (a *Agent) join(ctx context.Context, adopted bool) error {
 	return nil
 }
 
-// takeOver replaces the registration that a killed agent has left, if there is one. Otherwise it would expire some seconds
+// replaceRegistration replaces the registration that a killed agent has left, if there is one. Otherwise it would expire some seconds
 // after its successor is ready, and a command at that moment would miss the machine. The caller listens on the port of the
 // registration, so its owner has ended.
-func takeOver(ctx context.Context, c coord.Coordinator, path string) error {
+func replaceRegistration(ctx context.Context, c coord.Coordinator, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanTimeout)
 	defer cancel()
 

@@ -27,16 +27,16 @@ type serverOptions struct {
 	Mixer               string `json:"mixer"`
 }
 
-// own returns the options that belong to a server.
-func (o *StartOptions) own() serverOptions {
+// serverOptions returns the options that belong to a server.
+func (o *StartOptions) serverOptions() serverOptions {
 	return serverOptions{
 		o.BindInterface, o.Threads, o.Timeout, o.ZooKeeperTimeout, o.InterconnectTimeout,
 		o.DataDir, o.LogDir, o.LogConfig, o.Intervals, o.IntervalSec, o.IntervalCount, o.Mixer,
 	}
 }
 
-// start is the inverse of StartOptions.own.
-func (s *serverOptions) start() *StartOptions {
+// startOptions is the inverse of StartOptions.own.
+func (s *serverOptions) startOptions() *StartOptions {
 	return &StartOptions{
 		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
 		ZooKeeperTimeout: s.ZooKeeperTimeout, InterconnectTimeout: s.InterconnectTimeout,
@@ -45,8 +45,8 @@ func (s *serverOptions) start() *StartOptions {
 	}
 }
 
-// command returns the command line with which an agent with these options starts a server.
-func (o *Options) command(s *server) []string {
+// commandLine returns the command line with which an agent with these options starts a server.
+func (o *Options) commandLine(s *server) []string {
 	var more []string
 	if s.Options.BindInterface == "" && o.DefaultBind != "" {
 		more = []string{"-b", o.DefaultBind}
@@ -54,10 +54,10 @@ func (o *Options) command(s *server) []string {
 	if s.Options.BindInterface == "" && o.Advertise {
 		more = append(more, "--advertise", o.Host)
 	}
-	start := s.Options.start()
+	start := s.Options.startOptions()
 	if o.Wanted != nil {
 		more = append(more, o.Wanted.Options...)
-		if i := slices.Index(more, "--sync"); i >= 0 && !s.journals() {
+		if i := slices.Index(more, "--sync"); i >= 0 && !s.hasJournal() {
 			o.Log.Warn("--sync does not apply to " + s.label() + ", because servers with " + start.Mixer + " keep nothing on disk")
 			more = slices.Delete(more, i, i+2)
 		}
@@ -72,13 +72,13 @@ func (o *Options) command(s *server) []string {
 	return start.arguments(s.Program, s.Name, s.Port, o.Where, more)
 }
 
-// journals reports whether a server's mixer allows a state directory.
-func (s *server) journals() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
+// hasJournal reports whether a server's mixer allows a state directory.
+func (s *server) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
-// outdated reports whether an adopted server of "jubatus up" runs with other options than it would get now,
+// isOutdated reports whether an adopted server of "jubatus up" runs with other options than it would get now,
 // and can be restarted without a loss.
-func (o *Options) outdated(s *server) bool {
-	if o.Wanted == nil || !s.journals() || !o.serves(s.Cluster) {
+func (o *Options) isOutdated(s *server) bool {
+	if o.Wanted == nil || !s.hasJournal() || !o.belongsTo(s.Cluster) {
 		return false
 	}
 	value := func(args []string, option string) string {
@@ -87,7 +87,7 @@ func (o *Options) outdated(s *server) bool {
 		}
 		return ""
 	}
-	now := o.command(s)
+	now := o.commandLine(s)
 	return slices.ContainsFunc([]string{"--sync", "--memory", "--plain", "--audit", "-d"}, func(option string) bool {
 		return value(s.Args, option) != value(now, option)
 	})
@@ -125,7 +125,7 @@ func parseOptions(s *server) (_ serverOptions, ok bool) {
 		}
 		o.Intervals = o.Intervals || option == "-s"
 	}
-	return o.own(), true
+	return o.serverOptions(), true
 }
 
 // location identifies the coordination service of a server.
@@ -134,8 +134,8 @@ type location struct {
 	Hosts    []string `json:"hosts"`
 }
 
-// locate returns the location in options like Options.Where.
-func locate(where []string) location {
+// parseLocation returns the location in options like Options.Where.
+func parseLocation(where []string) location {
 	for i := 0; i+1 < len(where); i++ {
 		switch where[i] {
 		case "-z", "--zookeeper", "--cluster":
@@ -145,11 +145,11 @@ func locate(where []string) location {
 	return location{}
 }
 
-// serves reports whether an agent with these options belongs to the cluster at a location. Lists of
+// belongsTo reports whether an agent with these options belongs to the cluster at a location. Lists of
 // hosts name the same service if they have one in common. An agent that resumes keeps its state
 // with that of its embedded ensemble, whose addresses may therefore change.
-func (o *Options) serves(l location) bool {
-	own := locate(o.Where)
+func (o *Options) belongsTo(l location) bool {
+	own := parseLocation(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
 	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)
 }

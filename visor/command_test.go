@@ -14,17 +14,17 @@ import (
 func TestOptionsForAllServers(t *testing.T) {
 	o := Options{FileMode: 0o600, Log: slog.New(slog.DiscardHandler), Wanted: &wanted.Reconciler{Options: []string{"--memory", "1", "--sync", "always"}}}
 	start := DefaultStartOptions()
-	s := &server{Program: "jubastat", Type: "stat", Name: "old", Options: start.own()}
-	if s.Args = o.command(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.outdated(s) {
-		t.Errorf("%q, outdated: %t", s.Args, o.outdated(s))
+	s := &server{Program: "jubastat", Type: "stat", Name: "old", Options: start.serverOptions()}
+	if s.Args = o.commandLine(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.isOutdated(s) {
+		t.Errorf("%q, outdated: %t", s.Args, o.isOutdated(s))
 	}
 	o.Wanted.Options[3] = "second"
-	if !o.outdated(s) {
+	if !o.isOutdated(s) {
 		t.Error("the server continues with another --sync")
 	}
 	s.Options.Mixer = "random_mixer" // which refuses --sync, and would lose its model in a restart
-	if got := strings.Join(o.command(s), " "); strings.Contains(got, "--sync") || !strings.Contains(got, "--memory") || o.outdated(s) {
-		t.Errorf("%s, outdated: %t", got, o.outdated(s))
+	if got := strings.Join(o.commandLine(s), " "); strings.Contains(got, "--sync") || !strings.Contains(got, "--memory") || o.isOutdated(s) {
+		t.Errorf("%s, outdated: %t", got, o.isOutdated(s))
 	}
 }
 
@@ -41,8 +41,8 @@ func TestThreadsOfServers(t *testing.T) {
 	for processors, want := range map[int]int{1: 2, 2: 2, 3: 3, 16: 16} {
 		runtime.GOMAXPROCS(processors)
 		for isWanted, want := range map[bool]int{true: want, false: start.Threads} {
-			s := &server{Program: "jubastat", Type: "stat", Name: "m", Options: start.own(), Wanted: isWanted}
-			if got := strings.Join(o.command(s), " "); !strings.Contains(got, fmt.Sprintf(" -c %d ", want)) {
+			s := &server{Program: "jubastat", Type: "stat", Name: "m", Options: start.serverOptions(), Wanted: isWanted}
+			if got := strings.Join(o.commandLine(s), " "); !strings.Contains(got, fmt.Sprintf(" -c %d ", want)) {
 				t.Errorf("%d processors, wanted: %t: %s", processors, isWanted, got)
 			}
 		}

@@ -28,7 +28,7 @@ func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers"
 
 // assignDirectory gives a state directory to a child that needs one, before its process is started.
 func (a *Agent) assignDirectory(c *child, now time.Time) {
-	if c.Directory != nil || c.Cluster.Embedded || !c.journals() {
+	if c.Directory != nil || c.Cluster.Embedded || !c.hasJournal() {
 		return
 	}
 
@@ -79,15 +79,15 @@ func (a *Agent) setDirectoryAside(c *child) {
 
 // deleteLater deletes files outside the agent's loop, because that can take long.
 func (a *Agent) deleteLater(remove func() error) {
-	a.work.Go(func() {
+	a.watchers.Go(func() {
 		if err := remove(); err != nil {
 			a.Log.Warn(err.Error())
 		}
 	})
 }
 
-// callCheck handles supervised.MethodCheck. Any goroutine may call it.
-func (a *Agent) callCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+// handleCheck handles supervised.MethodCheck. Any goroutine may call it.
+func (a *Agent) handleCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
 	if err := a.checkDirectories(); err != nil {
 		problem = err.Error()
@@ -97,7 +97,7 @@ func (a *Agent) callCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte
 
 // checkDirectories returns an error if servers need state directories from the agent, and could not use them.
 func (a *Agent) checkDirectories() error {
-	if locate(a.Where).Embedded {
+	if parseLocation(a.Where).Embedded {
 		return nil
 	}
 	if err := supervised.Prepare(a.serversDir()); err != nil {

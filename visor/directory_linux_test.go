@@ -74,7 +74,7 @@ func TestRebootsLeaveFewDirectories(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.releaseDirectory(c)
-		a.work.Wait()
+		a.watchers.Wait()
 		return c.Directory.Dir
 	}
 

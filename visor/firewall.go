@@ -13,7 +13,7 @@ import (
 // reservePorts is a firewall.Reserve. It occupies Run's goroutine, so that no server gets a port meanwhile.
 // That takes milliseconds, or a few seconds if packets are dropped. Any goroutine may call it.
 func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) {
-	a.do(ctx, func() {
+	a.runOnLoop(ctx, func() {
 		used := a.usedPorts()
 
 		var idle []int

@@ -152,7 +152,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		t.Errorf("%+v", list)
 	}
 	for port := m.settings.Port + 1; port <= m.settings.Port+maxChildren; port++ {
-		if !usable("127.0.0.1", port) {
+		if !isPortFree("127.0.0.1", port) {
 			t.Errorf("port %d is taken", port)
 		}
 	}

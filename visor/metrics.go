@@ -13,33 +13,33 @@ import (
 // This file reports the figures of an agent to Prometheus.
 
 var (
-	childrenNow = metrics.Gauge("jubatus_agent_children",
+	childrenGauge = metrics.Gauge("jubatus_agent_children",
 		"Servers of the agent, by state: running, stopping, backoff (crashed, will be restarted) or failed (crashed too often).", "state")
-	crashesSeen = metrics.Counter("jubatus_agent_crashes_total",
+	crashesCounter = metrics.Counter("jubatus_agent_crashes_total",
 		"Times that a server of the agent has ended unexpectedly.")
 )
 
-// childrenLimit is how long figures wait for the agent.
-const childrenLimit = time.Second
+// metricsTimeout is how long figures wait for the agent.
+const metricsTimeout = time.Second
 
-// metrics returns a collector for the agent's figures.
-func (a *Agent) metrics() metrics.Collector {
+// newCollector returns a collector for the agent's figures.
+func (a *Agent) newCollector() metrics.Collector {
 	session := coord.Metrics(a.session)
 	return func(set metrics.Set) {
-		ctx, cancel := context.WithTimeout(context.Background(), childrenLimit)
+		ctx, cancel := context.WithTimeout(context.Background(), metricsTimeout)
 		defer cancel()
 		n := make(map[State]int)
 		count := func() {
 			for _, c := range a.plan.children {
-				n[c.condition(time.Now())]++
+				n[c.reportedState(time.Now())]++
 			}
 		}
-		if a.do(ctx, count) {
+		if a.runOnLoop(ctx, count) {
 			for _, s := range []State{Running, Stopping, Backoff, Failed} {
-				set(childrenNow, float64(n[s]), string(s))
+				set(childrenGauge, float64(n[s]), string(s))
 			}
 		}
-		set(crashesSeen, float64(a.crashes.Load()))
+		set(crashesCounter, float64(a.crashes.Load()))
 		session(set)
 	}
 }
@@ -57,5 +57,5 @@ func (a *Agent) processes(ctx context.Context) ([]activity.Process, error) {
 	if c := a.session(); c != nil {
 		return wanted.Processes(ctx, c)
 	}
-	return nil, a.connected()
+	return nil, a.checkConnected()
 }

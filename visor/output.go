@@ -20,9 +20,9 @@ const (
 	followPeriod = 200 * time.Millisecond
 	// maxLine is the length after which lines of children are broken.
 	maxLine = 8 << 10
-	// maxKept is the maximum length of a file of output on systems that cannot
+	// maxOutputSize is the maximum length of a file of output on systems that cannot
 	// discard its beginning.
-	maxKept = 1 << 20
+	maxOutputSize = 1 << 20
 )
 
 // logPath returns the file in LogDir for a server's output.
@@ -43,10 +43,10 @@ func openAppend(path string, mode os.FileMode) (*os.File, error) {
 // to a pipe, so that it never waits for its agent and survives it. The next agent
 // continues where the previous one stopped.
 type follower struct {
-	f    *os.File
-	at   int64  // everything before has been read
-	rest []byte // the beginning of a line
-	line func(string)
+	f           *os.File
+	offset      int64  // everything before has been read
+	partialLine []byte // the beginning of a line
+	onLine      func(string)
 
 	buffer [32 << 10]byte
 }
@@ -56,7 +56,7 @@ func openFollower(path string, line func(string)) (*follower, error) {
 	if err != nil {
 		return nil, fmt.Errorf("follow output: %w", err)
 	}
-	return &follower{f: f, at: undiscarded(f), line: line}, nil
+	return &follower{f: f, offset: firstKeptOffset(f), onLine: line}, nil
 }
 
 // run reads until the child has ended, and empties the file. It stops early if
@@ -73,8 +73,8 @@ func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 			if err := o.read(); err != nil {
 				return err
 			}
-			if len(o.rest) > 0 {
-				o.emit(o.rest)
+			if len(o.partialLine) > 0 {
+				o.emitLine(o.partialLine)
 			}
 			return o.f.Truncate(0)
 		case <-time.After(time.Until(next)):
@@ -87,11 +87,11 @@ func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 
 // read reads all complete lines.
 func (o *follower) read() error {
-	before := o.at
+	before := o.offset
 	for {
-		n, err := o.f.ReadAt(o.buffer[:], o.at)
-		o.at += int64(n)
-		o.split(o.buffer[:n])
+		n, err := o.f.ReadAt(o.buffer[:], o.offset)
+		o.offset += int64(n)
+		o.splitLines(o.buffer[:n])
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -99,11 +99,11 @@ func (o *follower) read() error {
 			return fmt.Errorf("follow output: %w", err)
 		}
 	}
-	if o.at == before || discard(o.f, o.at) == nil {
+	if o.offset == before || discardPrefix(o.f, o.offset) == nil {
 		return nil
 	}
-	if info, err := o.f.Stat(); err == nil && info.Size() == o.at && o.at > maxKept {
-		o.at = 0
+	if info, err := o.f.Stat(); err == nil && info.Size() == o.offset && o.offset > maxOutputSize {
+		o.offset = 0
 		return o.f.Truncate(0)
 	}
 	return nil
@@ -135,36 +135,36 @@ func readTail(path string) (tail, error) {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
 	}
 	var last tail
-	o := follower{f: f, at: max(0, info.Size()-maxLine), line: last.add}
-	text, err := io.ReadAll(io.NewSectionReader(f, o.at, maxLine))
+	o := follower{f: f, offset: max(0, info.Size()-maxLine), onLine: last.add}
+	text, err := io.ReadAll(io.NewSectionReader(f, o.offset, maxLine))
 	if err != nil {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
 	}
-	o.split(text)
-	o.emit(o.rest)
+	o.splitLines(text)
+	o.emitLine(o.partialLine)
 	return last, nil
 }
 
-func (o *follower) split(b []byte) {
-	o.rest = append(o.rest, b...)
+func (o *follower) splitLines(b []byte) {
+	o.partialLine = append(o.partialLine, b...)
 	for {
-		end, skip := bytes.IndexByte(o.rest, '\n'), 1
-		if (end < 0 || end > maxLine) && len(o.rest) >= maxLine {
+		end, skip := bytes.IndexByte(o.partialLine, '\n'), 1
+		if (end < 0 || end > maxLine) && len(o.partialLine) >= maxLine {
 			end, skip = maxLine, 0
 		}
 		if end < 0 {
 			return
 		}
-		o.emit(o.rest[:end])
-		o.rest = append(o.rest[:0], o.rest[end+skip:]...)
+		o.emitLine(o.partialLine[:end])
+		o.partialLine = append(o.partialLine[:0], o.partialLine[end+skip:]...)
 	}
 }
 
-// emit calls the function for a line without the zeros in place of discarded bytes,
+// emitLine calls the function for a line without the zeros in place of discarded bytes,
 // and without characters that control a terminal.
-func (o *follower) emit(line []byte) {
+func (o *follower) emitLine(line []byte) {
 	text := strings.NewReplacer("\x00", "", "\t", "    ").Replace(string(line))
 	if text != "" {
-		o.line(activity.Visible(text, maxLine))
+		o.onLine(activity.Visible(text, maxLine))
 	}
 }

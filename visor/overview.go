@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// listLimit is how long others wait for the list of children.
-const listLimit = 300 * time.Millisecond
+// listTimeout is how long others wait for the list of children.
+const listTimeout = 300 * time.Millisecond
 
 // newOverview returns the part of the agent that shows what it and all clusters do.
 func (a *Agent) newOverview() *overview.Node {
@@ -29,16 +29,16 @@ func (a *Agent) newOverview() *overview.Node {
 				}
 				return all, err
 			}
-			return nil, a.connected()
+			return nil, a.checkConnected()
 		},
 		Members: func(ctx context.Context, of activity.Cluster) ([]activity.Process, error) {
 			if v := a.view.Load(); v != nil {
 				return v.Members(ctx, activity.Cluster{Type: of.Type, Name: a.Wanted.Names().Cluster(of.Type, of.Name)})
 			}
-			return nil, a.connected()
+			return nil, a.checkConnected()
 		},
 		Figures: func(ctx context.Context, f *activity.Figures) {
-			f.Active = a.connected() == nil
+			f.Active = a.checkConnected() == nil
 			f.Children = a.children(ctx)
 		},
 	})
@@ -46,10 +46,10 @@ func (a *Agent) newOverview() *overview.Node {
 
 // children returns the children for the overview. Any goroutine may call it.
 func (a *Agent) children(ctx context.Context) []activity.Child {
-	ctx, cancel := context.WithTimeout(ctx, listLimit)
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	var list []Child
-	a.do(ctx, func() { list = a.plan.list() })
+	a.runOnLoop(ctx, func() { list = a.plan.list() })
 	children, names := make([]activity.Child, len(list)), a.Wanted.Names()
 	for i, c := range list {
 		children[i] = activity.Child{Server: c.Type + "/" + names.Model(c.Type, c.Name), State: string(c.State)}

@@ -27,8 +27,8 @@ func newPace(processors int) pace {
 	return pace{interval: restartTime / time.Duration(processors)}
 }
 
-// earliest returns when a restart may happen that is due at a given time.
-func (p *pace) earliest(due time.Time) time.Time {
+// earliestRestart returns when a restart may happen that is due at a given time.
+func (p *pace) earliestRestart(due time.Time) time.Time {
 	allowed := p.idleAt.Add(-(restartBurst - 1) * p.interval)
 	if allowed.After(due) {
 		return allowed
@@ -36,8 +36,8 @@ func (p *pace) earliest(due time.Time) time.Time {
 	return due
 }
 
-// restarted records a restart.
-func (p *pace) restarted(now time.Time) {
+// recordRestart records a restart.
+func (p *pace) recordRestart(now time.Time) {
 	if p.idleAt.Before(now) {
 		p.idleAt = now
 	}

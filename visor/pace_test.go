@@ -20,7 +20,7 @@ func resumeMany(n, processors int) *testPlan {
 // of all restarts, and the time until the last one.
 func (p *testPlan) restartAll(t *testing.T, began time.Time) (burst, all int, took time.Duration) {
 	t.Helper()
-	for now := began; !now.IsZero(); now = p.next() {
+	for now := began; !now.IsZero(); now = p.nextTick() {
 		actions := p.tick(now)
 		if len(actions) == 0 {
 			t.Fatalf("the plan has asked for a tick after %v, but does nothing", now.Sub(began))
@@ -65,7 +65,7 @@ func TestWaitingSavesNoRestarts(t *testing.T) {
 	for _, c := range p.children {
 		p.fall(c, crash, after(2*time.Hour))
 	}
-	if burst, all, _ := p.restartAll(t, p.next()); burst != restartBurst || all != 40 {
+	if burst, all, _ := p.restartAll(t, p.nextTick()); burst != restartBurst || all != 40 {
 		t.Errorf("%d of %d crashed children start at once", burst, all)
 	}
 }
@@ -106,7 +106,7 @@ func TestStopsArePaced(t *testing.T) {
 		record(p.stop(everything, began), began)
 		record(p.stop(everything, began), began) // which changes nothing
 		burst := len(signaled)
-		for now := p.next(); !now.IsZero(); now = p.next() {
+		for now := p.nextTick(); !now.IsZero(); now = p.nextTick() {
 			record(p.tick(now), now)
 		}
 

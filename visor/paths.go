@@ -8,11 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// confine replaces the paths in the options by absolute ones without symbolic
+// confinePaths replaces the paths in the options by absolute ones without symbolic
 // links. It returns an error if one is neither the default nor in the directories,
 // which must have that form, because the servers write files there and use the
 // configurations that they find.
-func (o *StartOptions) confine(dirs []string) error {
+func (o *StartOptions) confinePaths(dirs []string) error {
 	standard := DefaultStartOptions()
 	for _, p := range []struct {
 		option string
@@ -31,7 +31,7 @@ func (o *StartOptions) confine(dirs []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.option, err)
 		}
-		if !slices.ContainsFunc(dirs, func(dir string) bool { return contains(dir, path) }) {
+		if !slices.ContainsFunc(dirs, func(dir string) bool { return isWithin(dir, path) }) {
 			return fmt.Errorf("%s: %s is not in a directory that this agent's option --allow names", p.option, activity.Visible(path, maxQuoted))
 		}
 		*p.value = path
@@ -39,8 +39,8 @@ func (o *StartOptions) confine(dirs []string) error {
 	return nil
 }
 
-// contains reports whether a path is a directory or in it.
-func contains(dir, path string) bool {
+// isWithin reports whether a path is a directory or in it.
+func isWithin(dir, path string) bool {
 	relative, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsLocal(relative)
 }

@@ -46,7 +46,7 @@ func TestConfine(t *testing.T) {
 		} {
 			o := DefaultStartOptions()
 			*field(&o) = path
-			err := o.confine([]string{at("allowed")})
+			err := o.confinePaths([]string{at("allowed")})
 			if want == "" && (err == nil || !strings.HasPrefix(err.Error(), option+": ")) {
 				t.Errorf("%s %s: %v", option, path, err)
 			}
@@ -56,7 +56,7 @@ func TestConfine(t *testing.T) {
 		}
 	}
 	o := DefaultStartOptions()
-	if err := o.confine(nil); err != nil || o != DefaultStartOptions() {
+	if err := o.confinePaths(nil); err != nil || o != DefaultStartOptions() {
 		t.Errorf("the defaults: %+v, %v", o, err)
 	}
 }

@@ -75,8 +75,8 @@ type child struct {
 	Retry    bool      `json:"-"` // it replaces a failed server of a wanted model, and no earlier process has outlasted the probation
 }
 
-// condition returns the state for metrics. A failed server stays failed during retries, so that its alert does not end each minute.
-func (c *child) condition(now time.Time) State {
+// reportedState returns the state for metrics. A failed server stays failed during retries, so that its alert does not end each minute.
+func (c *child) reportedState(now time.Time) State {
 	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < probation
 	if c.Retry && unproven {
 		return Failed
@@ -88,7 +88,7 @@ func (c *child) condition(now time.Time) State {
 type verb uint8
 
 const (
-	spawn     verb = iota // start its process, then call spawned or startFailed
+	spawn     verb = iota // start its process, then call spawned or recordStartFailure
 	terminate             // request that the process stops, and stays in its cluster's roster
 	retire                // request that the process leaves its cluster
 	kill                  // kill it
@@ -112,12 +112,12 @@ type exit struct {
 // plan decides what to do with the children. Its methods are called when something
 // happens and return actions. They have no other effects and use no clock.
 type plan struct {
-	ports    ports
-	grace    time.Duration // between the request to stop and SIGKILL
-	backoff  backoff
-	pace     pace
-	held     bool     // no child is started again
-	children []*child // in the order of their start
+	ports        ports
+	grace        time.Duration // between the request to stop and SIGKILL
+	backoff      backoff
+	pace         pace
+	restartsHeld bool     // no child is started again
+	children     []*child // in the order of their start
 }
 
 // refusedError contains the reasons why start does nothing, as lines for the
@@ -160,16 +160,16 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 	next.children, next.ports = slices.Clone(p.children), p.ports.clone()
 	for _, c := range p.children {
 		if c.Program == program && c.Name == name && c.State == Failed {
-			actions = append(actions, next.drop(c)...)
+			actions = append(actions, next.dropChild(c)...)
 		}
 	}
 	var fresh []*child
 	for range need {
-		port, ok := next.ports.getFor(program, name, usable)
+		port, ok := next.ports.takeFor(program, name, usable)
 		if !ok {
 			return nil, refusedf("no port is free for %d of %d processes.", need-len(fresh), need)
 		}
-		next.ports.use(port)
+		next.ports.markUsed(port)
 		c := &child{server: with(port), State: Backoff}
 		c.Retry = c.Wanted && len(fresh) < failed
 		fresh = append(fresh, c)
@@ -187,7 +187,7 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 func inheritDirectories(fresh, earlier []*child) {
 	for _, c := range fresh {
 		for _, failed := range earlier {
-			if failed.Port == c.Port && c.journals() {
+			if failed.Port == c.Port && c.hasJournal() {
 				c.Directory, failed.Directory = failed.Directory, nil
 			}
 		}
@@ -196,33 +196,33 @@ func inheritDirectories(fresh, earlier []*child) {
 
 // relocate gives another port to a child that has no process. Its server finds its state directory all the same.
 func (p *plan) relocate(c *child, usable func(port int) bool) error {
-	port, ok := p.ports.getFor(c.Program, c.Name, usable)
+	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
 	if !ok {
 		return fmt.Errorf("%s must leave its port to the gateway, but no other is free", c.label())
 	}
-	p.ports.use(port)
+	p.ports.markUsed(port)
 	c.Port = port
 	return nil
 }
 
-// spawned records that a child's process was started.
-func (p *plan) spawned(c *child, pid int, startTime uint64, now time.Time) {
+// recordSpawn records that a child's process was started.
+func (p *plan) recordSpawn(c *child, pid int, startTime uint64, now time.Time) {
 	c.State, c.PID, c.StartTime, c.Started, c.Due = Running, pid, startTime, now, time.Time{}
 	c.Adopted = false
 }
 
-// startFailed records that a child's process could not be started. That removes a
+// recordStartFailure records that a child's process could not be started. That removes a
 // new child, and counts as a crash of another.
-func (p *plan) startFailed(c *child, reason string, now time.Time) []action {
+func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []action {
 	if c.Started.IsZero() {
-		return p.drop(c)
+		return p.dropChild(c)
 	}
-	p.crashed(c, reason, now)
+	p.recordCrash(c, reason, now)
 	return nil
 }
 
-// exited records that a child's process has ended.
-func (p *plan) exited(c *child, how exit, now time.Time) []action {
+// recordExit records that a child's process has ended.
+func (p *plan) recordExit(c *child, how exit, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
 	c.EndedCleanly = how.clean
 	if now.Sub(c.Started) >= probation {
@@ -237,22 +237,22 @@ func (p *plan) exited(c *child, how exit, now time.Time) []action {
 		// signal or the deletion of its node did, and it must not be restarted.
 		if !c.Again {
 			c.Leaves = c.Leaves || !asked
-			return p.drop(c)
+			return p.dropChild(c)
 		}
-		p.again(c, now)
+		p.scheduleFreshStart(c, now)
 		return nil
 	}
 	c.Cleaning = true
 	if !asked {
-		p.crashed(c, how.text, now)
+		p.recordCrash(c, how.text, now)
 	}
 	return []action{{clean, c}}
 }
 
-// crashed schedules a restart, unless there were too many.
-func (p *plan) crashed(c *child, reason string, now time.Time) {
+// recordCrash schedules a restart, unless there were too many.
+func (p *plan) recordCrash(c *child, reason string, now time.Time) {
 	c.Error = reason
-	c.Crashes = append(recent(c.Crashes, now), now)
+	c.Crashes = append(recentCrashes(c.Crashes, now), now)
 	if len(c.Crashes) > maxCrashes {
 		c.State = Failed
 		return
@@ -261,35 +261,35 @@ func (p *plan) crashed(c *child, reason string, now time.Time) {
 	c.Due = now.Add(p.backoff[len(c.Crashes)-1])
 }
 
-// recent returns the crashes within the window.
-func recent(crashes []time.Time, now time.Time) []time.Time {
+// recentCrashes returns the crashes within the window.
+func recentCrashes(crashes []time.Time, now time.Time) []time.Time {
 	return slices.DeleteFunc(slices.Clone(crashes), func(t time.Time) bool { return now.Sub(t) >= crashWindow })
 }
 
-// again restarts a child at once, as if it were new.
-func (p *plan) again(c *child, now time.Time) {
+// scheduleFreshStart restarts a child at once, as if it were new.
+func (p *plan) scheduleFreshStart(c *child, now time.Time) {
 	c.State, c.Again, c.Due, c.Crashes, c.Restarts, c.Error = Backoff, false, now, nil, -1, ""
 	c.Leaves = false
 }
 
-// cleaned records that the nodes of a child's process were deleted.
-func (p *plan) cleaned(c *child, now time.Time) []action {
+// recordCleanup records that the nodes of a child's process were deleted.
+func (p *plan) recordCleanup(c *child, now time.Time) []action {
 	c.Cleaning = false
 	switch {
 	case c.State != Stopping:
 		return nil
 	case c.Again:
-		p.again(c, now)
+		p.scheduleFreshStart(c, now)
 		return nil
 	default:
-		return p.drop(c)
+		return p.dropChild(c)
 	}
 }
 
 // awaitsRestart reports whether only time must pass before a child is restarted.
 func (p *plan) awaitsRestart(c *child) bool {
 	scheduled := c.State == Backoff && !c.Due.IsZero()
-	return scheduled && !p.held && !c.Cleaning
+	return scheduled && !p.restartsHeld && !c.Cleaning
 }
 
 // awaitsSignal reports whether the signal to stop has not been sent to a child yet, because others precede it.
@@ -300,8 +300,8 @@ func (p *plan) tick(now time.Time) []action {
 	var actions []action
 	for _, c := range p.children {
 		switch {
-		case p.awaitsRestart(c) && !now.Before(p.pace.earliest(c.Due)):
-			p.pace.restarted(now)
+		case p.awaitsRestart(c) && !now.Before(p.pace.earliestRestart(c.Due)):
+			p.pace.recordRestart(now)
 			c.Restarts++
 			c.Due = time.Time{}
 			actions = append(actions, action{spawn, c})
@@ -316,14 +316,14 @@ func (p *plan) tick(now time.Time) []action {
 	return actions
 }
 
-// next returns the time at which to call tick, or zero.
-func (p *plan) next() time.Time {
+// nextTick returns the time at which to call tick, or zero.
+func (p *plan) nextTick() time.Time {
 	var first time.Time
 	for _, c := range p.children {
 		at := time.Time{}
 		switch {
 		case p.awaitsRestart(c):
-			at = p.pace.earliest(c.Due)
+			at = p.pace.earliestRestart(c.Due)
 		case c.awaitsSignal():
 			at = c.Due
 		case c.State == Stopping && c.PID != 0:
@@ -361,7 +361,7 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 		case c.Cleaning:
 			c.State = Stopping // until it is clean
 		default:
-			actions = append(actions, p.drop(c)...)
+			actions = append(actions, p.dropChild(c)...)
 		}
 	}
 	return actions
@@ -394,7 +394,7 @@ func (p *plan) restart(c *child, now time.Time) []action {
 	case c.Cleaning:
 		c.State, c.Again = Stopping, true
 	default:
-		p.again(c, now)
+		p.scheduleFreshStart(c, now)
 	}
 	return nil
 }
@@ -402,7 +402,7 @@ func (p *plan) restart(c *child, now time.Time) []action {
 // adopt takes over a child of the previous agent. alive reports whether its process
 // is running.
 func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
-	p.ports.use(c.Port)
+	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.Adopted = true
 	if c.Started.IsZero() { // the previous agent was killed before it recorded that
@@ -422,7 +422,7 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	case c.State != Stopping:
 		c.State = Running
 	}
-	return p.exited(c, exit{text: "ended while there was no agent"}, now)
+	return p.recordExit(c, exit{text: "ended while there was no agent"}, now)
 }
 
 // anchorTimes makes the times from a state file follow the monotonic clock. The clock that has written them may have been ahead.
@@ -435,17 +435,17 @@ func (c *child) anchorTimes(now time.Time) {
 
 // resume starts a child that ended with the previous agent.
 func (p *plan) resume(c *child, now time.Time) {
-	p.ports.use(c.Port)
+	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.PID, c.StartTime = 0, 0
-	p.again(c, now)
+	p.scheduleFreshStart(c, now)
 }
 
-// drop removes a child.
-func (p *plan) drop(c *child) []action {
+// dropChild removes a child.
+func (p *plan) dropChild(c *child) []action {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.put(c.Port)
-	p.ports.remember(formerPort{c.Program, c.Name, c.Port, c.Leaves})
+	p.ports.rememberFormer(formerPort{c.Program, c.Name, c.Port, c.Leaves})
 	return []action{{release, c}}
 }
 

@@ -46,16 +46,16 @@ func (p *testPlan) spawnAll(actions []action, at time.Time) {
 	for _, a := range actions {
 		if a.verb == spawn {
 			p.pid++
-			p.spawned(a.child, p.pid, uint64(p.pid), at)
+			p.recordSpawn(a.child, p.pid, uint64(p.pid), at)
 		}
 	}
 }
 
 // fall ends a child's process and cleans up its nodes.
 func (p *testPlan) fall(c *child, how exit, at time.Time) {
-	for _, a := range p.exited(c, how, at) {
+	for _, a := range p.recordExit(c, how, at) {
 		if a.verb == clean {
-			p.cleaned(c, at)
+			p.recordCleanup(c, at)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 	former := p.ports.former
 	p = newTestPlan() // the next agent
 	for _, f := range former {
-		p.ports.remember(f)
+		p.ports.rememberFormer(f)
 	}
 	start("new", 1)
 	start("b", 1)
@@ -175,7 +175,7 @@ func TestPorts(t *testing.T) {
 	free := func(port int) bool { return !taken[port] }
 	var got []int
 	for range maxChildren {
-		port, ok := p.get(free)
+		port, ok := p.takeNext(free)
 		if !ok {
 			t.Fatal("no port although there are some to spare")
 		}
@@ -189,10 +189,10 @@ func TestPorts(t *testing.T) {
 		p.put(port)
 	}
 	clear(taken)
-	if port, _ := p.get(free); port > 9214 {
+	if port, _ := p.takeNext(free); port > 9214 {
 		t.Errorf("%d was taken before the first sixteen", port)
 	}
-	if _, ok := p.get(func(int) bool { return false }); ok {
+	if _, ok := p.takeNext(func(int) bool { return false }); ok {
 		t.Error("a port that is not usable")
 	}
 	if p := newPorts(65530, maxChildren); len(p.free) != 5 || len(p.spare) != 0 {
@@ -208,8 +208,8 @@ func TestBackoff(t *testing.T) {
 	c, now := p.children[0], noon
 	for i, wait := range defaultBackoff {
 		p.fall(c, crash, now)
-		if c.State != Backoff || !p.next().Equal(now.Add(wait)) {
-			t.Fatalf("death %d: %s until %v", i+1, c.State, p.next().Sub(now))
+		if c.State != Backoff || !p.nextTick().Equal(now.Add(wait)) {
+			t.Fatalf("death %d: %s until %v", i+1, c.State, p.nextTick().Sub(now))
 		}
 		if early := p.tick(now.Add(wait - 1)); early != nil {
 			t.Fatalf("death %d: started too early", i+1)
@@ -221,7 +221,7 @@ func TestBackoff(t *testing.T) {
 		}
 	}
 	p.fall(c, crash, now)
-	if c.State != Failed || c.PID != 0 || !p.next().IsZero() {
+	if c.State != Failed || c.PID != 0 || !p.nextTick().IsZero() {
 		t.Fatalf("the sixth: %+v", c)
 	}
 	if list := p.list(); list[0].State != Failed || list[0].Error != crash.text || list[0].Restarts != 5 {
@@ -252,13 +252,17 @@ func TestDeathsAreForgotten(t *testing.T) {
 
 func TestEndsThatAreNotMended(t *testing.T) {
 	for name, do := range map[string]func(p *testPlan, c *child){
-		"by itself, in order":           func(p *testPlan, c *child) { p.fall(c, end, noon) },
-		"asked, in order":               func(p *testPlan, c *child) { p.stop(everything, noon); p.fall(c, end, noon) },
-		"asked, with an error":          func(p *testPlan, c *child) { p.stop(everything, noon); p.fall(c, crash, noon) },
-		"asked while it was down":       func(p *testPlan, c *child) { p.fall(c, crash, noon); p.stop(everything, noon) },
-		"asked while it was cleaned up": func(p *testPlan, c *child) { p.exited(c, crash, noon); p.stop(everything, noon); p.cleaned(c, noon) },
-		"asked twice":                   func(p *testPlan, c *child) { p.stop(everything, noon); p.stop(everything, noon); p.fall(c, end, noon) },
-		"asked during a restart":        func(p *testPlan, c *child) { p.restart(c, noon); p.stop(everything, noon); p.fall(c, end, noon) },
+		"by itself, in order":     func(p *testPlan, c *child) { p.fall(c, end, noon) },
+		"asked, in order":         func(p *testPlan, c *child) { p.stop(everything, noon); p.fall(c, end, noon) },
+		"asked, with an error":    func(p *testPlan, c *child) { p.stop(everything, noon); p.fall(c, crash, noon) },
+		"asked while it was down": func(p *testPlan, c *child) { p.fall(c, crash, noon); p.stop(everything, noon) },
+		"asked while it was cleaned up": func(p *testPlan, c *child) {
+			p.recordExit(c, crash, noon)
+			p.stop(everything, noon)
+			p.recordCleanup(c, noon)
+		},
+		"asked twice":            func(p *testPlan, c *child) { p.stop(everything, noon); p.stop(everything, noon); p.fall(c, end, noon) },
+		"asked during a restart": func(p *testPlan, c *child) { p.restart(c, noon); p.stop(everything, noon); p.fall(c, end, noon) },
 	} {
 		p := newTestPlan()
 		if err := p.startN("jubastat", "a", 1, noon); err != nil {
@@ -283,7 +287,7 @@ func TestStopKills(t *testing.T) {
 	}
 	p.fall(p.children[0], end, after(time.Second))
 	p.expect(t, "9200 stopping 102")
-	if next := p.next(); !next.Equal(after(p.grace)) {
+	if next := p.nextTick(); !next.Equal(after(p.grace)) {
 		t.Errorf("next at %v", next)
 	}
 	if got := p.tick(after(p.grace - 1)); got != nil {
@@ -334,7 +338,7 @@ func TestUnspawned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := verbs(p.startFailed(actions[0].child, "no memory", noon)); !slices.Equal(got, []verb{release}) || len(p.children) != 0 {
+	if got := verbs(p.recordStartFailure(actions[0].child, "no memory", noon)); !slices.Equal(got, []verb{release}) || len(p.children) != 0 {
 		t.Errorf("the first time: %v, %q", got, p.states())
 	}
 	if err := p.startN("jubastat", "a", 1, noon); err != nil {
@@ -343,7 +347,7 @@ func TestUnspawned(t *testing.T) {
 	c := p.children[0]
 	p.fall(c, crash, noon)
 	p.tick(c.Due)
-	p.startFailed(c, "no memory", noon)
+	p.recordStartFailure(c, "no memory", noon)
 	if c.State != Backoff || c.Error != "no memory" || len(c.Crashes) != 2 {
 		t.Errorf("later: %+v", c)
 	}
@@ -376,7 +380,7 @@ func TestAdopt(t *testing.T) {
 			t.Errorf("%s, alive %v: %v", test.state, test.alive, got)
 		}
 		if slices.Contains(test.verbs, clean) {
-			p.cleaned(c, noon)
+			p.recordCleanup(c, noon)
 		}
 		p.spawnAll(p.tick(after(time.Second)), after(time.Second))
 		if got := strings.Join(p.states(), ";"); got != test.want {
@@ -421,12 +425,12 @@ func TestPlanHolds(t *testing.T) {
 						t.Fatalf("a second process for %+v", c)
 					}
 					if rapid.IntRange(0, 9).Draw(t, "luck") == 0 {
-						carry(p.startFailed(c, "bad luck", now))
+						carry(p.recordStartFailure(c, "bad luck", now))
 						continue
 					}
 					p.pid++
 					spawns[c] = append(spawns[c], now)
-					p.spawned(c, p.pid, 1, now)
+					p.recordSpawn(c, p.pid, 1, now)
 				case terminate, kill:
 					if c.PID == 0 || c.State != Stopping {
 						t.Fatalf("a signal without a process: %+v", c)
@@ -482,12 +486,12 @@ func TestPlanHolds(t *testing.T) {
 			"die": func(t *rapid.T) {
 				how := rapid.SampledFrom([]exit{crash, end}).Draw(t, "how")
 				c := one(lives)
-				carry(p.exited(c, how, now))
+				carry(p.recordExit(c, how, now))
 			},
 			"cleaned": func(*rapid.T) {
 				c := one(func(c *child) bool { return cleaning[c] })
 				delete(cleaning, c)
-				carry(p.cleaned(c, now))
+				carry(p.recordCleanup(c, now))
 			},
 			"wait": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(0, 70_000).Draw(t, "ms")) * time.Millisecond)
@@ -509,7 +513,7 @@ func TestPlanHolds(t *testing.T) {
 					if c.State == Backoff && !c.Cleaning && c.Due.IsZero() {
 						t.Fatalf("never started again: %+v", c)
 					}
-					if n := len(recent(spawns[c], now)); n > 2*maxCrashes+2 {
+					if n := len(recentCrashes(spawns[c], now)); n > 2*maxCrashes+2 {
 						t.Fatalf("started %d times within a minute: %+v", n, c)
 					}
 				}
@@ -537,7 +541,7 @@ func TestRetryCountsAsFailed(t *testing.T) {
 	c := p.children[0]
 	expect := func(at time.Duration, want State) {
 		t.Helper()
-		if got := c.condition(after(at)); got != want {
+		if got := c.reportedState(after(at)); got != want {
 			t.Errorf("after %v, the server counts as %s, want %s", at, got, want)
 		}
 	}

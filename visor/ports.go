@@ -11,27 +11,27 @@ const maxPort = 65535
 // were returned come last, so that other clusters do not get them soon. Spare ports replace
 // those that other processes use.
 type ports struct {
-	capacity int // the maximum number of children
-	last     int // of those that are not spare
-	free     []int
-	spare    []int
-	former   []formerPort // at most one for each port
+	capacity    int // the maximum number of children
+	lastRegular int // of those that are not spare
+	free        []int
+	spare       []int
+	former      []formerPort // at most one for each port
 }
 
 func newPorts(agent, capacity int) ports {
-	p := ports{capacity: capacity, last: agent + capacity}
-	for port := agent + 1; port <= min(p.last+sparePorts, maxPort); port++ {
+	p := ports{capacity: capacity, lastRegular: agent + capacity}
+	for port := agent + 1; port <= min(p.lastRegular+sparePorts, maxPort); port++ {
 		p.put(port)
 	}
 	return p
 }
 
 func (p *ports) clone() ports {
-	return ports{p.capacity, p.last, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
+	return ports{p.capacity, p.lastRegular, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
 }
 
-// get returns the next port that is usable.
-func (p *ports) get(usable func(port int) bool) (int, bool) {
+// takeNext returns the next port that is usable.
+func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
 	for _, list := range []*[]int{&p.free, &p.spare} {
 		for range len(*list) {
 			port := (*list)[0]
@@ -47,15 +47,15 @@ func (p *ports) get(usable func(port int) bool) (int, bool) {
 
 // put returns a port.
 func (p *ports) put(port int) {
-	if port <= p.last {
+	if port <= p.lastRegular {
 		p.free = append(p.free, port)
 	} else {
 		p.spare = append(p.spare, port)
 	}
 }
 
-// use records that a child has a port.
-func (p *ports) use(port int) {
+// markUsed records that a child has a port.
+func (p *ports) markUsed(port int) {
 	p.remove(port)
 	p.former = slices.DeleteFunc(p.former, func(f formerPort) bool { return f.Port == port })
 }
@@ -75,35 +75,35 @@ type formerPort struct {
 	Left    bool   `json:"left,omitempty"` // the server has left its cluster
 }
 
-// remember records that a port was last used by a server of a cluster, unless it is not free.
-func (p *ports) remember(f formerPort) {
-	if p.has(f.Port) {
+// rememberFormer records that a port was last used by a server of a cluster, unless it is not free.
+func (p *ports) rememberFormer(f formerPort) {
+	if p.isFree(f.Port) {
 		p.former = append(slices.DeleteFunc(p.former, func(old formerPort) bool { return old.Port == f.Port }), f)
 	}
 }
 
-func (p *ports) has(port int) bool {
+func (p *ports) isFree(port int) bool {
 	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
 }
 
-// getFor returns a port for a cluster's server. It prefers those that the cluster has had, because
+// takeFor returns a port for a cluster's server. It prefers those that the cluster has had, because
 // clients know them and state directories are named after them: the lowest one, but those of servers
 // that have left come last. It takes another cluster's only if no port but the spare ones is unused.
-func (p *ports) getFor(program, name string, usable func(port int) bool) (int, bool) {
+func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, bool) {
 	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {
-			if f == (formerPort{program, name, f.Port, left}) && p.has(f.Port) && usable(f.Port) {
+			if f == (formerPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
 				p.remove(f.Port)
 				return f.Port, true
 			}
 		}
 	}
-	port, ok := p.get(func(port int) bool {
-		return port <= p.last && !slices.ContainsFunc(p.former, func(f formerPort) bool { return f.Port == port }) && usable(port)
+	port, ok := p.takeNext(func(port int) bool {
+		return port <= p.lastRegular && !slices.ContainsFunc(p.former, func(f formerPort) bool { return f.Port == port }) && usable(port)
 	})
 	if ok {
 		return port, true
 	}
-	return p.get(usable)
+	return p.takeNext(usable)
 }

@@ -21,16 +21,16 @@ const watchPeriod = 50 * time.Millisecond
 type process struct {
 	pid       int
 	startTime uint64
-	own       *exec.Cmd // nil for one of another agent
+	cmd       *exec.Cmd // nil for one of another agent
 	pidfd     *pidfd    // nil where the system has none
 
 	mu     sync.Mutex
 	reaped bool // its id may belong to another process now
 }
 
-// run starts a server in a session of its own, so that signals to the agent's
+// startProcess starts a server in a session of its own, so that signals to the agent's
 // session do not reach it.
-func run(executable string, s *server, env []string, out *os.File) (*process, error) {
+func startProcess(executable string, s *server, env []string, out *os.File) (*process, error) {
 	cmd := &exec.Cmd{
 		Path: executable, Args: s.Args, Env: env,
 		Stdout: out, Stderr: out,
@@ -39,26 +39,26 @@ func run(executable string, s *server, env []string, out *os.File) (*process, er
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", s.label(), err)
 	}
-	p := &process{pid: cmd.Process.Pid, own: cmd, pidfd: openPidfd(cmd.Process.Pid)}
+	p := &process{pid: cmd.Process.Pid, cmd: cmd, pidfd: openPidfd(cmd.Process.Pid)}
 	// Its id is not reused before it is reaped.
 	p.startTime, _ = startTime(p.pid)
 	return p, nil
 }
 
-// find returns the process that a previous agent started, or nil if it has ended.
+// findProcess returns the process that a previous agent started, or nil if it has ended.
 // Another process may have its id now.
-func find(c *child) *process {
+func findProcess(c *child) *process {
 	pid := c.PID
 	if pid == 0 {
 		// The agent ended before it recorded the id.
-		pid = search(c.Args)
+		pid = searchProcess(c.Args)
 	}
 	if pid <= 0 {
 		return nil
 	}
 	p := &process{pid: pid, pidfd: openPidfd(pid)} // before the checks, so that they apply to this process
 	startTime, err := startTime(pid)
-	if err != nil || c.PID != 0 && startTime != c.StartTime || !runs(pid, c.Args) {
+	if err != nil || c.PID != 0 && startTime != c.StartTime || !runsCommand(pid, c.Args) {
 		p.release()
 		return nil
 	}
@@ -90,8 +90,8 @@ func (p *process) wait(ctx context.Context) (exit, error) {
 // poll reports whether the process has ended, and how. It reaps a child of this agent.
 // Cmd.Wait is of no use here: it cannot be canceled, and a child may outlive its agent.
 func (p *process) poll() (how exit, ended bool) {
-	if p.own == nil {
-		return exit{text: "ended; the exit status is unknown"}, !lives(p.pid, p.startTime)
+	if p.cmd == nil {
+		return exit{text: "ended; the exit status is unknown"}, !isAlive(p.pid, p.startTime)
 	}
 
 	p.mu.Lock()
@@ -132,9 +132,9 @@ func (p *process) signal(s syscall.Signal) error {
 	case p.reaped:
 	case p.pidfd != nil:
 		err = p.pidfd.signal(s)
-	case p.own != nil:
-		err = p.own.Process.Signal(s)
-	case lives(p.pid, p.startTime):
+	case p.cmd != nil:
+		err = p.cmd.Process.Signal(s)
+	case isAlive(p.pid, p.startTime):
 		err = syscall.Kill(p.pid, s)
 	}
 	if errors.Is(err, os.ErrProcessDone) || errors.Is(err, syscall.ESRCH) {
@@ -148,7 +148,7 @@ func (p *process) release() {
 	if p.pidfd != nil {
 		p.pidfd.close()
 	}
-	if p.own != nil {
-		p.own.Process.Release() //nolint:errcheck // it only frees the struct
+	if p.cmd != nil {
+		p.cmd.Process.Release() //nolint:errcheck // it only frees the struct
 	}
 }

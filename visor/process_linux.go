@@ -71,8 +71,8 @@ func (s *pidfd) signal(sig syscall.Signal) error {
 
 func (s *pidfd) close() { s.f.Close() }
 
-// stat returns the fields of a process after its name: state, parent, ...
-func stat(pid int) ([]string, error) {
+// readStat returns the fields of a process after its name: state, parent, ...
+func readStat(pid int) ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return nil, err
@@ -87,22 +87,22 @@ func stat(pid int) ([]string, error) {
 
 // startTime returns when a process was started, in clock ticks since the boot.
 func startTime(pid int) (uint64, error) {
-	fields, err := stat(pid)
+	fields, err := readStat(pid)
 	if err != nil {
 		return 0, err
 	}
 	return strconv.ParseUint(fields[19], 10, 64)
 }
 
-// lives reports whether the process with an id and a start time is running.
-func lives(pid int, startTime uint64) bool {
-	fields, err := stat(pid)
+// isAlive reports whether the process with an id and a start time is running.
+func isAlive(pid int, startTime uint64) bool {
+	fields, err := readStat(pid)
 	return err == nil && fields[0] != "Z" && fields[0] != "X" && fields[19] == strconv.FormatUint(startTime, 10)
 }
 
-// runs reports whether a process of this user is running with a command line.
-func runs(pid int, args []string) bool {
-	fields, err := stat(pid)
+// runsCommand reports whether a process of this user is running with a command line.
+func runsCommand(pid int, args []string) bool {
+	fields, err := readStat(pid)
 	if err != nil || fields[0] == "Z" || fields[0] == "X" {
 		return false
 	}
@@ -117,20 +117,20 @@ func runs(pid int, args []string) bool {
 	return err == nil && len(text) > 0 && slices.Equal(strings.Split(string(text[:len(text)-1]), "\x00"), args)
 }
 
-// search returns the id of a process for which runs is true, or 0. One in another network
+// searchProcess returns the id of a process for which runs is true, or 0. One in another network
 // namespace, such as a container's, can have the same command line and belongs to another agent.
-func search(args []string) int {
-	own := network("/proc/self")
+func searchProcess(args []string) int {
+	own := networkNamespace("/proc/self")
 	for _, entry := range files.Glob("/proc", "[0-9]*") {
-		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runs(pid, args) && network(entry) == own {
+		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runsCommand(pid, args) && networkNamespace(entry) == own {
 			return pid
 		}
 	}
 	return 0
 }
 
-// network identifies the network namespace of the process with a directory in /proc.
-func network(process string) string {
+// networkNamespace identifies the network namespace of the process with a directory in /proc.
+func networkNamespace(process string) string {
 	name, err := os.Readlink(filepath.Join(process, "ns", "net"))
 	if err != nil {
 		return ""
@@ -147,14 +147,14 @@ func bootID() string {
 	return strings.TrimSpace(string(text))
 }
 
-// discard frees the disk space of a file's first n bytes. The file keeps its
+// discardPrefix frees the disk space of a file's first n bytes. The file keeps its
 // length, so that a process can append to it.
-func discard(f *os.File, n int64) error {
+func discardPrefix(f *os.File, n int64) error {
 	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 0, n)
 }
 
-// undiscarded returns an offset before which everything has been discarded.
-func undiscarded(f *os.File) int64 {
+// firstKeptOffset returns an offset before which everything has been discarded.
+func firstKeptOffset(f *os.File) int64 {
 	at, err := f.Seek(0, unix.SEEK_DATA)
 	if errors.Is(err, unix.ENXIO) { // nothing but discarded bytes
 		at, err = f.Seek(0, io.SeekEnd)

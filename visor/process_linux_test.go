@@ -21,15 +21,15 @@ func TestSearchStaysInItsNetwork(t *testing.T) {
 			need.Missing(t, "permission to make network namespaces: "+err.Error())
 		}
 		t.Cleanup(func() { _ = cmd.Wait() })
-		poll.Until(t, "the process runs", func() bool { return runs(cmd.Process.Pid, cmd.Args) })
+		poll.Until(t, "the process runs", func() bool { return runsCommand(cmd.Process.Pid, cmd.Args) })
 		return cmd
 	}
 	elsewhere := start(&syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET})
-	if pid := search(elsewhere.Args); pid != 0 {
+	if pid := searchProcess(elsewhere.Args); pid != 0 {
 		t.Errorf("search finds %d in another network", pid)
 	}
 	here := start(nil)
-	if pid := search(here.Args); pid != here.Process.Pid {
+	if pid := searchProcess(here.Args); pid != here.Process.Pid {
 		t.Errorf("search = %d, want %d", pid, here.Process.Pid)
 	}
 }

@@ -24,11 +24,11 @@ func (*pidfd) close()                      {}
 
 func startTime(int) (uint64, error) { return 0, errUnsupported }
 
-func lives(int, uint64) bool  { return false }
-func runs(int, []string) bool { return false }
-func search([]string) int     { return 0 }
-func bootID() string          { return "" }
+func isAlive(int, uint64) bool       { return false }
+func runsCommand(int, []string) bool { return false }
+func searchProcess([]string) int     { return 0 }
+func bootID() string                 { return "" }
 
-func discard(*os.File, int64) error { return errUnsupported }
+func discardPrefix(*os.File, int64) error { return errUnsupported }
 
-func undiscarded(*os.File) int64 { return 0 }
+func firstKeptOffset(*os.File) int64 { return 0 }

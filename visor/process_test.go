@@ -20,7 +20,7 @@ func runScript(t *testing.T, script string, polled bool) *process {
 		t.Fatal(err)
 	}
 
-	p, err := run(sh, &server{Args: []string{"sh", "-c", script}}, nil, os.Stderr)
+	p, err := startProcess(sh, &server{Args: []string{"sh", "-c", script}}, nil, os.Stderr)
 	if err != nil {
 		t.Fatal(err)
 	}

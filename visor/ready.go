@@ -17,28 +17,28 @@ import (
 // model must not keep a load balancer away from the others.
 const resumeLimit = 5 * time.Minute
 
-// readiness returns why clients should call another machine, and a rolling restart should wait for this one.
+// checkReady returns why clients should call another machine, and a rolling restart should wait for this one.
 // Any goroutine may call it.
-func (a *Agent) readiness() error {
-	if err := a.resuming(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
+func (a *Agent) checkReady() error {
+	if err := a.checkResumed(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
 		return err
 	}
 	return a.Wanted.Gateway.Ready()
 }
 
-// resuming returns an error until the agent is connected and, with Options.Resume, its servers have all been
+// checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been
 // active once. Those of challengers answer no clients, and do not count.
-func (a *Agent) resuming() error {
-	if err := a.connected(); err != nil || !a.Resume || a.resumed.Load() {
+func (a *Agent) checkResumed() error {
+	if err := a.checkConnected(); err != nil || !a.Resume || a.resumed.Load() {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(a.watch, listLimit)
+	ctx, cancel := context.WithTimeout(a.watchCtx, listTimeout)
 	defer cancel()
 	var starting []server
 	var held bool
 	view, names := a.view.Load(), a.Wanted.Names()
-	if view == nil || !a.do(ctx, func() {
-		held = a.plan.held
+	if view == nil || !a.runOnLoop(ctx, func() {
+		held = a.plan.restartsHeld
 		for _, c := range a.plan.children {
 			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.created) < resumeLimit {
 				starting = append(starting, c.server)
@@ -59,7 +59,7 @@ func (a *Agent) resuming() error {
 
 	// After a crash of the machine, an entry in the list can be that of the earlier process, until its session expires.
 	for _, s := range starting {
-		if err := a.confirm(ctx, s); err != nil {
+		if err := a.confirmReady(ctx, s); err != nil {
 			return fmt.Errorf("the server at port %d is not ready yet: %w", s.Port, err)
 		}
 	}
@@ -67,9 +67,9 @@ func (a *Agent) resuming() error {
 	return nil
 }
 
-// confirm returns an error until a server itself has reported once that it is ready. Any goroutine may call it.
-func (a *Agent) confirm(ctx context.Context, s server) error {
-	if _, done := a.confirmed.Load(s.Port); done { // one call may be too short to ask all servers
+// confirmReady returns an error until a server itself has reported once that it is ready. Any goroutine may call it.
+func (a *Agent) confirmReady(ctx context.Context, s server) error {
+	if _, done := a.readyPorts.Load(s.Port); done { // one call may be too short to ask all servers
 		return nil
 	}
 
@@ -81,7 +81,7 @@ func (a *Agent) confirm(ctx context.Context, s server) error {
 		return err
 	}
 
-	a.confirmed.Store(s.Port, true)
+	a.readyPorts.Store(s.Port, true)
 	return nil
 }
 

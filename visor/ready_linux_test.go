@@ -43,7 +43,7 @@ func TestReadinessAfterAMove(t *testing.T) {
 	})
 	unready := func(reason string) {
 		t.Helper()
-		eventually(t, reason, func() bool { err := m.readiness(); return err != nil && strings.Contains(err.Error(), reason) })
+		eventually(t, reason, func() bool { err := m.checkReady(); return err != nil && strings.Contains(err.Error(), reason) })
 	}
 	unready("do not reach this one")
 	if c := m.child(); c.PID != 0 {
@@ -83,7 +83,7 @@ func TestReadyAgentOwnsItsRegistration(t *testing.T) {
 	m := newMachine(t, s, func(a *Agent) {
 		a.Open = func(context.Context) (coord.Coordinator, error) { return successor, nil }
 	})
-	eventually(t, "the agent is ready", func() bool { return m.readiness() == nil })
+	eventually(t, "the agent is ready", func() bool { return m.checkReady() == nil })
 	if node, err := successor.Get(t.Context(), path); err != nil || node.Owner != successor.Session().ID {
 		t.Errorf("the registration belongs to the session %q, not %q: %v", node.Owner, successor.Session().ID, err)
 	}
@@ -106,7 +106,7 @@ func TestReadinessDespiteAStaleEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the agent has asked its server", func() bool {
-		err := m.readiness()
+		err := m.checkReady()
 		if err == nil {
 			t.Fatal("the agent is ready before its server")
 		}
@@ -119,7 +119,7 @@ func TestReadinessDespiteAStaleEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	answer.Body.Close()
-	eventually(t, "the agent is ready", func() bool { return m.readiness() == nil })
+	eventually(t, "the agent is ready", func() bool { return m.checkReady() == nil })
 }
 
 func TestServerThatDoesNotAnswerIsNotReady(t *testing.T) {
@@ -131,7 +131,7 @@ func TestServerThatDoesNotAnswerIsNotReady(t *testing.T) {
 	closed := coord.Identity{Host: "127.0.0.1", Port: porttest.Reserve(t, 1)}
 
 	for _, addr := range []string{silent.Addr().String(), closed.Addr()} {
-		ctx, cancel := context.WithTimeout(t.Context(), listLimit)
+		ctx, cancel := context.WithTimeout(t.Context(), listTimeout)
 		defer cancel()
 		if askReady(ctx, addr) == nil {
 			t.Errorf("%s counts as ready", addr)

@@ -77,7 +77,7 @@ func decodeState(text []byte) (r savedState, err error) {
 			continue
 		}
 		var ok bool
-		c.Cluster = locate(r.Where)
+		c.Cluster = parseLocation(r.Where)
 		if c.Options, ok = parseOptions(&c.server); !ok {
 			r.Children[i] = nil
 		}

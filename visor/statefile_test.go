@@ -22,7 +22,7 @@ func TestStateFileVersion1(t *testing.T) {
 		"--tls", dir + "/tls", "--cluster", "127.0.0.1:23400", "--coord_dir", dir + "/coordination", "--coord_slot", "127.0.0.1:23400",
 	}}
 	s := &old.Children[0].server
-	if diff := cmp.Diff(s.Args, same.command(s)); diff != "" || !same.serves(s.Cluster) {
+	if diff := cmp.Diff(s.Args, same.commandLine(s)); diff != "" || !same.belongsTo(s.Cluster) {
 		t.Errorf("the server belongs to %+v, and its command line changes by %q", s.Cluster, diff)
 	}
 	f := stateFile{path: filepath.Join(t.TempDir(), "state.json")}
@@ -43,7 +43,7 @@ func TestParseOptions(t *testing.T) {
 	for _, o := range []StartOptions{o, DefaultStartOptions()} {
 		s := server{Name: "-c", Port: 9200}
 		s.Args = o.arguments("jubastat", s.Name, s.Port, []string{"--cluster", "a:1", "--insecure"}, []string{"--file_mode", "0644"})
-		if got, ok := parseOptions(&s); !ok || got != o.own() {
+		if got, ok := parseOptions(&s); !ok || got != o.serverOptions() {
 			t.Errorf("%q: %+v, %v", s.Args, got, ok)
 		}
 	}
@@ -62,7 +62,7 @@ func TestServes(t *testing.T) {
 		{[]string{"-z", "a:1"}, []string{"-z", "b:1"}, true, false},
 	} {
 		o := Options{Where: test.now, Resume: test.resume}
-		if got := o.serves(locate(test.before)); got != test.want {
+		if got := o.belongsTo(parseLocation(test.before)); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}

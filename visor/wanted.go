@@ -9,12 +9,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
-// directed is an agent as its Reconciler uses it. Any goroutine may call its methods.
-type directed struct{ *Agent }
+// reconciledAgent is an agent as its Reconciler uses it. Any goroutine may call its methods.
+type reconciledAgent struct{ *Agent }
 
 // Servers implements wanted.Agent.
-func (a directed) Servers(ctx context.Context) (all []wanted.Server, err error) {
-	if !a.do(ctx, func() {
+func (a reconciledAgent) Servers(ctx context.Context) (all []wanted.Server, err error) {
+	if !a.runOnLoop(ctx, func() {
 		for _, c := range a.plan.children {
 			all = append(all, wanted.Server{
 				Type: c.Type, Name: c.Name, ID: c.id(), Wanted: c.Wanted,
@@ -23,15 +23,15 @@ func (a directed) Servers(ctx context.Context) (all []wanted.Server, err error) 
 			})
 		}
 	}) {
-		return nil, errEnding
+		return nil, errAgentStopping
 	}
 	return all, nil
 }
 
 // Do implements wanted.Agent.
-func (a directed) Do(ctx context.Context, s wanted.Step) error {
-	err := errEnding
-	a.do(ctx, func() {
+func (a reconciledAgent) Do(ctx context.Context, s wanted.Step) error {
+	err := errAgentStopping
+	a.runOnLoop(ctx, func() {
 		c := a.plan.find(s.ID)
 		switch {
 		case a.closing:
@@ -44,10 +44,10 @@ func (a directed) Do(ctx context.Context, s wanted.Step) error {
 		case c == nil: // it has just ended
 		case s.Verb == wanted.Retire:
 			a.Log.Info(c.label() + " is no longer needed, and leaves its cluster")
-			a.act(a.plan.remove(c, time.Now()))
+			a.executeActions(a.plan.remove(c, time.Now()))
 		default:
 			a.Log.Info(c.label() + " is stopped, because its model is changed or deleted")
-			a.act(a.plan.stop(func(other *child) bool { return other == c }, time.Now()))
+			a.executeActions(a.plan.stop(func(other *child) bool { return other == c }, time.Now()))
 		}
 		err = nil
 	})
