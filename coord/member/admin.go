@@ -35,7 +35,7 @@ func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
 
-	s := surveyWith(ctx, client, addresses(list))
+	s := surveyWith(ctx, client, sortedAddresses(list))
 	s.certs = certs
 	return s
 }
@@ -60,7 +60,7 @@ func (s *Survey) explore(ctx context.Context, client *http.Client, asking []stri
 		s.Asked = slices.Compact(sortAddresses(slices.Concat(s.Asked, asking)))
 		asking = nil
 		for _, a := range s.Answers {
-			for _, address := range a.names() {
+			for _, address := range a.mentionedSlots() {
 				if !slices.Contains(s.Asked, address) && !slices.Contains(asking, address) {
 					asking = append(asking, address)
 				}
@@ -75,8 +75,8 @@ func (s *Survey) explore(ctx context.Context, client *http.Client, asking []stri
 	}
 }
 
-// names returns the slots that an Answer mentions.
-func (a *Answer) names() (addresses []string) {
+// mentionedSlots returns the slots that an Answer mentions.
+func (a *Answer) mentionedSlots() (addresses []string) {
 	if a.Record != nil {
 		addresses = append(addresses, a.Record.Wanted...)
 	}
@@ -98,41 +98,41 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	if s.Ensemble == nil {
 		return errNoMajority
 	}
-	added, removed := addresses(add), addresses(remove)
-	wanted, err := s.change(added, removed)
+	added, removed := sortedAddresses(add), sortedAddresses(remove)
+	wanted, err := s.planChange(added, removed)
 	if err != nil || slices.Equal(wanted, s.Ensemble.Wanted) && s.Ensemble.Voters == 0 {
 		return err
 	}
-	return s.write(ctx, func(ctx context.Context, c *changer) error {
-		if err := c.setWanted(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdraw(added, removed)...); err != nil {
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error {
+		if err := c.setWanted(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdrawalWrites(added, removed)...); err != nil {
 			return fmt.Errorf("change the list of members: %w", err)
 		}
 		return nil
 	})
 }
 
-// write calls f with one voter after the other, until one accepts its calls. Without certificates, that is
+// writeThroughVoter calls f with one voter after the other, until one accepts its calls. Without certificates, that is
 // the one on this machine. It may have missed the survey, as during an election, so voters are asked again.
-func (s *Survey) write(ctx context.Context, f func(ctx context.Context, c *changer) error) error {
+func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *changer) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
-	voters := majority(s.Answers, s.Ensemble.ID)
-	err := s.writeThrough(ctx, voters, f)
+	voters := servingVoters(s.Answers, s.Ensemble.ID)
+	err := s.tryVoters(ctx, voters, f)
 	for n := 1; status.Code(err) == codes.PermissionDenied; n++ {
 		if len(voters) >= len(s.Ensemble.voters()) || n == surveys || ctx.Err() != nil {
 			return fmt.Errorf("members accept changes only from their own machines: run this on one of %s", String(voters))
 		}
 		time.Sleep(pause)
-		late := slices.DeleteFunc(majority(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
+		late := slices.DeleteFunc(servingVoters(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
 		voters = append(voters, late...)
 		if len(late) > 0 {
-			err = s.writeThrough(ctx, late, f)
+			err = s.tryVoters(ctx, late, f)
 		}
 	}
 	return err
 }
 
-// writeThrough calls f with each of some voters, until one is available and permits it.
-func (s *Survey) writeThrough(ctx context.Context, voters []Slot, f func(ctx context.Context, c *changer) error) error {
+// tryVoters calls f with each of some voters, until one is available and permits it.
+func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *changer) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
 		c, failed := connectTo(s.certs, slot)
@@ -150,15 +150,15 @@ func (s *Survey) writeThrough(ctx context.Context, voters []Slot, f func(ctx con
 	return err
 }
 
-// change returns the new list of wanted slots, or an error if it is not allowed.
-func (s *Survey) change(add, remove []string) ([]string, error) {
+// planChange returns the new list of wanted slots, or an error if it is not allowed.
+func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	e := s.Ensemble
 	if !e.Open {
 		return nil, errNotOpen
 	}
 	for _, address := range remove {
 		if !e.wants(address) && e.Voters == 0 {
-			return nil, fmt.Errorf("%s is not a member; the members are %s", address, list(e.Wanted))
+			return nil, fmt.Errorf("%s is not a member; the members are %s", address, joinAddresses(e.Wanted))
 		}
 	}
 	wanted := slices.DeleteFunc(slices.Clone(e.Wanted), func(w string) bool { return slices.Contains(remove, w) })
@@ -174,12 +174,12 @@ func (s *Survey) change(add, remove []string) ([]string, error) {
 	if len(wanted) == 0 {
 		return nil, errors.New("the last member cannot be removed")
 	}
-	if _, err := ParseSlots(list(wanted)); err != nil {
+	if _, err := ParseSlots(joinAddresses(wanted)); err != nil {
 		return nil, err
 	}
 	var stay, up, gone []string
 	for _, v := range e.voters() {
-		runs := s.Answers[v.Address].runs(v.ID)
+		runs := s.Answers[v.Address].runsMember(v.ID)
 		switch {
 		case slices.Contains(wanted, v.Address) && runs:
 			up = append(up, v.Address)
@@ -192,7 +192,7 @@ func (s *Survey) change(add, remove []string) ([]string, error) {
 	}
 	// If all are replaced, the new ones join before the old ones are removed.
 	if len(gone) > 0 && len(stay) > 0 && 2*len(up) <= len(stay) {
-		return nil, fmt.Errorf("without %s there would be no majority: of %s only %d answer", list(gone), list(stay), len(up))
+		return nil, fmt.Errorf("without %s there would be no majority: of %s only %d answer", joinAddresses(gone), joinAddresses(stay), len(up))
 	}
 	return sortAddresses(wanted), nil
 }
@@ -212,14 +212,14 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	}
 	var lacking []string
 	for _, m := range s.Ensemble.Members {
-		if !s.Answers[m.Address].runs(m.ID) { // Answers are from connections with TLS only
+		if !s.Answers[m.Address].runsMember(m.ID) { // Answers are from connections with TLS only
 			lacking = append(lacking, m.Address)
 		}
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("no answer with TLS from %s: first restart all processes with --tls and --insecure", list(lacking))
+		return fmt.Errorf("no answer with TLS from %s: first restart all processes with --tls and --insecure", joinAddresses(lacking))
 	}
-	c, err := connectTo(s.certs, majority(s.Answers, s.Ensemble.ID)...)
+	c, err := connectTo(s.certs, servingVoters(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return err
 	}
@@ -244,7 +244,7 @@ func (s *Survey) Settled() (settled bool, missing string) {
 	}
 	var reasons []string
 	for _, w := range e.Wanted {
-		members := e.at(w)
+		members := e.membersAt(w)
 		switch {
 		case slices.ContainsFunc(members, func(m Member) bool { return !m.Learner }):
 		case s.Answers[w] == nil:

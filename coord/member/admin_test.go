@@ -58,8 +58,8 @@ func TestChange(t *testing.T) {
 		"choose another one":                  {survey(true, "A", "B", "C").chooses(3, ""), []string{"D:2379"}, []string{"A:2379"}, "B:2379,C:2379,D:2379"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := c.s.change(c.add, c.remove)
-			text := strings.ToUpper(list(got))
+			got, err := c.s.planChange(c.add, c.remove)
+			text := strings.ToUpper(joinAddresses(got))
 			if err != nil {
 				text = err.Error()
 			}
@@ -126,10 +126,10 @@ func TestCheck(t *testing.T) {
 
 func TestSurvivor(t *testing.T) {
 	members := []Member{{ID: 1}, {ID: 2}, {ID: 3}}
-	a := remains{slot: Slot{"A", 2379, 2380}, here: true, end: position{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
-	b := remains{slot: Slot{"B", 2379, 2380}, end: position{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
+	a := remains{slot: Slot{"A", 2379, 2380}, isLocal: true, logEnd: position{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
+	b := remains{slot: Slot{"B", 2379, 2380}, logEnd: position{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
 	successor := a
-	successor.end, successor.record = position{1, 5}, &Record{Ensemble: 8, Member: 9, Ancestors: []ID{7, 8}}
+	successor.logEnd, successor.record = position{1, 5}, &Record{Ensemble: 8, Member: 9, Ancestors: []ID{7, 8}}
 	s := survey(true, "A", "b", "c")
 	for name, c := range map[string]struct {
 		left      map[string]remains
@@ -150,7 +150,7 @@ func TestSurvivor(t *testing.T) {
 			if !c.serves {
 				s.Ensemble = nil
 			}
-			best, err := s.survivor(c.left, c.destroyed)
+			best, err := s.chooseSurvivor(c.left, c.destroyed)
 			text := best.slot.String()
 			if err != nil {
 				text = err.Error()

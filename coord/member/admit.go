@@ -50,13 +50,13 @@ const addLimit = 4 * changeLimit
 // maxApplication is the largest size of an application.
 const maxApplication = 4 << 10
 
-// apply asks the voters of an ensemble for a member, until one adds it.
-func (h *slotHost) apply(ctx context.Context, s situation, ensemble ID) (*admission, error) {
+// requestAdmission asks the voters of an ensemble for a member, until one adds it.
+func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble ID) (*admission, error) {
 	a := application{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
 	h.token.Store(&a.Token)
 	defer h.token.Store(nil)
 	err := fmt.Errorf("no member of ensemble %s answers", ensemble)
-	for _, slot := range majority(s.answers, ensemble) {
+	for _, slot := range servingVoters(s.answers, ensemble) {
 		var admitted *admission
 		if admitted, err = a.send(ctx, h.client, slot); err == nil {
 			return admitted, nil
@@ -93,8 +93,8 @@ func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
-// confirm answers whether this slot has sent an application.
-func (h *slotHost) confirm(w http.ResponseWriter, r *http.Request) {
+// handleConfirmation answers whether this slot has sent an application.
+func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
 	if token := h.token.Load(); token == nil || *token != r.URL.Query().Get("token") {
 		http.Error(w, "there is no such application", http.StatusNotFound)
 		return
@@ -123,14 +123,14 @@ func (a *application) verify(ctx context.Context, slot Slot, client *http.Client
 	return nil
 }
 
-// admit adds a member for the slot that has sent the request.
-func (f *front) admit(w http.ResponseWriter, r *http.Request) {
+// handleApplication adds a member for the slot that has sent the request.
+func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
 	var a application
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxApplication)).Decode(&a); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	admitted, err := f.add(r.Context(), a)
+	admitted, err := f.admitApplicant(r.Context(), a)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
@@ -139,12 +139,12 @@ func (f *front) admit(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(admitted) // fails if the client has disconnected
 }
 
-func (f *front) add(ctx context.Context, a application) (*admission, error) {
+func (f *front) admitApplicant(ctx context.Context, a application) (*admission, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {
 		return nil, err
 	}
-	e := f.ensemble(ctx)
+	e := f.readEnsemble(ctx)
 	switch {
 	case e.ID != a.Ensemble || !e.Serves:
 		return nil, fmt.Errorf("ensemble %s has no majority here", a.Ensemble)
@@ -160,7 +160,7 @@ func (f *front) add(ctx context.Context, a application) (*admission, error) {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, addLimit)
 	defer cancel()
-	id, members, err := c.add(ctx, &e, slot)
+	id, members, err := c.addMember(ctx, &e, slot)
 	if err != nil {
 		return nil, err
 	}

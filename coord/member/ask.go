@@ -77,7 +77,7 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 	var wg sync.WaitGroup
 	for _, address := range addresses {
 		wg.Go(func() {
-			a, err := ask(ctx, client, address, "")
+			a, err := askSlot(ctx, client, address, "")
 
 			mu.Lock()
 			defer mu.Unlock()
@@ -96,7 +96,7 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 func askLog(ctx context.Context, certs *cert.Folder, address string) (position, error) {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
-	a, err := ask(ctx, client, address, "?log")
+	a, err := askSlot(ctx, client, address, "?log")
 	if err == nil && a.Log == nil {
 		err = errors.New("the log cannot be read")
 	}
@@ -106,7 +106,7 @@ func askLog(ctx context.Context, certs *cert.Folder, address string) (position, 
 	return *a.Log, nil
 }
 
-func ask(ctx context.Context, client *http.Client, address, query string) (*Answer, error) {
+func askSlot(ctx context.Context, client *http.Client, address, query string) (*Answer, error) {
 	slot, err := parseSlot(address)
 	if err != nil {
 		return nil, err
@@ -133,23 +133,23 @@ func ask(ctx context.Context, client *http.Client, address, query string) (*Answ
 	return a, nil
 }
 
-// expiry returns when the own certificate expires, or zero if there is none.
-func expiry(certs *cert.Folder) time.Time {
+// certExpiry returns when the own certificate expires, or zero if there is none.
+func certExpiry(certs *cert.Folder) time.Time {
 	if certs == nil {
 		return time.Time{}
 	}
 	return certs.Certificate().NotAfter
 }
 
-// answering returns a handler that serves a slot's Answer. The end of the log
+// answerHandler returns a handler that serves a slot's Answer. The end of the log
 // is only part of it on request, since that requires reading the log.
-func answering(f folder, answer func(context.Context) Answer) http.Handler {
+func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
 	var reading sync.Mutex // a log takes some megabytes of memory
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a := answer(r.Context())
 		if r.URL.Query().Has("log") {
 			reading.Lock()
-			end, err := readLog(f.data())
+			end, err := readLog(f.dataDir())
 			reading.Unlock()
 			if err == nil {
 				a.Log = &end

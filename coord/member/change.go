@@ -46,9 +46,9 @@ func connectTo(certs *cert.Folder, slots ...Slot) (*changer, error) {
 	return &changer{client}, nil
 }
 
-// majority returns the slots of those voters of an ensemble that have a
+// servingVoters returns the slots of those voters of an ensemble that have a
 // majority.
-func majority(answers map[string]*Answer, ensemble ID) (slots []Slot) {
+func servingVoters(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	for _, address := range sortedKeys(answers) {
 		m := answers[address].Member
 		if m == nil || m.Learner || m.Ensemble.ID != ensemble || !m.Ensemble.Serves {
@@ -74,11 +74,11 @@ var errChanged = errors.New("the list of members was changed at the same time; t
 
 // setWanted replaces the list of wanted slots if it is still the old one.
 func (c *changer) setWanted(ctx context.Context, old, wanted []string, writes ...clientv3.Op) error {
-	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", list(old))
+	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(old))
 	if len(old) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
 	}
-	writes = append(writes, clientv3.OpPut(etcd.MembersKey, list(wanted)))
+	writes = append(writes, clientv3.OpPut(etcd.MembersKey, joinAddresses(wanted)))
 	ok, err := c.commit(ctx, []clientv3.Cmp{condition}, writes...)
 	if err == nil && !ok {
 		err = errChanged
@@ -89,9 +89,9 @@ func (c *changer) setWanted(ctx context.Context, old, wanted []string, writes ..
 // openWhenConfirmed opens the ensemble for writes if the current member of
 // every wanted slot has confirmed that the slot's record is permanent.
 func (c *changer) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
-	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", list(e.Wanted))}
+	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
-		for _, m := range e.at(w) {
+		for _, m := range e.membersAt(w) {
 			if !m.Learner {
 				conditions = append(conditions, clientv3.Compare(clientv3.Value(confirmedKeys+m.ID.String()), "=", w))
 			}
@@ -101,9 +101,9 @@ func (c *changer) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 	return err
 }
 
-// move changes the address of a member's slot. Other members may do the same at
+// moveMember changes the address of a member's slot. Other members may do the same at
 // once.
-func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
+func (c *changer) moveMember(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypt
 		}
 		var e Ensemble
 		for _, kv := range resp.Kvs {
-			e.state(map[string]string{etcd.MembersKey: string(kv.Value)})
+			e.parseKeys(map[string]string{etcd.MembersKey: string(kv.Value)})
 		}
 		wanted := slices.Clone(e.Wanted)
 		i := slices.Index(wanted, from)
@@ -138,16 +138,16 @@ func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypt
 	}
 }
 
-// handOver makes another voter the leader. The client must be connected to the present leader.
-func (c *changer) handOver(ctx context.Context, to ID) error {
+// transferLeadership makes another voter the leader. The client must be connected to the present leader.
+func (c *changer) transferLeadership(ctx context.Context, to ID) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	_, err := c.MoveLeader(ctx, uint64(to))
 	return err
 }
 
-// drop removes a member.
-func (c *changer) drop(ctx context.Context, id ID) error {
+// removeMember removes a member.
+func (c *changer) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
 	}
@@ -157,14 +157,14 @@ func (c *changer) drop(ctx context.Context, id ID) error {
 	return err
 }
 
-// add adds a new member for a slot, and removes all earlier ones of the slot,
+// addMember adds a new member for a slot, and removes all earlier ones of the slot,
 // whose data is lost. The new member must be started with the members returned.
-func (c *changer) add(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
+func (c *changer) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
 	for _, m := range e.Members {
 		if m.Address != slot.String() && m.Peer != slot.peerAddr() {
 			continue
 		}
-		if err := c.drop(ctx, m.ID); err != nil {
+		if err := c.removeMember(ctx, m.ID); err != nil {
 			return 0, nil, fmt.Errorf("remove the lost member %s: %w", m.ID, err)
 		}
 	}

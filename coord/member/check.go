@@ -26,7 +26,7 @@ func (s *Survey) Check() []Problem {
 	switch {
 	case len(s.Answers) == 0:
 		return []Problem{{
-			"no slot answers: " + list(s.Asked) + s.why(s.Asked...),
+			"no slot answers: " + joinAddresses(s.Asked) + s.describeFailures(s.Asked...),
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
@@ -40,7 +40,7 @@ func (s *Survey) Check() []Problem {
 	voters, up := 0, 0
 	for _, v := range e.voters() {
 		voters++
-		if s.Answers[v.Address].runs(v.ID) {
+		if s.Answers[v.Address].runsMember(v.ID) {
 			up++
 		}
 	}
@@ -58,8 +58,8 @@ func (s *Survey) Check() []Problem {
 	return problems
 }
 
-// why returns the distinct reasons for which some slots have not answered, in parentheses, or "".
-func (s *Survey) why(silent ...string) string {
+// describeFailures returns the distinct reasons for which some slots have not answered, in parentheses, or "".
+func (s *Survey) describeFailures(silent ...string) string {
 	var reasons []string
 	for _, address := range silent {
 		if err := s.failures[address]; err != nil {
@@ -104,21 +104,21 @@ func (s *Survey) checkSlot(w string) Problem {
 	switch {
 	case a == nil && s.Ensemble.Voters > 0:
 		return Problem{
-			w + " does not answer" + s.why(w),
+			w + " does not answer" + s.describeFailures(w),
 			"start it again. After ten minutes, another machine that runs jubatus up replaces it if there is one. " +
 				"If it is gone for good: jubatus machine remove --gone " + shell.Quote(w),
 		}
 	case a == nil && s.Ensemble.Open:
 		return Problem{
-			w + " does not answer" + s.why(w),
+			w + " does not answer" + s.describeFailures(w),
 			fmt.Sprintf("start a process there; it heals by itself, also with an empty disk. If the machine is gone for good: "+
 				"jubatus cluster replace %s NEW, or jubatus cluster remove %[1]s", shell.Quote(w)),
 		}
 	case a == nil:
-		return Problem{w + " does not answer" + s.why(w), "start a process there, or restart the others with a list without it"}
+		return Problem{w + " does not answer" + s.describeFailures(w), "start a process there, or restart the others with a list without it"}
 	case a.Member == nil:
 		return Problem{w + " has no member: " + cmp.Or(a.Waits, "it is starting"), "see the log of " + a.Process.String()}
-	case w != s.Ensemble.Learner && !slices.ContainsFunc(s.Ensemble.at(w), func(m Member) bool { return !m.Learner }):
+	case w != s.Ensemble.Learner && !slices.ContainsFunc(s.Ensemble.membersAt(w), func(m Member) bool { return !m.Learner }):
 		return Problem{w + " is catching up", "wait; it votes in a few seconds"}
 	case !a.Expires.IsZero() && time.Until(a.Expires) < expirySoon:
 		return Problem{
@@ -164,13 +164,13 @@ func (s *Survey) checkLost() []Problem {
 	}
 	if len(silent) > 0 {
 		problems = append(problems, Problem{
-			"no answer from " + list(silent) + s.why(silent...),
+			"no answer from " + joinAddresses(silent) + s.describeFailures(silent...),
 			"start a process on each of these machines. If they have new addresses, list these in --cluster",
 		})
 	}
 	if len(empty) > 0 {
 		problems = append(problems, Problem{
-			"the data of " + list(empty) + " is lost",
+			"the data of " + joinAddresses(empty) + " is lost",
 			"nothing, if the others come back: it is copied from them",
 		})
 	}
@@ -188,7 +188,7 @@ func (s *Survey) checkLost() []Problem {
 	case data > 0:
 		lost := ""
 		if len(silent) > 0 {
-			lost = " --destroyed " + shell.Quote(list(silent))
+			lost = " --destroyed " + shell.Quote(joinAddresses(silent))
 		}
 		problems = append(problems, Problem{
 			noMajority,

@@ -54,7 +54,7 @@ func startChild(l launch, lock, listener *os.File, logger *slog.Logger) (*child,
 		// needs the member to leave the cluster.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
-	out := &relay{logger: logger, quiet: &c.stopping}
+	out := &logRelay{logger: logger, quiet: &c.stopping}
 	var stderr panicRecorder
 	c.cmd.Stdout, c.cmd.Stderr = out, &stderr
 	input, err := c.cmd.StdinPipe()
@@ -69,18 +69,18 @@ func startChild(l launch, lock, listener *os.File, logger *slog.Logger) (*child,
 	go func() {
 		defer close(c.done)
 		if ended := c.cmd.Wait(); ended != nil || err != nil || !c.stopping.Load() {
-			c.err = failure(ended, out, stderr.message())
+			c.err = explainExit(ended, out, stderr.message())
 		}
 	}()
 	return c, nil
 }
 
-// failure returns why a member has ended. If it panicked while it verified its
+// explainExit returns why a member has ended. If it panicked while it verified its
 // data, the data is damaged.
-func failure(ended error, log *relay, panicked string) error {
+func explainExit(ended error, log *logRelay, panicked string) error {
 	log.mu.Lock()
 	defer log.mu.Unlock()
-	reason := cmp.Or(panicked, log.last)
+	reason := cmp.Or(panicked, log.lastError)
 	var exit *exec.ExitError
 	if errors.As(ended, &exit) && (exit.ExitCode() == exitDamaged || panicked != "" && !log.verified) {
 		return &damageError{errors.New(strings.TrimPrefix(reason, damagePrefix))}
@@ -104,16 +104,16 @@ func (c *child) stop() {
 	}
 }
 
-// relay writes a member's log, which it receives as JSON, to the log of this
+// logRelay writes a member's log, which it receives as JSON, to the log of this
 // process.
-type relay struct {
+type logRelay struct {
 	logger *slog.Logger
 	quiet  *atomic.Bool // the member is being stopped, which causes errors of connections
 
-	mu       sync.Mutex
-	rest     []byte // the beginning of a line
-	last     string // error
-	verified bool   // the member has verified its data
+	mu          sync.Mutex
+	partialLine []byte // the beginning of a line
+	lastError   string // error
+	verified    bool   // the member has verified its data
 }
 
 // Attributes of log entries that have a meaning for this process.
@@ -124,25 +124,25 @@ const (
 
 const maxLogLine = 64 << 10
 
-func (r *relay) Write(text []byte) (int, error) {
+func (r *logRelay) Write(text []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.rest = append(r.rest, text...)
+	r.partialLine = append(r.partialLine, text...)
 	for {
-		line, rest, complete := bytes.Cut(r.rest, []byte{'\n'})
+		line, rest, complete := bytes.Cut(r.partialLine, []byte{'\n'})
 		if !complete {
 			break
 		}
 		r.log(line)
-		r.rest = rest
+		r.partialLine = rest
 	}
-	if len(r.rest) > maxLogLine {
-		r.rest = nil
+	if len(r.partialLine) > maxLogLine {
+		r.partialLine = nil
 	}
 	return len(text), nil
 }
 
-func (r *relay) log(line []byte) {
+func (r *logRelay) log(line []byte) {
 	var entry map[string]any
 	if json.Unmarshal(line, &entry) != nil {
 		return
@@ -158,9 +158,9 @@ func (r *relay) log(line []byte) {
 	delete(entry, slog.LevelKey)
 	delete(entry, slog.MessageKey)
 	if level >= slog.LevelError {
-		r.last = message
+		r.lastError = message
 		if cause, ok := entry["error"].(string); ok {
-			r.last += ": " + cause
+			r.lastError += ": " + cause
 		}
 	}
 	// Its errors become warnings, since the one that ends the member is logged

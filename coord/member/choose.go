@@ -27,7 +27,7 @@ func (s *Survey) SetVoters(ctx context.Context, n int) error {
 	if err := checkVoters(n); err != nil {
 		return err
 	}
-	return s.write(ctx, func(ctx context.Context, c *changer) error {
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error {
 		if _, err := c.Put(ctx, votersKey, strconv.Itoa(n)); err != nil {
 			return fmt.Errorf("change the number of voters: %w", err)
 		}
@@ -49,11 +49,11 @@ func (s *Survey) Chosen() (slots []Slot) {
 	return slots
 }
 
-// choose changes the placement, unless the operator has just changed the wanted
+// setPlacement changes the placement, unless the operator has just changed the wanted
 // slots or removed one that would be new.
-func (c *changer) choose(ctx context.Context, e *Ensemble, p placement) error {
-	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", list(e.Wanted))}
-	for _, slot := range p.added(e) {
+func (c *changer) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
+	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
+	for _, slot := range p.addedSlots(e) {
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(etcd.WithdrawnKeys+slot), "=", 0))
 	}
 	writes := []clientv3.Op{clientv3.OpPut(etcd.MembersKey, p.wanted), clientv3.OpPut(etcd.LearnerKey, p.learner)}
@@ -75,9 +75,9 @@ func checkVoters(n int) error {
 	return nil
 }
 
-// withdraw returns what an operator's change writes besides the wanted slots, so
+// withdrawalWrites returns what an operator's change writes besides the wanted slots, so
 // that the ensemble does not choose a removed one again.
-func (e *Ensemble) withdraw(added, removed []string) (writes []clientv3.Op) {
+func (e *Ensemble) withdrawalWrites(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil
 	}

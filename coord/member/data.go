@@ -27,9 +27,9 @@ import (
 
 // This file reads and changes the data of a member that is not running.
 
-// checkLimit is the size up to which all pages of a database are checked before
+// maxCheckedSize is the size up to which all pages of a database are checked before
 // each start. That takes a few milliseconds for each megabyte.
-const checkLimit = 32 << 20
+const maxCheckedSize = 32 << 20
 
 // damageError means that data is permanently unusable.
 type damageError struct{ cause error }
@@ -44,9 +44,9 @@ func databaseOf(dir string) string { return filepath.Join(dir, "member", "snap",
 // hasLog reports whether a member's data has a write-ahead log.
 func hasLog(dir string) bool { return len(files.Glob(dir, "member/wal/*.wal")) > 0 }
 
-// verify returns a *damageError if etcd cannot continue with a member's data. It
+// verifyData returns a *damageError if etcd cannot continue with a member's data. It
 // returns nil if there is none, since the member never started.
-func verify(dir string) (err error) {
+func verifyData(dir string) (err error) {
 	if !hasLog(dir) {
 		return nil
 	}
@@ -81,7 +81,7 @@ func verifyDatabase(path string, logged uint64) error {
 	}
 	defer db.Close()
 	return db.View(func(tx *bolt.Tx) error {
-		if info.Size() <= checkLimit {
+		if info.Size() <= maxCheckedSize {
 			var first error
 			for err := range tx.Check() { // to the end, since a goroutine sends them
 				if first == nil {
@@ -113,7 +113,7 @@ type position struct {
 	Index uint64 `json:"index"`
 }
 
-func (p position) before(q position) bool {
+func (p position) isBefore(q position) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 

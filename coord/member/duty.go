@@ -12,17 +12,17 @@ import (
 type duty int
 
 const (
-	nothing       duty = iota
-	want               // write the list of wanted slots of a new ensemble
-	inherit            // write that list for an ensemble that was founded without one
-	relocate           // write this slot's new address
-	locate             // correct a member's peer address
-	makePermanent      // make this slot's record permanent
-	confirm            // write that it is permanent
-	open               // open the ensemble for writes
-	promote            // make a learner a voter
-	remove             // remove a member whose slot is not wanted
-	choose             // change the placement of members
+	dutyNone          duty = iota
+	dutyWant               // write the list of wanted slots of a new ensemble
+	dutyInherit            // write that list for an ensemble that was founded without one
+	dutyRelocate           // write this slot's new address
+	dutyCorrectPeer        // correct a member's peer address
+	dutyMakePermanent      // make this slot's record permanent
+	dutyConfirm            // write that it is permanent
+	dutyOpen               // open the ensemble for writes
+	dutyPromote            // make a learner a voter
+	dutyRemove             // remove a member whose slot is not wanted
+	dutyPlace              // change the placement of members
 )
 
 func (d duty) String() string {
@@ -38,8 +38,8 @@ type task struct {
 	placement        // for choose
 }
 
-// next returns the next task. This slot's member must be running.
-func next(s situation) task {
+// nextTask returns the next task. This slot's member must be running.
+func nextTask(s situation) task {
 	m := s.answers[s.self].Member
 	e := &m.Ensemble
 	self := e.member(m.ID)
@@ -48,50 +48,50 @@ func next(s situation) task {
 	}
 	switch {
 	case len(e.Wanted) == 0 && m.Leader && s.record.Permanent:
-		return task{duty: inherit, member: m.ID}
+		return task{duty: dutyInherit, member: m.ID}
 	case len(e.Wanted) == 0 && m.Leader:
-		return task{duty: want, member: m.ID}
+		return task{duty: dutyWant, member: m.ID}
 	case len(e.Wanted) == 0:
 		return task{}
 	case s.record.Address != s.self:
-		return task{duty: relocate, member: m.ID}
+		return task{duty: dutyRelocate, member: m.ID}
 	case !s.record.Permanent && (e.Open || s.allVote(e)):
-		return task{duty: makePermanent, member: m.ID}
+		return task{duty: dutyMakePermanent, member: m.ID}
 	case s.record.Permanent && !m.Learner && e.Confirmed[m.ID] != s.self:
-		return task{duty: confirm, member: m.ID}
+		return task{duty: dutyConfirm, member: m.ID}
 	case !e.Open && e.allConfirmed():
-		return task{duty: open, member: m.ID}
+		return task{duty: dutyOpen, member: m.ID}
 	case !m.Leader:
 		return task{}
 	}
-	if id, peer := s.misplaced(e); id != 0 {
-		return task{duty: locate, member: id, peer: peer}
+	if id, peer := s.findWrongPeer(e); id != 0 {
+		return task{duty: dutyCorrectPeer, member: id, peer: peer}
 	}
 	for _, m := range e.Members {
-		if m.Learner && s.promotable(e, m) {
-			return task{duty: promote, member: m.ID}
+		if m.Learner && s.isPromotable(e, m) {
+			return task{duty: dutyPromote, member: m.ID}
 		}
 	}
 	for _, m := range e.Members {
 		if e.Open && !e.wants(m.Address) && (m.Learner && m.Address != e.Learner || !m.Learner && s.keepsMajority(e, m.ID)) {
-			return s.removal(e, m)
+			return s.removalTask(e, m)
 		}
 	}
-	if !e.Open || s.place(e) == e.placement() {
+	if !e.Open || s.nextPlacement(e) == e.placement() {
 		return task{}
 	}
-	return task{duty: choose, placement: s.place(e)}
+	return task{duty: dutyPlace, placement: s.nextPlacement(e)}
 }
 
-// removal returns the task with which the leader removes a member.
-func (s situation) removal(e *Ensemble, m Member) task {
-	t := task{duty: remove, member: m.ID}
+// removalTask returns the task with which the leader removes a member.
+func (s situation) removalTask(e *Ensemble, m Member) task {
+	t := task{duty: dutyRemove, member: m.ID}
 	if m.ID != s.answers[s.self].Member.ID {
 		return t
 	}
 
 	for _, voter := range e.voters() {
-		if e.wants(voter.Address) && s.runs(voter) {
+		if e.wants(voter.Address) && s.isRunning(voter) {
 			t.successor = voter.ID
 			break
 		}
@@ -99,11 +99,11 @@ func (s situation) removal(e *Ensemble, m Member) task {
 	return t
 }
 
-// misplaced returns a member for which another one has a wrong peer address,
+// findWrongPeer returns a member for which another one has a wrong peer address,
 // and the correct address. That happens if a member was started before the
 // other's new address was known. Members that this one cannot reach come first,
 // because they also do not receive corrections of their own data.
-func (s situation) misplaced(e *Ensemble) (id ID, peer string) {
+func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {
 		if m := s.answers[address].Member; m != nil && m.Ensemble.ID == e.ID {
@@ -114,7 +114,7 @@ func (s situation) misplaced(e *Ensemble) (id ID, peer string) {
 		for _, address := range sortedKeys(s.answers) {
 			a := s.answers[address]
 			slot, err := parseSlot(address)
-			if err != nil || !a.in(e.ID) || e.member(a.Record.Member) == nil {
+			if err != nil || !a.belongsTo(e.ID) || e.member(a.Record.Member) == nil {
 				continue
 			}
 			if m := view.member(a.Record.Member); m != nil && m.Peer != slot.peerAddr() {
@@ -125,10 +125,10 @@ func (s situation) misplaced(e *Ensemble) (id ID, peer string) {
 	return 0, ""
 }
 
-// runs reports whether a member is running in its slot now. etcd would also
+// isRunning reports whether a member is running in its slot now. etcd would also
 // promote a learner that has lost its data, which would block a single voter.
-func (s situation) runs(m Member) bool {
-	return s.answers[m.Address].runs(m.ID)
+func (s situation) isRunning(m Member) bool {
+	return s.answers[m.Address].runsMember(m.ID)
 }
 
 // allVote reports whether every wanted slot runs a voter that has already
@@ -147,18 +147,18 @@ func (s situation) allVote(e *Ensemble) bool {
 	return len(e.Wanted) > 0
 }
 
-// promotable reports whether a learner may become a voter. A single voter
+// isPromotable reports whether a learner may become a voter. A single voter
 // promotes none until members run in all wanted slots: from the second voter
 // on, the majority depends on other machines.
-func (s situation) promotable(e *Ensemble, m Member) bool {
-	if !e.wants(m.Address) || !s.runs(m) {
+func (s situation) isPromotable(e *Ensemble, m Member) bool {
+	if !e.wants(m.Address) || !s.isRunning(m) {
 		return false
 	}
 	if len(e.voters()) > 1 {
 		return true
 	}
 	for _, w := range e.Wanted {
-		if !slices.ContainsFunc(e.at(w), s.runs) {
+		if !slices.ContainsFunc(e.membersAt(w), s.isRunning) {
 			return false
 		}
 	}
@@ -174,7 +174,7 @@ func (s situation) keepsMajority(e *Ensemble, without ID) bool {
 			continue
 		}
 		all++
-		if s.runs(v) {
+		if s.isRunning(v) {
 			up++
 		}
 	}

@@ -52,11 +52,11 @@ func TestNext(t *testing.T) {
 	}{
 		"the founder writes which slots it wants": {
 			own:  leads(running(forming(1), unwritten)),
-			want: task{duty: want, member: 1},
+			want: task{duty: dutyWant, member: 1},
 		},
 		"an ensemble older than such lists wants the members it has": {
 			own:  leads(running(permanent(1), unwritten)),
-			want: task{duty: inherit, member: 1},
+			want: task{duty: dutyInherit, member: 1},
 		},
 		"a follower leaves the list to the leader": {
 			own: running(forming(1), unwritten),
@@ -80,12 +80,12 @@ func TestNext(t *testing.T) {
 		"an only voter promotes once all are running": {
 			own:    leads(running(forming(1), before(nil, onlyA...))),
 			others: answers{slotB: running(forming(2), Ensemble{}), slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: promote, member: 2},
+			want:   task{duty: dutyPromote, member: 2},
 		},
 		"one of several voters promotes the learners that run": {
 			own:    leads(running(forming(1), before(nil, voter(1, slotA), voter(2, slotB), learner(3, slotC)))),
 			others: answers{slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: promote, member: 3},
+			want:   task{duty: dutyPromote, member: 3},
 		},
 		"a learner whose disk was lost is not promoted": {
 			own:    leads(running(permanent(1), healing)),
@@ -104,7 +104,7 @@ func TestNext(t *testing.T) {
 		"a record becomes permanent once all slots vote": {
 			own:    running(forming(1), before(nil, all3()...)),
 			others: answers{slotB: running(forming(2), Ensemble{}), slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: makePermanent, member: 1},
+			want:   task{duty: dutyMakePermanent, member: 1},
 		},
 		"a record can be forgotten until all slots have learned that they vote": {
 			own:    running(forming(1), before(nil, all3()...)),
@@ -120,11 +120,11 @@ func TestNext(t *testing.T) {
 		},
 		"a learner's record becomes permanent in an open ensemble": {
 			own:  running(forming(12), healing),
-			want: task{duty: makePermanent, member: 12},
+			want: task{duty: dutyMakePermanent, member: 12},
 		},
 		"a voter confirms its permanent record": {
 			own:  running(permanent(2), before([]ID{1}, all3()...)),
-			want: task{duty: confirm, member: 2},
+			want: task{duty: dutyConfirm, member: 2},
 		},
 		"the ensemble stays closed until the last slot has confirmed": {
 			own: leads(running(permanent(1), before([]ID{1, 2}, all3()...))),
@@ -134,19 +134,19 @@ func TestNext(t *testing.T) {
 		},
 		"the ensemble opens once all slots have confirmed": {
 			own:  running(permanent(2), before([]ID{1, 2, 3}, all3()...)),
-			want: task{duty: open, member: 2},
+			want: task{duty: dutyOpen, member: 2},
 		},
 
 		// Removal.
 		"a member is removed whose slot is not wanted": {
 			own:    leads(running(permanent(1), withD)),
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotD: running(permanent(4), Ensemble{})},
-			want:   task{duty: remove, member: 4},
+			want:   task{duty: dutyRemove, member: 4},
 		},
 		"a leader that is not wanted hands over to a voter that runs": {
 			own:    leads(running(permanent(4), withD)),
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotC: running(permanent(3), Ensemble{})},
-			want:   task{duty: remove, member: 4, successor: 2},
+			want:   task{duty: dutyRemove, member: 4, successor: 2},
 		},
 		"a member is not removed if the others would have no majority": {
 			own:    leads(running(permanent(1), withoutC)),
@@ -154,7 +154,7 @@ func TestNext(t *testing.T) {
 		},
 		"a learner can be removed in any case": {
 			own:  leads(running(permanent(1), learnerD)),
-			want: task{duty: remove, member: 4},
+			want: task{duty: dutyRemove, member: 4},
 		},
 		"no member is removed before the opening": {
 			own:    leads(running(permanent(1), before([]ID{1, 2}, voter(1, slotA), voter(2, slotB), learner(4, slotD)))),
@@ -166,14 +166,14 @@ func TestNext(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, list: abc, record: c.own.Record, data: true, answers: answers{}}
+			s := situation{self: slotA, startList: abc, record: c.own.Record, hasData: true, answers: answers{}}
 			if m := c.own.Member.Ensemble.member(c.own.Record.Member); m != nil {
 				s.self = m.Address
 			}
 			s.record.Address = s.self
 			maps.Copy(s.answers, c.others)
 			s.answers[s.self] = c.own
-			if got := next(s); got != c.want {
+			if got := nextTask(s); got != c.want {
 				t.Errorf("%+v, want %+v", got, c.want)
 			}
 		})
@@ -183,8 +183,8 @@ func TestNext(t *testing.T) {
 // TestNextAfterMove gives a running member's machine a new address.
 func TestNextAfterMove(t *testing.T) {
 	own := running(permanent(1, all3()...), confirmed(all3()...))
-	s := situation{self: "10.1.0.1:2379", record: own.Record, data: true, answers: answers{"10.1.0.1:2379": own}}
-	if got, want := next(s), (task{duty: relocate, member: 1}); got != want {
+	s := situation{self: "10.1.0.1:2379", record: own.Record, hasData: true, answers: answers{"10.1.0.1:2379": own}}
+	if got, want := nextTask(s), (task{duty: dutyRelocate, member: 1}); got != want {
 		t.Errorf("%s %s, want %s %s", got.duty, got.member, want.duty, want.member)
 	}
 }
@@ -193,18 +193,18 @@ func TestNextAfterMove(t *testing.T) {
 // first, since the other member receives nothing until then.
 func TestNextAfterBothMoved(t *testing.T) {
 	ofA, ofB := all3(), all3()
-	ofA[1].Peer, ofB[0].Peer = nowhere, nowhere
-	s := situation{self: slotA, list: abc, data: true, answers: answers{
+	ofA[1].Peer, ofB[0].Peer = unknownPeer, unknownPeer
+	s := situation{self: slotA, startList: abc, hasData: true, answers: answers{
 		slotA: leads(running(permanent(1), confirmed(ofA...))),
 		slotB: running(permanent(2), confirmed(ofB...)),
 	}}
 	s.record = s.answers[slotA].Record
 	s.record.Address = slotA
-	if got, want := next(s), (task{duty: locate, member: 2, peer: all3()[1].Peer}); got != want {
+	if got, want := nextTask(s), (task{duty: dutyCorrectPeer, member: 2, peer: all3()[1].Peer}); got != want {
 		t.Errorf("%s %s %s, want %s %s %s", got.duty, got.member, got.peer, want.duty, want.member, want.peer)
 	}
 	s.answers[slotA].Member.Ensemble.Members[1].Peer = all3()[1].Peer
-	if got := next(s); got.duty != locate || got.member != 1 {
+	if got := nextTask(s); got.duty != dutyCorrectPeer || got.member != 1 {
 		t.Errorf("then %s %s, want locate 1", got.duty, got.member)
 	}
 }

@@ -90,7 +90,7 @@ func reaches(t *testing.T, s Slot, certs *cert.Folder) bool {
 func (m *machines) running() {
 	m.t.Helper()
 	poll.Until(m.t, "all members run", func() bool {
-		answers := Ask(m.t.Context(), m.certs[0], addresses(m.slots))
+		answers := Ask(m.t.Context(), m.certs[0], sortedAddresses(m.slots))
 		for _, a := range answers {
 			if a.Member == nil || a.Member.Learner || !a.Member.Ensemble.Serves || a.Member.Ensemble.member(a.Member.ID) == nil {
 				return false
@@ -112,7 +112,7 @@ func TestEncrypted(t *testing.T) {
 
 	poll.Until(t, "a node reads", func() bool { return reaches(t, m.slots[0], m.certs[0]) })
 	for name, certs := range map[string]*cert.Folder{"no certificate": nil, "another cluster's certificate": newNode(t, newAuthority(t), "node0")} {
-		if reaches(t, m.slots[0], certs) || len(Ask(t.Context(), certs, addresses(m.slots))) > 0 {
+		if reaches(t, m.slots[0], certs) || len(Ask(t.Context(), certs, sortedAddresses(m.slots))) > 0 {
 			t.Errorf("%s is sufficient", name)
 		}
 	}
@@ -225,7 +225,7 @@ func TestEncrypt(t *testing.T) {
 		m.certs[i] = certs[i]
 		m.start(i)
 		poll.Until(t, "the member runs", func() bool {
-			own := Ask(t.Context(), certs[i], addresses(m.slots[i:i+1]))
+			own := Ask(t.Context(), certs[i], sortedAddresses(m.slots[i:i+1]))
 			return len(own) == 1 && own[m.slots[i].String()].Member != nil && own[m.slots[i].String()].Member.Ensemble.Serves
 		})
 		if _, err := old.Set(soon(t), "/p", []byte(fmt.Sprint(i))); err != nil {

@@ -44,8 +44,8 @@ func (e *Ensemble) member(id ID) *Member {
 	return &e.Members[i]
 }
 
-// at returns the members in a slot. There are two while one replaces another.
-func (e *Ensemble) at(address string) (members []Member) {
+// membersAt returns the members in a slot. There are two while one replaces another.
+func (e *Ensemble) membersAt(address string) (members []Member) {
 	for _, m := range e.Members {
 		if m.Address == address {
 			members = append(members, m)
@@ -80,7 +80,7 @@ func (e *Ensemble) includes(address string) bool { return slices.Contains(e.slot
 // record.
 func (e *Ensemble) allConfirmed() bool {
 	for _, w := range e.Wanted {
-		if !slices.ContainsFunc(e.at(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
+		if !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
 			return false
 		}
 	}
@@ -103,13 +103,13 @@ type Answer struct {
 // neverJoined reports whether the slot never joined an ensemble.
 func (a *Answer) neverJoined() bool { return a.Record == nil && !a.Data }
 
-// runs reports whether the slot has answered, and this member is running in it.
-func (a *Answer) runs(member ID) bool {
+// runsMember reports whether the slot has answered, and this member is running in it.
+func (a *Answer) runsMember(member ID) bool {
 	return a != nil && a.Member != nil && a.Member.ID == member
 }
 
-// in reports whether the slot belongs to this ensemble.
-func (a *Answer) in(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
+// belongsTo reports whether the slot belongs to this ensemble.
+func (a *Answer) belongsTo(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
 
 // members returns the members of the slot's ensemble as its own member reports
 // them, or as last recorded. The report is not used before the member has

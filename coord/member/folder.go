@@ -34,17 +34,17 @@ func folderOf(dir string, s Slot) folder { return folder(filepath.Join(dir, s.na
 
 func (f folder) path(name string) string { return filepath.Join(string(f), name) }
 
-func (f folder) data() string { return f.path("etcd") }
+func (f folder) dataDir() string { return f.path("etcd") }
 
 // hasData reports whether a member was ever started from this folder, which
 // shows in a write-ahead log.
-func (f folder) hasData() bool { return hasLog(f.data()) }
+func (f folder) hasData() bool { return hasLog(f.dataDir()) }
 
-// setAside renames the directory of etcd's data and returns its new name. Only
+// actionSetAside renames the directory of etcd's data and returns its new name. Only
 // the two newest of these are kept.
 func (f folder) setAside(now time.Time) (string, error) {
 	to := f.path("aside-" + now.UTC().Format("20060102T150405.000"))
-	err := os.Rename(f.data(), to)
+	err := os.Rename(f.dataDir(), to)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
@@ -96,18 +96,18 @@ func (f folder) prepare() error {
 // error wraps fs.ErrPermission if this process lacks the permission.
 func (f folder) openLock() (*lock, error) {
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
-		return nil, fmt.Errorf("create the slot's directory: %w", permission(err))
+		return nil, fmt.Errorf("create the slot's directory: %w", asPermissionError(err))
 	}
 	file, err := os.OpenFile(f.path("lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open the slot's lock: %w", permission(err))
+		return nil, fmt.Errorf("open the slot's lock: %w", asPermissionError(err))
 	}
 	return &lock{file}, nil
 }
 
-// permission makes the error of a read-only file system one of a missing
+// asPermissionError makes the error of a read-only file system one of a missing
 // permission.
-func permission(err error) error {
+func asPermissionError(err error) error {
 	if errors.Is(err, unix.EROFS) {
 		return fmt.Errorf("%w: %w", fs.ErrPermission, err)
 	}
@@ -126,7 +126,7 @@ func (f folder) waitLock(ctx context.Context) (*lock, error) {
 		}
 
 		// The folder may have been deleted since the file was opened.
-		if l.valid(f) {
+		if l.isCurrent(f) {
 			return l, nil
 		}
 		if err := l.file.Close(); err != nil {
@@ -140,7 +140,7 @@ func (f folder) waitLock(ctx context.Context) (*lock, error) {
 // Every server of a machine is a standby for its slot, so it waits in the kernel instead of polling. That wait cannot
 // be canceled. If ctx ends first, its goroutine stays until the lock is free, and then releases it at once.
 func (l *lock) await(ctx context.Context) error {
-	free, err := l.try()
+	free, err := l.tryLock()
 	if err != nil {
 		return errors.Join(err, l.file.Close())
 	}
@@ -169,8 +169,8 @@ func (l *lock) await(ctx context.Context) error {
 	}
 }
 
-// try locks the file if it is free, and reports whether it was.
-func (l *lock) try() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
+// tryLock locks the file if it is free, and reports whether it was.
+func (l *lock) tryLock() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
 
 func (l *lock) flock(how int) (locked bool, err error) {
 	for {
@@ -187,8 +187,8 @@ func (l *lock) flock(how int) (locked bool, err error) {
 	}
 }
 
-// valid reports whether the locked file is still the one in the folder.
-func (l *lock) valid(f folder) bool {
+// isCurrent reports whether the locked file is still the one in the folder.
+func (l *lock) isCurrent(f folder) bool {
 	own, err := l.file.Stat()
 	if err != nil {
 		return false
@@ -197,11 +197,11 @@ func (l *lock) valid(f folder) bool {
 	return err == nil && os.SameFile(own, there)
 }
 
-// claim creates the folder of a slot of this machine if there is none. If this
+// claimFolder creates the folder of a slot of this machine if there is none. If this
 // machine has the folder of a slot whose address it does not have any more,
 // claim renames that instead, and returns its old name. All processes on a
 // machine may call it at once.
-func claim(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
+func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
 	l, err := folder(dir).waitLock(ctx)
 	if err != nil {
 		return "", err
@@ -211,7 +211,7 @@ func claim(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from 
 	if _, err := os.Stat(string(to)); !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	old, err := abandoned(dir, ours)
+	old, err := findAbandoned(dir, ours)
 	if err != nil {
 		return "", err
 	}
@@ -229,9 +229,9 @@ func claim(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from 
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// abandoned returns the newest folder of a slot whose address this machine does
+// findAbandoned returns the newest folder of a slot whose address this machine does
 // not have any more, or "".
-func abandoned(dir string, ours func(Slot) bool) (found folder, err error) {
+func findAbandoned(dir string, ours func(Slot) bool) (found folder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {
 		return "", err

@@ -17,7 +17,7 @@ var patternNames = []string{"[2027] trials", "[a", "[a]", `\a`, "*", "?"}
 // writeDamagedLog gives a folder a write-ahead log that etcd cannot read.
 func writeDamagedLog(t *testing.T, f folder) {
 	t.Helper()
-	dir := filepath.Join(f.data(), "member", "wal")
+	dir := filepath.Join(f.dataDir(), "member", "wal")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -31,12 +31,12 @@ func TestDataInFolderLikePattern(t *testing.T) {
 		root := t.TempDir()
 		f := folder(filepath.Join(root, name))
 		writeDamagedLog(t, folder(filepath.Join(root, "a")))
-		if err := verify(f.data()); f.hasData() || err != nil {
+		if err := verifyData(f.dataDir()); f.hasData() || err != nil {
 			t.Errorf("%s is empty, but hasData = %v, and verify = %v", name, f.hasData(), err)
 		}
 
 		writeDamagedLog(t, f)
-		if err := verify(f.data()); !f.hasData() || !errors.As(err, new(*damageError)) {
+		if err := verifyData(f.dataDir()); !f.hasData() || !errors.As(err, new(*damageError)) {
 			t.Errorf("%s has a damaged log, but hasData = %v, and verify = %v", name, f.hasData(), err)
 		}
 	}

@@ -42,9 +42,9 @@ const (
 // ensemble serves.
 const readLimit = 700 * time.Millisecond
 
-// pings permits the pings that etcd's own server does. By default, gRPC disconnects clients that send one
+// keepalivePolicy permits the pings that etcd's own server does. By default, gRPC disconnects clients that send one
 // more often than every five minutes.
-var pings = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
+var keepalivePolicy = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
 
 // flowWindow is a fixed window for gRPC's flow control, which saves the pings that would size a dynamic one.
 const flowWindow = 1 << 20
@@ -53,30 +53,30 @@ const flowWindow = 1 << 20
 // It replaces etcd's own server, which does not answer until there is a
 // majority. The other slots need the answers before that.
 type front struct {
-	server  *etcdserver.EtcdServer
-	upkeep  *upkeep
-	launch  launch
-	certs   *cert.Folder
-	opened  atomic.Bool
-	writers writers
-	stall   *stall
-	grpc    *grpc.Server
-	own     *grpc.Server // for the process that started this one
-	http    *http.Server
-	port    net.Listener
-	cancel  context.CancelFunc // ends the goroutines that do not use the port
-	wg      sync.WaitGroup
-	adding  sync.Mutex // held while a member is added
+	server     *etcdserver.EtcdServer
+	upkeep     *upkeep
+	launch     launch
+	certs      *cert.Folder
+	opened     atomic.Bool
+	writers    writeLimiter
+	stall      *stallDetector
+	grpc       *grpc.Server
+	privileged *grpc.Server // for the process that started this one
+	http       *http.Server
+	listener   net.Listener
+	cancel     context.CancelFunc // ends the goroutines that do not use the port
+	wg         sync.WaitGroup
+	adding     sync.Mutex // held while a member is added
 }
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Folder) *front {
 	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStall()}
-	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(pings),
+	f.grpc = v3rpc.Server(server, nil, f.guardUnary, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
-	f.own = ownServer(server)
+	f.privileged = newPrivilegedServer(server)
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, answering(l.Folder, f.answer))
-	mux.HandleFunc("POST "+slotPath, f.admit)
+	mux.Handle("GET "+slotPath, answerHandler(l.Folder, f.buildAnswer))
+	mux.HandleFunc("POST "+slotPath, f.handleApplication)
 	etcdhttp.HandleHealth(server.Logger(), mux, server)
 	etcdhttp.HandleMetrics(mux)
 	etcdhttp.HandleVersion(mux, server)
@@ -85,12 +85,12 @@ func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Fo
 }
 
 func (f *front) serve(l net.Listener) {
-	f.port = newGate(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
-	m := cmux.New(f.port)
+	f.listener = newGate(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
+	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
 	own, web, api := m.Match(startsWith(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
 	// Each returns when the listener is closed.
-	f.wg.Go(func() { _ = f.own.Serve(afterSecret{own, len(f.launch.Secret)}) })
+	f.wg.Go(func() { _ = f.privileged.Serve(secretListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
 	f.wg.Go(func() { _ = f.grpc.Serve(api) })
 	f.wg.Go(func() { _ = m.Serve() })
@@ -104,27 +104,27 @@ func (f *front) serve(l net.Listener) {
 // watches.
 func (f *front) stop() {
 	f.cancel()
-	f.port.Close()
-	f.own.Stop()
+	f.listener.Close()
+	f.privileged.Stop()
 	f.grpc.Stop()
 	f.http.Close()
 	f.wg.Wait()
 }
 
-// guard refuses calls that only this machine may make, manual edits, all calls while the
+// guardUnary refuses calls that only this machine may make, manual edits, all calls while the
 // member has no leader, writes while the ensemble is not open, since it may
 // still be forgotten, and writes beyond the limits.
-func (f *front) guard(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
 	}
 	if isManualEdit(req) {
 		return nil, errManualEdit
 	}
-	if err := f.ready(); err != nil && !strings.HasPrefix(info.FullMethod, "/etcdserverpb.Maintenance/") {
+	if err := f.checkReady(); err != nil && !strings.HasPrefix(info.FullMethod, "/etcdserverpb.Maintenance/") {
 		return nil, err
 	}
-	if writes(req) {
+	if isWrite(req) {
 		if !f.isOpen() {
 			return nil, status.Error(codes.Unavailable, "the ensemble is not complete yet")
 		}
@@ -167,7 +167,7 @@ func (f *front) guardStream(srv any, s grpc.ServerStream, info *grpc.StreamServe
 	if err := f.authorize(s.Context(), info.FullMethod, nil); err != nil {
 		return err
 	}
-	if err := f.ready(); err != nil {
+	if err := f.checkReady(); err != nil {
 		return err
 	}
 	return handler(srv, s)
@@ -188,19 +188,19 @@ func (f *front) authorize(ctx context.Context, method string, req any) error {
 	return status.Errorf(codes.PermissionDenied, "%s accepts %s only from its own machine", f.launch.Slot, what)
 }
 
-// ready returns an error while there is no leader, or while clients are better off at the leader. etcd's own
+// checkReady returns an error while there is no leader, or while clients are better off at the leader. etcd's own
 // ReadyNotify can be seconds later.
-func (f *front) ready() error {
+func (f *front) checkReady() error {
 	switch leader := f.server.Leader(); {
 	case leader == 0:
 		return status.Error(codes.Unavailable, "the member has found no majority yet")
-	case leader != f.server.MemberID() && f.stall.hangs():
+	case leader != f.server.MemberID() && f.stall.isHung():
 		return status.Error(codes.Unavailable, "writes to the member's disk hang")
 	}
 	return nil
 }
 
-func writes(req any) bool {
+func isWrite(req any) bool {
 	switch req.(type) {
 	case *pb.RangeRequest, *pb.MemberListRequest, *pb.StatusRequest, *pb.AlarmRequest, *pb.HashKVRequest:
 		return false
@@ -221,15 +221,15 @@ func (f *front) isOpen() bool {
 	return false
 }
 
-// answer describes the slot and its member.
-func (f *front) answer(ctx context.Context) Answer {
+// buildAnswer describes the slot and its member.
+func (f *front) buildAnswer(ctx context.Context) Answer {
 	record, _ := readRecord(string(f.launch.Folder)) // an unreadable one counts as permanent
 	s := &Status{
 		ID:      ID(f.server.MemberID()),
 		Leader:  f.server.Leader() == f.server.MemberID(),
 		Version: version.Version,
 		Size:    f.server.Backend().Size(), InUse: f.server.Backend().SizeInUse(), Quota: f.upkeep.quota,
-		Ensemble: f.ensemble(ctx),
+		Ensemble: f.readEnsemble(ctx),
 	}
 	for _, a := range f.server.Alarms() {
 		if a.Alarm == pb.AlarmType_CORRUPT {
@@ -242,21 +242,21 @@ func (f *front) answer(ctx context.Context) Answer {
 	return Answer{
 		Address: f.launch.Slot.String(), List: f.launch.List,
 		Record: record, Data: true, Process: f.launch.Process, Member: s,
-		Expires: expiry(f.certs),
+		Expires: certExpiry(f.certs),
 	}
 }
 
-// ensemble describes the ensemble, from a linearizable read if possible.
-func (f *front) ensemble(ctx context.Context) Ensemble {
+// readEnsemble describes the ensemble, from a linearizable read if possible.
+func (f *front) readEnsemble(ctx context.Context) Ensemble {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
 	all := &pb.RangeRequest{Key: []byte(etcd.EnsembleKeys), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(etcd.EnsembleKeys))}
 	e := Ensemble{ID: ID(f.server.Cluster().ID()), Encrypted: f.certs != nil && isEncrypted(f.server.Cluster().Members())}
 	var resp *pb.RangeResponse
-	err := f.ready()
+	err := f.checkReady()
 	if err == nil {
 		if resp, err = f.server.Range(ctx, all); err != nil {
-			f.stall.suspect()
+			f.stall.requestProbe()
 		}
 	}
 	if e.Serves = err == nil; !e.Serves {
@@ -268,7 +268,7 @@ func (f *front) ensemble(ctx context.Context) Ensemble {
 		for _, kv := range resp.Kvs {
 			keys[string(kv.Key)] = string(kv.Value)
 		}
-		e.state(keys)
+		e.parseKeys(keys)
 	}
 	for _, m := range f.server.Cluster().Members() {
 		if len(m.PeerURLs) == 0 {
@@ -282,8 +282,8 @@ func (f *front) ensemble(ctx context.Context) Ensemble {
 	return e
 }
 
-// state reads the ensemble's own keys.
-func (e *Ensemble) state(keys map[string]string) {
+// parseKeys reads the ensemble's own keys.
+func (e *Ensemble) parseKeys(keys map[string]string) {
 	_, e.Open = keys[openKey]
 	if wanted := keys[etcd.MembersKey]; wanted != "" {
 		e.Wanted = strings.Split(wanted, ",")

@@ -19,7 +19,7 @@ import (
 // A quiet watch survives the pings of its client, at the shortest interval that gRPC has.
 func TestPings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, s := bufconn.Listen(1<<16), grpc.NewServer(grpc.KeepaliveEnforcementPolicy(pings))
+		l, s := bufconn.Listen(1<<16), grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalivePolicy))
 		healthpb.RegisterHealthServer(s, health.NewServer())
 		go s.Serve(l) //nolint:errcheck // it returns after Stop
 		defer s.Stop()

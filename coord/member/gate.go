@@ -27,8 +27,8 @@ const recordTypeHandshake = 0x16
 // it until the ensemble is encrypted.
 type gate struct {
 	net.Listener
-	certs     *cert.Folder
-	encrypted func() bool
+	certs       *cert.Folder
+	isEncrypted func() bool
 
 	accepted chan net.Conn
 	failed   chan struct{} // closed when Listener does not accept any more
@@ -43,7 +43,7 @@ func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.List
 	if certs == nil {
 		return l
 	}
-	g := &gate{Listener: l, certs: certs, encrypted: encrypted, accepted: make(chan net.Conn), failed: make(chan struct{})}
+	g := &gate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), failed: make(chan struct{})}
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.wg.Go(g.run)
 	return g
@@ -83,7 +83,7 @@ func (g *gate) run() {
 			ctx, cancel := context.WithTimeout(g.ctx, handshakeLimit)
 			defer cancel()
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
-			ready, err := g.open(ctx, conn)
+			ready, err := g.screenConn(ctx, conn)
 			if !stop() || err != nil {
 				conn.Close()
 				return
@@ -99,18 +99,18 @@ func (g *gate) run() {
 
 var errRefused = errors.New("only nodes of the cluster may connect")
 
-// open reads the first byte of a connection, and decides whether to accept it.
-func (g *gate) open(ctx context.Context, conn net.Conn) (net.Conn, error) {
+// screenConn reads the first byte of a connection, and decides whether to accept it.
+func (g *gate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(conn, first); err != nil {
 		return nil, err
 	}
-	begun := &begunConn{Conn: conn, first: first}
+	begun := &peekedConn{Conn: conn, first: first}
 	if first[0] != recordTypeHandshake {
-		if g.encrypted() {
+		if g.isEncrypted() {
 			return nil, errRefused
 		}
-		return plainConn{begun, g.encrypted}, nil
+		return plainConn{begun, g.isEncrypted}, nil
 	}
 	secure := tls.Server(begun, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: g.configFor})
 	if err := secure.HandshakeContext(ctx); err != nil {
@@ -131,14 +131,14 @@ func (g *gate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return g.certs.Server().GetConfigForClient(hello)
 }
 
-// begunConn is a connection whose first bytes were read already.
-type begunConn struct {
+// peekedConn is a connection whose first bytes were read already.
+type peekedConn struct {
 	net.Conn
 	first []byte
 }
 
 // Read implements net.Conn.
-func (c *begunConn) Read(p []byte) (int, error) {
+func (c *peekedConn) Read(p []byte) (int, error) {
 	if len(c.first) > 0 {
 		n := copy(p, c.first)
 		c.first = c.first[n:]
@@ -175,15 +175,15 @@ func (c plainConn) Write(p []byte) (int, error) {
 // visible in the address. The connection fails once the certificate is revoked.
 type nodeConn struct {
 	*tls.Conn
-	certs    *cert.Folder
-	opened   time.Time
-	verified atomic.Int64 // the time.Duration from opened to the last check of the certificate
+	certs        *cert.Folder
+	opened       time.Time
+	lastVerified atomic.Int64 // the time.Duration from opened to the last check of the certificate
 }
 
 // verify checks the certificate again after a second.
 func (c *nodeConn) verify() error {
-	now, last := int64(time.Since(c.opened)), c.verified.Load()
-	if now-last < int64(time.Second) || !c.verified.CompareAndSwap(last, now) {
+	now, last := int64(time.Since(c.opened)), c.lastVerified.Load()
+	if now-last < int64(time.Second) || !c.lastVerified.CompareAndSwap(last, now) {
 		return nil
 	}
 	err := c.certs.Client().VerifyConnection(c.ConnectionState())

@@ -83,8 +83,8 @@ func isTrusted(from net.Addr) bool {
 		return true
 	}
 	m := machine{}
-	m.own, _ = ownAddresses() // without them, only loopback addresses are known
-	return m.has(hostOf(from))
+	m.ownAddrs, _ = ownAddresses() // without them, only loopback addresses are known
+	return m.hasAddr(hostOf(from))
 }
 
 // ownAddresses returns the addresses of this machine's interfaces.

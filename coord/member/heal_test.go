@@ -73,7 +73,7 @@ func (m *machines) start(i int, list ...Slot) {
 func (m *machines) config(i int, list []Slot) Config {
 	return Config{
 		Slots: list, Dir: m.dirs[i], SlotFlag: m.slots[i].Addr(), TLS: m.certs[i], Insecure: m.insecure,
-		Quota: m.quota, calm: m.calm, Logger: quiet(),
+		Quota: m.quota, defragmentAfter: m.calm, Logger: quiet(),
 	}
 }
 
@@ -105,7 +105,7 @@ func (m *machines) settled(slots ...Slot) *Ensemble {
 	var e *Ensemble
 	took := poll.Until(m.t, "members "+String(slots), func() bool {
 		s := Look(m.t.Context(), m.certs[0], slots)
-		if s.Ensemble == nil || !s.Ensemble.Open || !slices.Equal(s.Ensemble.Wanted, addresses(slots)) {
+		if s.Ensemble == nil || !s.Ensemble.Open || !slices.Equal(s.Ensemble.Wanted, sortedAddresses(slots)) {
 			return false
 		}
 		e = s.Ensemble
@@ -186,7 +186,7 @@ func TestDamagedData(t *testing.T) {
 	} {
 		t.Run(strings.NewReplacer("/", " ", "*", "").Replace(name), func(t *testing.T) {
 			m.stop(2)
-			files, err := filepath.Glob(filepath.Join(m.folder(2).data(), name))
+			files, err := filepath.Glob(filepath.Join(m.folder(2).dataDir(), name))
 			if err != nil || len(files) == 0 {
 				t.Fatalf("no file %s, %v", name, err)
 			}
@@ -276,7 +276,7 @@ func (m *machines) elect(i int) {
 				m.t.Fatal(err)
 			}
 			defer leader.Close()
-			m.t.Log("handover: ", leader.handOver(m.t.Context(), wanted.ID))
+			m.t.Log("handover: ", leader.transferLeadership(m.t.Context(), wanted.ID))
 		}
 		return wanted.Leader
 	})
@@ -310,7 +310,7 @@ func TestRecover(t *testing.T) {
 	m.lose(0)
 	m.lose(1)
 	// A running member that was too slow to answer must not make Recover wait for its database.
-	if _, err := new(Survey).remains(t.Context(), m.dirs[2], []localSlot{{Slot: m.slots[2]}}); !errors.Is(err, errRunning) {
+	if _, err := new(Survey).collectRemains(t.Context(), m.dirs[2], []localSlot{{Slot: m.slots[2]}}); !errors.Is(err, errRunning) {
 		t.Errorf("read the database of a running member: %v", err)
 	}
 	if _, err := Recover(t.Context(), m.config(2, m.slots), nil); err == nil || !strings.Contains(err.Error(), "--destroyed") {

@@ -99,8 +99,8 @@ type Config struct {
 	// nil, that is the default logger.
 	Logger *slog.Logger
 
-	calm     time.Duration                           // defaultCalm if zero
-	resolver func(host string) ([]netip.Addr, error) // the system's if nil
+	defragmentAfter time.Duration                           // defaultDefragmentAfter if zero
+	resolver        func(host string) ([]netip.Addr, error) // the system's if nil
 }
 
 // Host hosts slots of this machine, or waits as a standby while other processes
@@ -113,8 +113,8 @@ type Host struct {
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
-	refused chan error
-	found   chan struct{} // closed when there is a slot
+	refused   chan error
+	slotFound chan struct{} // closed when there is a slot
 
 	mu      sync.Mutex
 	slots   []*slotHost
@@ -122,8 +122,8 @@ type Host struct {
 	failure string   // why a slot of this machine has no host, or empty
 }
 
-// hosted returns the slots for which this process contends so far.
-func (h *Host) hosted() []*slotHost {
+// hostedSlots returns the slots for which this process contends so far.
+func (h *Host) hostedSlots() []*slotHost {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.slots
@@ -142,7 +142,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 		config.ReplaceAfter = defaultReplaceAfter
 	}
 	config.Quota = cmp.Or(config.Quota, defaultQuota)
-	config.calm = cmp.Or(config.calm, defaultCalm)
+	config.defragmentAfter = cmp.Or(config.defragmentAfter, defaultDefragmentAfter)
 	if config.Voters == 0 {
 		config.Voters = defaultVoters
 	}
@@ -152,15 +152,15 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if !config.Offer {
 		config.Voters = 0
 	}
-	h := &Host{offer: config.Offer, logger: config.Logger, refused: make(chan error, 1), found: make(chan struct{})}
+	h := &Host{offer: config.Offer, logger: config.Logger, refused: make(chan error, 1), slotFound: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
-	err := h.adopt(ctx, config)
-	if err != nil && !errors.As(err, new(*obstacle)) {
+	err := h.contendForSlots(ctx, config)
+	if err != nil && !errors.As(err, new(*hostingError)) {
 		h.Stop()
 		return nil, fmt.Errorf("host a slot: %w", err)
 	}
 	if config.SlotFlag != SlotNone {
-		h.wg.Go(func() { h.search(config, err) })
+		h.wg.Go(func() { h.searchForSlots(config, err) })
 	}
 	// Later, and if machines offer themselves, the list only says where to look.
 	if advice := Advice(config.Slots); advice != "" && h.Local() != "" && len(h.Known()) == 0 && !config.Offer {
@@ -172,7 +172,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 // Local returns the client address of a slot of this machine, or "" if it has
 // none. It is the endpoint that processes on this machine should prefer.
 func (h *Host) Local() string {
-	slots := h.hosted()
+	slots := h.hostedSlots()
 	if len(slots) == 0 {
 		return ""
 	}
@@ -201,8 +201,8 @@ func (h *Host) Waits() string {
 	}
 	for _, s := range h.slots {
 		s.mu.Lock()
-		if s.waits != "" {
-			reasons = append(reasons, s.waits)
+		if s.waitReason != "" {
+			reasons = append(reasons, s.waitReason)
 		}
 		s.mu.Unlock()
 	}

@@ -42,7 +42,7 @@ func inspect(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	r := Report{Slot: s}
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
-	a, err := ask(ctx, client, s.String(), "")
+	a, err := askSlot(ctx, client, s.String(), "")
 	switch {
 	case err != nil:
 		if r.Err = r.askEtcd(ctx, certs); r.Err != nil {

@@ -31,16 +31,16 @@ const (
 	maxWriters = 1000
 )
 
-// writers are the hosts that have written lately. The zero value is ready to use.
-type writers struct {
+// writeLimiter are the hosts that have written lately. The zero value is ready to use.
+type writeLimiter struct {
 	mu    sync.Mutex
 	hosts map[netip.Addr]*rate.Limiter
 }
 
 // wait waits until a host may write some bytes. It returns an error if that would
 // take too long. Small writes do not wait for large ones.
-func (w *writers) wait(ctx context.Context, host netip.Addr, bytes int) error {
-	r := w.host(host).ReserveN(time.Now(), bytes)
+func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) error {
+	r := w.limiterFor(host).ReserveN(time.Now(), bytes)
 	delay := r.Delay()
 	if bytes <= smallWrite {
 		delay -= maxWriteDelay
@@ -62,10 +62,10 @@ func (w *writers) wait(ctx context.Context, host netip.Addr, bytes int) error {
 	}
 }
 
-func (w *writers) host(host netip.Addr) *rate.Limiter {
+func (w *writeLimiter) limiterFor(limiterFor netip.Addr) *rate.Limiter {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.hosts[host]
+	l := w.hosts[limiterFor]
 	if l != nil {
 		return l
 	}
@@ -80,7 +80,7 @@ func (w *writers) host(host netip.Addr) *rate.Limiter {
 		w.hosts = make(map[netip.Addr]*rate.Limiter)
 	}
 	l = rate.NewLimiter(writeRate, writeBurst)
-	w.hosts[host] = l
+	w.hosts[limiterFor] = l
 	return l
 }
 

@@ -22,10 +22,10 @@ func reachesLateVoter(t *testing.T, s *Survey) {
 			return status.Error(codes.PermissionDenied, "another machine")
 		}
 	}
-	if err := s.write(t.Context(), only(own)); err != nil {
+	if err := s.writeThroughVoter(t.Context(), only(own)); err != nil {
 		t.Errorf("on the machine of a voter: %v", err)
 	}
-	if err := s.write(t.Context(), only("elsewhere")); err == nil || !strings.Contains(err.Error(), own) {
+	if err := s.writeThroughVoter(t.Context(), only("elsewhere")); err == nil || !strings.Contains(err.Error(), own) {
 		t.Errorf("on another machine: %v", err)
 	}
 }

@@ -32,11 +32,11 @@ type localSlot struct {
 
 // machine has the addresses that show which slots are local.
 type machine struct {
-	own   []netip.Addr            // of this machine's interfaces
-	names map[string][]netip.Addr // of the hosts in the list, unless they are unknown
+	ownAddrs []netip.Addr            // of this machine's interfaces
+	resolved map[string][]netip.Addr // of the hosts in the list, unless they are unknown
 }
 
-func (m machine) has(a netip.Addr) bool { return a.IsLoopback() || slices.Contains(m.own, a) }
+func (m machine) hasAddr(a netip.Addr) bool { return a.IsLoopback() || slices.Contains(m.ownAddrs, a) }
 
 // localSlots returns the slots that belong to this machine: those whose address
 // it has, or only the one that the flag names, or none.
@@ -54,14 +54,14 @@ func localSlots(slots []Slot, m machine, flag string) ([]localSlot, error) {
 	}
 	var local []localSlot
 	for _, s := range slots {
-		listen, ok := m.listen(s)
+		listen, ok := m.listenAddr(s)
 		if !ok {
 			continue
 		}
-		if listen.IsLoopback() && !isLoopback(s.Host) && len(m.elsewhere(slots)) > 0 {
+		if listen.IsLoopback() && !isLoopback(s.Host) && len(m.remoteHosts(slots)) > 0 {
 			return nil, fmt.Errorf("%s is the loopback address %s on this machine, where %s cannot reach it: "+
 				"put this machine's address in the list, or correct its name's entry in /etc/hosts",
-				s.Host, listen, strings.Join(m.elsewhere(slots), ", "))
+				s.Host, listen, strings.Join(m.remoteHosts(slots), ", "))
 		}
 		local = append(local, localSlot{s, listen})
 	}
@@ -77,7 +77,7 @@ func flaggedSlot(slots []Slot, m machine, flag string) ([]localSlot, error) {
 		if s.Host != host || s.Port != port {
 			continue
 		}
-		listen, ok := m.listen(s)
+		listen, ok := m.listenAddr(s)
 		if !ok || listen.IsLoopback() && !isLoopback(s.Host) {
 			listen = netip.IPv4Unspecified()
 		}
@@ -86,12 +86,12 @@ func flaggedSlot(slots []Slot, m machine, flag string) ([]localSlot, error) {
 	return nil, fmt.Errorf("slot %q is not in the cluster list %s", flag, String(slots))
 }
 
-// listen returns the address of this machine that a slot names. It prefers other
+// listenAddr returns the address of this machine that a slot names. It prefers other
 // addresses to loopback, and IPv4 to IPv6.
-func (m machine) listen(s Slot) (netip.Addr, bool) {
+func (m machine) listenAddr(s Slot) (netip.Addr, bool) {
 	var best netip.Addr
 	rank := 0
-	for _, a := range m.names[s.Host] {
+	for _, a := range m.resolved[s.Host] {
 		r := 1
 		if a.Is4() {
 			r++
@@ -99,19 +99,19 @@ func (m machine) listen(s Slot) (netip.Addr, bool) {
 		if !a.IsLoopback() {
 			r += 2
 		}
-		if m.has(a) && r > rank {
+		if m.hasAddr(a) && r > rank {
 			best, rank = a, r
 		}
 	}
 	return best, rank > 0
 }
 
-// elsewhere returns the hosts of the list that are not this machine, as far as
+// remoteHosts returns the hosts of the list that are not this machine, as far as
 // known.
-func (m machine) elsewhere(slots []Slot) []string {
+func (m machine) remoteHosts(slots []Slot) []string {
 	var hosts []string
 	for _, s := range slots {
-		if _, ok := m.listen(s); !ok {
+		if _, ok := m.listenAddr(s); !ok {
 			hosts = append(hosts, s.Host)
 		}
 	}
@@ -133,7 +133,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, localLimit)
 	defer cancel()
-	slots := slices.Concat(c.Slots, c.recorded())
+	slots := slices.Concat(c.Slots, c.recordedSlots())
 	m, err := c.thisMachine(ctx, slots)
 	if err != nil {
 		return nil, err
@@ -144,8 +144,8 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	}
 	for _, l := range local {
 		// Slots with a host name keep it when the machine's address changes.
-		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.has(ip) }
-		from, err := claim(ctx, c.Dir, l.Slot, ours)
+		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.hasAddr(ip) }
+		from, err := claimFolder(ctx, c.Dir, l.Slot, ours)
 		if err != nil && !errors.Is(err, fs.ErrPermission) {
 			return nil, err
 		}
@@ -158,13 +158,13 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 
 // thisMachine returns the addresses of this machine and of the hosts of slots.
 func (c *Config) thisMachine(ctx context.Context, slots []Slot) (machine, error) {
-	m := machine{names: make(map[string][]netip.Addr)}
+	m := machine{resolved: make(map[string][]netip.Addr)}
 	var err error
-	if m.own, err = ownAddresses(); err != nil {
+	if m.ownAddrs, err = ownAddresses(); err != nil {
 		return m, err
 	}
 	for _, s := range slots {
-		if m.names[s.Host] != nil {
+		if m.resolved[s.Host] != nil {
 			continue
 		}
 		addrs, err := c.resolve(ctx, s.Host)
@@ -173,7 +173,7 @@ func (c *Config) thisMachine(ctx context.Context, slots []Slot) (machine, error)
 			continue
 		}
 		for _, a := range addrs {
-			m.names[s.Host] = append(m.names[s.Host], a.Unmap())
+			m.resolved[s.Host] = append(m.resolved[s.Host], a.Unmap())
 		}
 	}
 	return m, nil
@@ -186,11 +186,11 @@ func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// recorded returns slots that are not in the list, but that this machine has
+// recordedSlots returns slots that are not in the list, but that this machine has
 // hosted for the same ensemble: the list is an old one.
-func (c *Config) recorded() (slots []Slot) {
+func (c *Config) recordedSlots() (slots []Slot) {
 	entries, _ := os.ReadDir(c.Dir) // if it does not exist, there are no such slots
-	listed := addresses(c.Slots)
+	listed := sortedAddresses(c.Slots)
 	for _, entry := range entries {
 		r, err := readRecord(filepath.Join(c.Dir, entry.Name()))
 		if r == nil || err != nil || slices.Contains(listed, r.Address) {

@@ -8,21 +8,21 @@ import (
 
 // This file handles machines whose addresses have changed.
 
-// nowhere is the peer address of a member whose new address is not known yet.
+// unknownPeer is the peer address of a member whose new address is not known yet.
 // Its old address may belong to another machine now.
-const nowhere = "127.0.0.1:1"
+const unknownPeer = "127.0.0.1:1"
 
-// moved returns the current peer addresses of the members of the recorded
+// movedPeers returns the current peer addresses of the members of the recorded
 // ensemble, if any has changed. It recognizes members by their ids. If it finds
 // too few for a majority, missing says what to wait for.
-func moved(s situation) (peers map[ID]string, missing string) {
+func movedPeers(s situation) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
 		return nil, ""
 	}
-	now := s.peers()
+	now := s.currentPeers()
 	members := r.Members
-	e := s.serving()
+	e := s.servingEnsemble()
 	if e != nil {
 		members = e.Members
 	}
@@ -39,7 +39,7 @@ func moved(s situation) (peers map[ID]string, missing string) {
 			peers[m.ID] = m.Peer // which the ensemble has from the member itself
 		}
 		if peers[m.ID] == "" {
-			peers[m.ID] = nowhere
+			peers[m.ID] = unknownPeer
 			lost = append(lost, m.Address)
 		}
 		if !m.Learner {
@@ -55,9 +55,9 @@ func moved(s situation) (peers map[ID]string, missing string) {
 	return peers, ""
 }
 
-// peers returns the current peer addresses of members of the recorded ensemble,
+// currentPeers returns the current peer addresses of members of the recorded ensemble,
 // as far as known.
-func (s situation) peers() map[ID]string {
+func (s situation) currentPeers() map[ID]string {
 	now := make(map[ID]string)
 	for _, address := range append(sortedKeys(s.answers), s.self) {
 		slot, err := parseSlot(address)
@@ -65,7 +65,7 @@ func (s situation) peers() map[ID]string {
 		case err != nil:
 		case address == s.self:
 			now[s.record.Member] = slot.peerAddr()
-		case a.in(s.record.Ensemble):
+		case a.belongsTo(s.record.Ensemble):
 			now[a.Record.Member] = slot.peerAddr()
 		}
 	}

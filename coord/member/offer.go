@@ -30,8 +30,8 @@ func (h *Host) Use(client *etcd.Client) {
 	}
 	h.wg.Go(func() {
 		select {
-		case <-h.found:
-			h.keepOffer(client, h.hosted()[0].String())
+		case <-h.slotFound:
+			h.keepOffer(client, h.hostedSlots()[0].String())
 		case <-h.ctx.Done():
 		}
 	})
@@ -70,19 +70,19 @@ func (h *Host) keepOffer(c *etcd.Client, slot string) {
 func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
-		h.down = nil // the others may only be down for this machine
+		h.downSince = nil // the others may only be down for this machine
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()
-	h.down = s.down(e, h.down, now)
-	for slot, since := range h.down {
+	h.downSince = s.downSince(e, h.downSince, now)
+	for slot, since := range h.downSince {
 		if now.Sub(since) >= h.replaceAfter {
 			s.lost = append(s.lost, slot)
 		}
 	}
 	slices.Sort(s.lost)
 	s.voters = h.voters
-	client := h.ensemble.Load()
+	client := h.ensembleClient.Load()
 	if client == nil || !own.Member.Leader || e.Voters == 0 || e.Voters == len(e.Wanted) && len(s.lost) == 0 {
 		return
 	}
@@ -98,12 +98,12 @@ func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// down returns the slots of the ensemble that have no running member, and since
+// downSince returns the slots of the ensemble that have no running member, and since
 // when, given the earlier result.
-func (s situation) down(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
+func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.slots() {
-		if slices.ContainsFunc(e.at(slot), s.runs) {
+		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {
 			continue
 		}
 		down[slot] = now

@@ -42,7 +42,7 @@ func (m *machines) placed(learner int, voters ...int) time.Duration {
 	}
 	took := poll.Until(m.t, "voters "+String(want), func() bool {
 		s := Look(m.t.Context(), m.certs[0], want)
-		if s.Ensemble == nil || !slices.Equal(s.Ensemble.Wanted, addresses(want)) || s.Ensemble.Learner != copied {
+		if s.Ensemble == nil || !slices.Equal(s.Ensemble.Wanted, sortedAddresses(want)) || s.Ensemble.Learner != copied {
 			return false
 		}
 		settled, _ := s.Settled()
@@ -121,7 +121,7 @@ func TestRecoverFromLearner(t *testing.T) {
 	m.offering(1)
 	m.placed(1, 0)
 	poll.Until(t, "a copy of the data", func() bool {
-		a := Ask(t.Context(), nil, addresses(m.slots[1:]))[m.slots[1].String()]
+		a := Ask(t.Context(), nil, sortedAddresses(m.slots[1:]))[m.slots[1].String()]
 		return a != nil && a.Member != nil && len(a.Member.Ensemble.Wanted) > 0
 	})
 

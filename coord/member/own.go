@@ -44,14 +44,14 @@ func startsWith(secret string) cmux.Matcher {
 	}
 }
 
-// afterSecret is a listener for connections whose secret is correct.
-type afterSecret struct {
+// secretListener is a listener for connections whose secret is correct.
+type secretListener struct {
 	net.Listener
 	length int
 }
 
 // Accept implements net.Listener.
-func (l afterSecret) Accept() (net.Conn, error) {
+func (l secretListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
 		_, err = io.CopyN(io.Discard, conn, int64(l.length)) // which the matcher has read
@@ -59,17 +59,17 @@ func (l afterSecret) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-// ownServer serves the calls that change an ensemble, without any restriction.
-func ownServer(server *etcdserver.EtcdServer) *grpc.Server {
+// newPrivilegedServer serves the calls that change an ensemble, without any restriction.
+func newPrivilegedServer(server *etcdserver.EtcdServer) *grpc.Server {
 	s := grpc.NewServer()
 	pb.RegisterKVServer(s, v3rpc.NewKVServer(server))
 	pb.RegisterClusterServer(s, v3rpc.NewClusterServer(server))
 	return s
 }
 
-// changeOwn connects to the slot's own member.
-func (h *slotHost) changeOwn() (*changer, error) {
-	host := h.listen
+// connectToOwnMember connects to the slot's own member.
+func (h *slotHost) connectToOwnMember() (*changer, error) {
+	host := h.listenAddr
 	if host.IsUnspecified() {
 		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}

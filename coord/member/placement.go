@@ -34,23 +34,25 @@ type placement struct {
 	learner string // the slot that has or will have a learner, or empty
 }
 
-func (e *Ensemble) placement() placement { return placement{e.Voters, list(e.Wanted), e.Learner} }
+func (e *Ensemble) placement() placement {
+	return placement{e.Voters, joinAddresses(e.Wanted), e.Learner}
+}
 
-// added returns the slots that have no voter yet and are to have a member.
-func (p placement) added(e *Ensemble) []string {
+// addedSlots returns the slots that have no voter yet and are to have a member.
+func (p placement) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
 	return slices.DeleteFunc(slots, e.wants)
 }
 
-// place returns the placement after the next change, which is the current one if
+// nextPlacement returns the placement after the next change, which is the current one if
 // there is nothing to change. A change replaces one slot, removes one, or adds
 // up to two so that their number is odd. The next one follows when the members
 // are as wanted.
-func (s situation) place(e *Ensemble) placement {
+func (s situation) nextPlacement(e *Ensemble) placement {
 	now := e.placement()
 	if e.Voters == 0 {
 		if s.voters > 0 { // this machine offers itself
-			now.voters = max(s.voters, odd(len(e.Wanted)))
+			now.voters = max(s.voters, roundDownToOdd(len(e.Wanted)))
 		}
 		return now
 	}
@@ -62,19 +64,19 @@ func (s situation) place(e *Ensemble) placement {
 		switch {
 		case slices.Contains(s.lost, w):
 			lost = append(lost, w)
-		case slices.ContainsFunc(e.at(w), func(m Member) bool { return s.runs(m) && (!m.Learner || len(e.voters()) == 1) }):
+		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
 			steady++ // a single voter promotes no learner until all wanted slots have one
 		}
 	}
 	if steady+len(lost) < len(e.Wanted) {
 		return now // a slot is joining, or down for a short time
 	}
-	wanted, available := slices.Clone(e.Wanted), s.available(e)
-	size := odd(min(e.Voters, len(wanted)+len(available), len(wanted)+2))
+	wanted, available := slices.Clone(e.Wanted), s.availableSlots(e)
+	size := roundDownToOdd(min(e.Voters, len(wanted)+len(available), len(wanted)+2))
 	switch {
 	case len(lost) > 0:
 		var voter ID
-		for _, m := range e.at(lost[0]) {
+		for _, m := range e.membersAt(lost[0]) {
 			voter = m.ID
 		}
 		excess := len(wanted)%2 == 0 || len(wanted) > e.Voters
@@ -97,7 +99,7 @@ func (s situation) place(e *Ensemble) placement {
 		now.learner = available[0]
 		return now
 	}
-	now.wanted = list(sortAddresses(wanted))
+	now.wanted = joinAddresses(sortAddresses(wanted))
 	if len(wanted) > 1 {
 		now.learner = ""
 	}
@@ -107,14 +109,14 @@ func (s situation) place(e *Ensemble) placement {
 // needsLearner reports whether no learner is worth waiting for. A slot that is silent and has no member has
 // no data to return with. That is the old slot of a learner whose machine has got a new address.
 func (s situation) needsLearner(e *Ensemble) bool {
-	vacated := s.answers[e.Learner] == nil && len(e.at(e.Learner)) == 0
+	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lost, e.Learner)
 }
 
-// available returns the slots that can have another voter: the one that has a
+// availableSlots returns the slots that can have another voter: the one that has a
 // learner, and those that are offered, answer, and belong to no other ensemble.
-func (s situation) available(e *Ensemble) (slots []string) {
-	if slices.ContainsFunc(e.at(e.Learner), s.runs) {
+func (s situation) availableSlots(e *Ensemble) (slots []string) {
+	if slices.ContainsFunc(e.membersAt(e.Learner), s.isRunning) {
 		slots = append(slots, e.Learner)
 	}
 	for _, o := range s.offers {
@@ -125,15 +127,15 @@ func (s situation) available(e *Ensemble) (slots []string) {
 		if r := a.Record; r != nil && r.Ensemble != 0 && r.Ensemble != e.ID && !slices.Contains(e.Ancestors, r.Ensemble) {
 			continue
 		}
-		if _, err := ParseSlots(list(slices.Concat(e.Wanted, slots, []string{o}))); err == nil {
+		if _, err := ParseSlots(joinAddresses(slices.Concat(e.Wanted, slots, []string{o}))); err == nil {
 			slots = append(slots, o)
 		}
 	}
 	return slots
 }
 
-// odd returns the largest odd number that is not larger than n, at least 1.
-func odd(n int) int { return max(1, n-1+n%2) }
+// roundDownToOdd returns the largest odd number that is not larger than n, at least 1.
+func roundDownToOdd(n int) int { return max(1, n-1+n%2) }
 
 func without(slots []string, slot string) []string {
 	return slices.DeleteFunc(slices.Clone(slots), func(s string) bool { return s == slot })

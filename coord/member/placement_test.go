@@ -95,7 +95,7 @@ func TestPlace(t *testing.T) {
 					s.answers[m.Address] = running(permanent(m.ID), c.ensemble)
 				}
 			}
-			got := s.place(&c.ensemble)
+			got := s.nextPlacement(&c.ensemble)
 			if text := letters(got); text != c.want || got.voters != c.number {
 				t.Errorf("%s with %d voters, want %s with %d", text, got.voters, c.want, c.number)
 			}
@@ -106,7 +106,7 @@ func TestPlace(t *testing.T) {
 // letters returns the wanted slots of a placement, and after a + the learner.
 func letters(p placement) string {
 	text := ""
-	for _, w := range p.added(&Ensemble{}) {
+	for _, w := range p.addedSlots(&Ensemble{}) {
 		if w == p.learner {
 			text += "+"
 		}
@@ -128,7 +128,7 @@ func TestAvailable(t *testing.T) {
 		// From outside the network, a loopback address is another machine.
 		"127.0.0.1:2379": neverJoined(), "x:y": neverJoined(),
 	}}
-	if got, want := s.available(&e), []string{slotB, slotD}; !slices.Equal(got, want) {
+	if got, want := s.availableSlots(&e), []string{slotB, slotD}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
@@ -147,7 +147,7 @@ func (c *cluster) situation() situation {
 	s := situation{answers: answers{}}
 	for i, up := range c.up {
 		address := machineAddress(i)
-		members := c.at(address)
+		members := c.membersAt(address)
 		switch {
 		case !up:
 			if c.long[i] && c.includes(address) {
@@ -181,7 +181,7 @@ func (c *cluster) majority() (bool, int) {
 // follow changes the members as wanted, as next does.
 func (c *cluster) follow(t *rapid.T) {
 	for i, up := range c.up {
-		if address := machineAddress(i); up && c.includes(address) && len(c.at(address)) == 0 {
+		if address := machineAddress(i); up && c.includes(address) && len(c.membersAt(address)) == 0 {
 			c.Members = append(c.Members, learner(ID(i+1), address))
 		}
 	}
@@ -194,11 +194,11 @@ func (c *cluster) follow(t *rapid.T) {
 		for _, m := range c.Members {
 			c.Confirmed[m.ID] = m.Address
 		}
-		task := next(s)
+		task := nextTask(s)
 		switch task.duty {
-		case promote:
+		case dutyPromote:
 			c.member(task.member).Learner = false
-		case remove:
+		case dutyRemove:
 			c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return m.ID == task.member })
 		default:
 			return
@@ -237,7 +237,7 @@ func TestPlacement(t *testing.T) {
 			c.up[i], c.long[i] = true, false
 		}
 		c.settle(t)
-		if got, want := len(c.voters()), odd(min(n, c.Voters)); got != want || (c.Learner != "") != (n == 2) {
+		if got, want := len(c.voters()), roundDownToOdd(min(n, c.Voters)); got != want || (c.Learner != "") != (n == 2) {
 			t.Fatalf("%d of %d machines vote, want %d; the learner is %q", got, n, want, c.Learner)
 		}
 	})
@@ -248,14 +248,14 @@ func (c *cluster) settle(t *rapid.T) {
 	for range 10 {
 		c.follow(t)
 		s := c.situation()
-		p := s.place(&c.Ensemble)
+		p := s.nextPlacement(&c.Ensemble)
 		if p == c.placement() {
 			return
 		}
-		added := p.added(&c.Ensemble)
+		added := p.addedSlots(&c.Ensemble)
 		before := c.Wanted
 		c.Learner, c.Wanted = p.learner, nil
-		for _, a := range p.added(&Ensemble{}) {
+		for _, a := range p.addedSlots(&Ensemble{}) {
 			if a != p.learner {
 				c.Wanted = append(c.Wanted, a)
 			}

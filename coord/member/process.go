@@ -56,7 +56,7 @@ type launch struct {
 	TLS     string   `json:"tls"`     // directory of certificates, or empty
 
 	Quota int64         `json:"quota"` // as in Config
-	Calm  time.Duration `json:"calm"`  // see defaultCalm
+	Calm  time.Duration `json:"calm"`  // see defaultDefragmentAfter
 
 	// For the first start: the members and their peer URLs, and whether the
 	// ensemble is new.
@@ -112,12 +112,12 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
-	if err := verify(l.Folder.data()); err != nil {
+	if err := verifyData(l.Folder.dataDir()); err != nil {
 		return err
 	}
 	logger.Debug("the data is verified", verifiedKey, true)
 	if len(l.Peers) > 0 {
-		if err := rewritePeers(l.Folder.data(), l.Peers); err != nil {
+		if err := rewritePeers(l.Folder.dataDir(), l.Peers); err != nil {
 			return err
 		}
 	}
@@ -127,7 +127,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 			return err
 		}
 	}
-	etcd, err := embed.StartEtcd(configure(l, certs, logger))
+	etcd, err := embed.StartEtcd(etcdConfig(l, certs, logger))
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)
 	}

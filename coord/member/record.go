@@ -95,5 +95,5 @@ func writeRecord(dir string, r Record) error {
 	return nil
 }
 
-// list returns addresses in the form of the command line.
-func list(addresses []string) string { return strings.Join(addresses, ",") }
+// joinAddresses returns addresses in the form of the command line.
+func joinAddresses(addresses []string) string { return strings.Join(addresses, ",") }

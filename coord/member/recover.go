@@ -52,7 +52,7 @@ func (s *Survey) AdvanceIDs(ctx context.Context) error {
 	if s.Ensemble == nil {
 		return errNoMajority
 	}
-	return s.write(ctx, func(ctx context.Context, c *changer) error { return etcd.AdvanceIDs(ctx, c.Client, time.Now()) })
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error { return etcd.AdvanceIDs(ctx, c.Client, time.Now()) })
 }
 
 // Restore creates a new ensemble from a backup, with its first member in this
@@ -70,13 +70,13 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 	}
 	s := Look(ctx, config.TLS, config.Slots)
 	if s.Ensemble != nil && !force {
-		if used, err := s.used(ctx); err != nil || used {
+		if used, err := s.hasConfigs(ctx); err != nil || used {
 			return "", errors.Join(err, errors.New("the cluster has configurations, which the backup would replace; to do that: --force"))
 		}
 	}
 	slot := local[0].Slot
 	f := folderOf(config.Dir, slot)
-	if err := rebuild(ctx, f, slot, source{database: file}, addresses(config.Slots), s.ancestors(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, slot, oldData{database: file}, sortedAddresses(config.Slots), s.knownEnsembles(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return slot.String(), nil
@@ -92,9 +92,9 @@ func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 	return local, err
 }
 
-// used reports whether the ensemble has any configuration.
-func (s *Survey) used(ctx context.Context) (bool, error) {
-	c, err := connectTo(s.certs, majority(s.Answers, s.Ensemble.ID)...)
+// hasConfigs reports whether the ensemble has any configuration.
+func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
+	c, err := connectTo(s.certs, servingVoters(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return false, err
 	}
@@ -108,9 +108,9 @@ func (s *Survey) used(ctx context.Context) (bool, error) {
 	return resp.Count > 0, nil
 }
 
-// ancestors returns the ids of all ensembles that the Answers and the record in
+// knownEnsembles returns the ids of all ensembles that the Answers and the record in
 // a folder mention.
-func (s *Survey) ancestors(f folder) (ids []ID) {
+func (s *Survey) knownEnsembles(f folder) (ids []ID) {
 	records := []*Record{}
 	if r, _ := readRecord(string(f)); r != nil {
 		records = append(records, r)
@@ -141,25 +141,25 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 		return "", err
 	}
 	s := Look(ctx, config.TLS, config.Slots)
-	left, err := s.remains(ctx, config.Dir, local)
+	left, err := s.collectRemains(ctx, config.Dir, local)
 	for end := time.Now().Add(time.Minute); errors.Is(err, errRunning) && ctx.Err() == nil && time.Now().Before(end); {
-		time.Sleep(lastPause)
+		time.Sleep(maxPause)
 		s = Look(ctx, config.TLS, config.Slots)
-		left, err = s.remains(ctx, config.Dir, local)
+		left, err = s.collectRemains(ctx, config.Dir, local)
 	}
 	if err != nil {
 		return "", err
 	}
-	best, err := s.survivor(left, addresses(destroyed))
+	best, err := s.chooseSurvivor(left, sortedAddresses(destroyed))
 	if err != nil {
 		return "", err
 	}
-	wanted := slices.DeleteFunc(slices.Clone(best.record.Wanted), func(w string) bool { return slices.Contains(addresses(destroyed), w) })
+	wanted := slices.DeleteFunc(slices.Clone(best.record.Wanted), func(w string) bool { return slices.Contains(sortedAddresses(destroyed), w) })
 	if address := best.slot.String(); !slices.Contains(wanted, address) { // it had a learner
 		wanted = sortAddresses(append(wanted, address))
 	}
 	f := folderOf(config.Dir, best.slot)
-	if err := rebuild(ctx, f, best.slot, source{data: f.data(), member: best.record.Member}, wanted, s.ancestors(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, best.slot, oldData{memberDir: f.dataDir(), member: best.record.Member}, wanted, s.knownEnsembles(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return best.slot.String(), nil
@@ -168,15 +168,15 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 // remains describes the data that a slot still has.
 type remains struct {
 	slot    Slot
-	here    bool     // on this machine
-	end     position // of the log
+	isLocal bool     // on this machine
+	logEnd  position // of the log
 	record  *Record
 	members []Member // according to the data
 }
 
-// remains returns the data that slots still have, by address. It reads that of
+// collectRemains returns the data that slots still have, by address. It reads that of
 // local slots itself, since no process may be hosting them.
-func (s *Survey) remains(ctx context.Context, dir string, local []localSlot) (map[string]remains, error) {
+func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSlot) (map[string]remains, error) {
 	left := make(map[string]remains)
 	for address, a := range s.Answers {
 		if !a.Data {
@@ -186,11 +186,11 @@ func (s *Survey) remains(ctx context.Context, dir string, local []localSlot) (ma
 		if err != nil {
 			return nil, fmt.Errorf("slot %s: %w", address, err)
 		}
-		left[address] = remains{end: end, record: a.Record, members: a.members()}
+		left[address] = remains{logEnd: end, record: a.Record, members: a.members()}
 	}
 	for _, l := range local {
 		f, a := folderOf(dir, l.Slot), s.Answers[l.String()]
-		r := remains{slot: l.Slot, here: true, members: left[l.String()].members}
+		r := remains{slot: l.Slot, isLocal: true, members: left[l.String()].members}
 		var err error
 		if r.record, err = readRecord(string(f)); err != nil {
 			return nil, err
@@ -198,10 +198,10 @@ func (s *Survey) remains(ctx context.Context, dir string, local []localSlot) (ma
 		if !f.hasData() {
 			continue
 		}
-		r.end, err = readLog(f.data())
+		r.logEnd, err = readLog(f.dataDir())
 		if err == nil && (a == nil || a.Member == nil) {
-			if err = checkStopped(f.data()); err == nil {
-				r.members, err = readMembers(f.data())
+			if err = checkStopped(f.dataDir()); err == nil {
+				r.members, err = readMembers(f.dataDir())
 			}
 		}
 		if err != nil {
@@ -212,9 +212,9 @@ func (s *Survey) remains(ctx context.Context, dir string, local []localSlot) (ma
 	return left, nil
 }
 
-// replaced reports whether the data belongs to an ensemble that was replaced by
+// isReplaced reports whether the data belongs to an ensemble that was replaced by
 // another one, and another slot has data of that.
-func (r remains) replaced(left map[string]remains) bool {
+func (r remains) isReplaced(left map[string]remains) bool {
 	for _, other := range left {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
 			return true
@@ -240,26 +240,26 @@ func (r remains) hasMajority(left map[string]remains) bool {
 	return 2*have > voters
 }
 
-// survivor returns the slot with the latest data, or an error if the ensemble
+// chooseSurvivor returns the slot with the latest data, or an error if the ensemble
 // cannot or must not be recovered on this machine.
-func (s *Survey) survivor(left map[string]remains, destroyed []string) (best remains, err error) {
+func (s *Survey) chooseSurvivor(left map[string]remains, destroyed []string) (best remains, err error) {
 	if s.Ensemble != nil {
 		return best, errors.New("the ensemble has a majority; a lost slot heals by itself, or: jubatus cluster replace")
 	}
 	var silent []string
 	for _, address := range s.Asked {
-		if s.Answers[address] == nil && !left[address].here && !slices.Contains(destroyed, address) {
+		if s.Answers[address] == nil && !left[address].isLocal && !slices.Contains(destroyed, address) {
 			silent = append(silent, address)
 		}
 	}
 	if len(silent) > 0 {
 		return best, fmt.Errorf("no answer from %s; start a process there, or, if the disk is lost for good: --destroyed %s",
-			list(silent), shell.Quote(list(slices.Concat(destroyed, silent))))
+			joinAddresses(silent), shell.Quote(joinAddresses(slices.Concat(destroyed, silent))))
 	}
 	where := ""
 	for _, address := range slices.Sorted(maps.Keys(left)) {
 		r := left[address]
-		if r.record != nil && !r.replaced(left) && (where == "" || best.end.before(r.end) || r.end == best.end && r.here) {
+		if r.record != nil && !r.isReplaced(left) && (where == "" || best.logEnd.isBefore(r.logEnd) || r.logEnd == best.logEnd && r.isLocal) {
 			best, where = r, address
 		}
 	}
@@ -269,7 +269,7 @@ func (s *Survey) survivor(left map[string]remains, destroyed []string) (best rem
 	if best.hasMajority(left) {
 		return best, errors.New("most members still have their data, and continue by themselves once they reach each other")
 	}
-	if !best.here {
+	if !best.isLocal {
 		return best, fmt.Errorf("%s has the latest data; run this there", where)
 	}
 	return best, nil

@@ -38,7 +38,7 @@ func TestWaitingNamesInsecure(t *testing.T) {
 		h := &slotHost{Slot: parse(t, self)[0]}
 		h.insecure = insecure
 		h.logger = quiet()
-		if _, err := h.act(t.Context(), situation{self: self, list: []string{self, other}}); err != nil {
+		if _, err := h.takeStep(t.Context(), situation{self: self, startList: []string{self, other}}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -46,8 +46,8 @@ func TestWaitingNamesInsecure(t *testing.T) {
 		if !insecure {
 			want += "; " + ErrInsecure.Error()
 		}
-		if h.waits != want {
-			t.Errorf("it waits for %q, want %q", h.waits, want)
+		if h.waitReason != want {
+			t.Errorf("it waits for %q, want %q", h.waitReason, want)
 		}
 	}
 }

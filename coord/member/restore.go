@@ -39,15 +39,15 @@ const revisionsAhead = 1 << 20
 // lock will install.
 const replacementDir = "replacement"
 
-// source is old data: that of a member, or a database file.
-type source struct {
-	data     string // directory
-	member   ID
-	database string
+// oldData is old data: that of a member, or a database file.
+type oldData struct {
+	memberDir string // directory
+	member    ID
+	database  string
 }
 
-// rebuild prepares the first member of a new ensemble for a slot.
-func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []string, ancestors []ID, encrypted bool) (err error) {
+// rebuildEnsemble prepares the first member of a new ensemble for a slot.
+func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("make a new ensemble from old data: %w", err)
@@ -63,15 +63,15 @@ func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []str
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	old, database, fresh := filepath.Join(work, "old"), filepath.Join(work, "db"), filepath.Join(work, "new")
 
-	r, err := founded(slot, wanted, encrypted)
+	r, err := newFoundingRecord(slot, wanted, encrypted)
 	if err != nil {
 		return err
 	}
 	r.Permanent = true
 	r.Ancestors = append(slices.Clone(ancestors), r.Ensemble)
-	force := from.data != ""
+	force := from.memberDir != ""
 	if force {
-		if err = os.CopyFS(old, os.DirFS(from.data)); err == nil {
+		if err = os.CopyFS(old, os.DirFS(from.memberDir)); err == nil {
 			err = commitAll(old)
 		}
 		if err == nil {
@@ -89,9 +89,9 @@ func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []str
 				return err
 			}
 		}
-		return initialize(ctx, c, r)
+		return resetEnsembleKeys(ctx, c, r)
 	}
-	if err := edit(ctx, old, slot, r, force, database, change); err != nil {
+	if err := editDatabase(ctx, old, slot, r, force, database, change); err != nil {
 		return err
 	}
 	if err := restoreDatabase(database, filepath.Join(fresh, "etcd"), slot, r); err != nil {
@@ -117,7 +117,7 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	slot := Slot{Host: "localhost", Port: 2379, PeerPort: 2380} // at which nothing listens
-	return edit(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
+	return editDatabase(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
 		for key, value := range keys {
 			if _, err := c.Put(ctx, key, value); err != nil {
 				return err
@@ -127,8 +127,8 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	})
 }
 
-// founded returns the record of an ensemble that a slot founds.
-func founded(slot Slot, wanted []string, encrypted bool) (Record, error) {
+// newFoundingRecord returns the record of an ensemble that a slot founds.
+func newFoundingRecord(slot Slot, wanted []string, encrypted bool) (Record, error) {
 	var random [16]byte
 	_, _ = crand.Read(random[:]) // never fails
 	address := slot.String()
@@ -161,8 +161,8 @@ func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	})
 }
 
-// edit starts a member without ports, changes its keys and saves its database.
-func edit(ctx context.Context, dir string, slot Slot, r Record, force bool, to string, change func(*clientv3.Client) error) (err error) {
+// editDatabase starts a member without ports, changes its keys and saves its database.
+func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, to string, change func(*clientv3.Client) error) (err error) {
 	config := embed.NewConfig()
 	config.Name, config.Dir, config.ForceNewCluster = slot.String(), dir, force
 	config.ListenPeerUrls, config.ListenClientUrls = nil, nil
@@ -216,10 +216,10 @@ func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	return nil
 }
 
-// initialize replaces the old ensemble's description of itself. It also ends
+// resetEnsembleKeys replaces the old ensemble's description of itself. It also ends
 // all sessions, which deletes the nodes of processes that have ended since the
 // backup. Running processes open new sessions and register again.
-func initialize(ctx context.Context, c *clientv3.Client, r Record) error {
+func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error {
 	sessions, err := c.Leases(ctx)
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func initialize(ctx context.Context, c *clientv3.Client, r Record) error {
 		}
 	}
 	for key, value := range map[string]string{
-		etcd.MembersKey:                   list(r.Wanted),
+		etcd.MembersKey:                   joinAddresses(r.Wanted),
 		etcd.AncestorsKey:                 joinIDs(r.Ancestors),
 		openKey:                           "1",
 		confirmedKeys + r.Member.String(): r.Address,
@@ -252,9 +252,9 @@ func initialize(ctx context.Context, c *clientv3.Client, r Record) error {
 	return etcd.AdvanceIDs(ctx, c, time.Now())
 }
 
-// install replaces the slot's data by the data in replacementDir, and reports
+// installReplacement replaces the slot's data by the data in replacementDir, and reports
 // whether there was any. After a crash, the next call completes it.
-func (f folder) install(now time.Time) (bool, error) {
+func (f folder) installReplacement(now time.Time) (bool, error) {
 	r, err := readRecord(f.path(replacementDir))
 	if r == nil || err != nil {
 		return false, err
@@ -264,7 +264,7 @@ func (f folder) install(now time.Time) (bool, error) {
 		if _, err := f.setAside(now); err != nil {
 			return false, err
 		}
-		if err := os.Rename(data, f.data()); err != nil {
+		if err := os.Rename(data, f.dataDir()); err != nil {
 			return false, fmt.Errorf("install new data: %w", err)
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) {

@@ -17,38 +17,38 @@ import (
 // address late, and a directory may be repaired, so a process without a slot keeps searching.
 
 const (
-	// firstSearch and lastSearch are the shortest and the longest pause between two searches.
-	firstSearch = 500 * time.Millisecond
-	lastSearch  = 10 * time.Second
+	// minSearchPause and maxSearchPause are the shortest and the longest pause between two searches.
+	minSearchPause = 500 * time.Millisecond
+	maxSearchPause = 10 * time.Second
 
 	// unhostedPath has a node for each process that cannot host a slot which no other one hosts.
 	// Its data is the reason.
 	unhostedPath = "/.jubatus/unhosted"
 )
 
-// obstacle is why this process cannot host a slot of its machine.
-type obstacle struct {
+// hostingError is why this process cannot host a slot of its machine.
+type hostingError struct {
 	slot Slot
 	err  error
 }
 
-func (o *obstacle) Error() string {
+func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// adopt begins to contend for the slots of this machine. The error is an *obstacle if one of them
+// contendForSlots begins to contend for the slots of this machine. The error is an *obstacle if one of them
 // has a directory that this process cannot write.
-func (h *Host) adopt(ctx context.Context, config Config) (err error) {
+func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
 		return err
 	}
 	for _, l := range local {
-		if slices.ContainsFunc(h.hosted(), func(s *slotHost) bool { return s.Slot == l.Slot }) {
+		if slices.ContainsFunc(h.hostedSlots(), func(s *slotHost) bool { return s.Slot == l.Slot }) {
 			continue
 		}
-		if failed := h.host(config, l); errors.Is(failed, fs.ErrPermission) {
-			err = &obstacle{l.Slot, failed}
+		if failed := h.contendFor(config, l); errors.Is(failed, fs.ErrPermission) {
+			err = &hostingError{l.Slot, failed}
 		} else if failed != nil {
 			return failed
 		}
@@ -56,13 +56,13 @@ func (h *Host) adopt(ctx context.Context, config Config) (err error) {
 	return err
 }
 
-// host begins to contend for a slot.
-func (h *Host) host(config Config, l localSlot) error {
+// contendFor begins to contend for a slot.
+func (h *Host) contendFor(config Config, l localSlot) error {
 	s := &slotHost{
-		Slot: l.Slot, listen: l.listen, list: addresses(config.Slots),
+		Slot: l.Slot, listenAddr: l.listen, startList: sortedAddresses(config.Slots),
 		folder: folderOf(config.Dir, l.Slot), logger: h.logger.With("slot", l.String()),
-		certs: config.TLS, quota: config.Quota, calm: config.calm, insecure: config.Insecure, refused: h.refused,
-		voters: config.Voters, replaceAfter: config.ReplaceAfter, ensemble: &h.client,
+		certs: config.TLS, quota: config.Quota, defragmentAfter: config.defragmentAfter, insecure: config.Insecure, refused: h.refused,
+		voters: config.Voters, replaceAfter: config.ReplaceAfter, ensembleClient: &h.client,
 	}
 	if err := s.folder.prepare(); err != nil {
 		return err
@@ -82,14 +82,14 @@ func (h *Host) host(config Config, l localSlot) error {
 		h.known = append(h.known, r.Wanted...)
 	}
 	if h.slots = append(h.slots, s); len(h.slots) == 1 {
-		close(h.found)
+		close(h.slotFound)
 	}
 	h.wg.Go(func() { s.run(h.ctx) })
 	return nil
 }
 
-// search repeats adopt until it has succeeded with at least one slot. err is its first result.
-func (h *Host) search(config Config, err error) {
+// searchForSlots repeats adopt until it has succeeded with at least one slot. err is its first result.
+func (h *Host) searchForSlots(config Config, err error) {
 	config.Logger = slog.New(slog.DiscardHandler) // the first attempt has logged the names that are unknown
 	var presence *coord.Presence
 	defer func() {
@@ -98,8 +98,8 @@ func (h *Host) search(config Config, err error) {
 		}
 	}()
 	node := fmt.Sprintf("%s/%x_%d", unhostedPath, time.Now().UnixNano(), os.Getpid())
-	for pause := firstSearch; ; pause = min(2*pause, lastSearch) {
-		reason := h.unhosted(config, err)
+	for pause := minSearchPause; ; pause = min(2*pause, maxSearchPause) {
+		reason := h.recordFailure(config, err)
 		if c := h.client.Load(); c != nil && presence == nil && reason != "" {
 			presence = coord.NewPresence(c, h.logger)
 		}
@@ -116,14 +116,14 @@ func (h *Host) search(config Config, err error) {
 			return
 		case <-time.After(pause):
 		}
-		err = h.adopt(h.ctx, config)
+		err = h.contendForSlots(h.ctx, config)
 	}
 }
 
-// unhosted records and returns why a slot of this machine has no host after a search, or "". It is
+// recordFailure records and returns why a slot of this machine has no host after a search, or "". It is
 // no problem if the process of another user hosts it.
-func (h *Host) unhosted(config Config, err error) (reason string) {
-	var o *obstacle
+func (h *Host) recordFailure(config Config, err error) (reason string) {
+	var o *hostingError
 	switch {
 	case err == nil:
 	case !errors.As(err, &o):

@@ -12,15 +12,15 @@ import (
 
 // This file carries out the tasks of a slot's process while its member runs.
 
-// serve updates the slot's record, and then carries out the next task.
-func (h *slotHost) serve(ctx context.Context, s situation) (progress bool, err error) {
+// tendEnsemble updates the slot's record, and then carries out the next task.
+func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
 		return false, nil // it does not answer yet
 	}
 	m := own.Member
 	if m.Ensemble.Serves {
-		h.failures, h.logged = 0, ""
+		h.failures, h.loggedFailure = 0, ""
 	}
 	written := s.record
 	if s.record == nil || s.record.Ensemble != m.Ensemble.ID { // lost, unreadable, or never written
@@ -30,26 +30,26 @@ func (h *slotHost) serve(ctx context.Context, s situation) (progress bool, err e
 	if updated := updateRecord(*s.record, m); !equalRecords(updated, written) {
 		return true, writeRecord(string(h.folder), updated)
 	}
-	t := next(s)
-	if t.duty == nothing {
+	t := nextTask(s)
+	if t.duty == dutyNone {
 		if m.Ensemble.Open && !m.Learner {
 			return false, h.keepSnapshots(ctx)
 		}
 		return false, nil
 	}
 	h.logger.Debug("changing the ensemble", "duty", t.duty.String(), "member", t.member)
-	if t.duty == makePermanent {
+	if t.duty == dutyMakePermanent {
 		r := *s.record
 		r.Permanent = true
 		return true, writeRecord(string(h.folder), r)
 	}
-	return true, h.perform(ctx, s, t)
+	return true, h.performTask(ctx, s, t)
 }
 
-// perform carries out a task that changes the ensemble.
-func (h *slotHost) perform(ctx context.Context, s situation, t task) error {
+// performTask carries out a task that changes the ensemble.
+func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 	e := &s.answers[s.self].Member.Ensemble
-	c, err := h.changeOwn()
+	c, err := h.connectToOwnMember()
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (h *slotHost) perform(ctx context.Context, s situation, t task) error {
 
 	// Without its leader, the ensemble would stop until an election has ended. So the successor does the removal.
 	if t.successor != 0 {
-		if err = c.handOver(ctx, t.successor); err == nil {
+		if err = c.transferLeadership(ctx, t.successor); err == nil {
 			return nil
 		}
 		h.logger.Info("cannot hand over the leadership before this member is removed: " + err.Error())
@@ -66,38 +66,38 @@ func (h *slotHost) perform(ctx context.Context, s situation, t task) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	switch t.duty {
-	case want:
+	case dutyWant:
 		err = c.setWanted(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case inherit:
+	case dutyInherit:
 		var wanted []string
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)
 		}
 		err = c.setWanted(ctx, nil, sortAddresses(wanted),
 			clientv3.OpPut(openKey, "1"), clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case relocate:
-		if err = c.move(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {
+	case dutyRelocate:
+		if err = c.moveMember(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {
 			r := *s.record
 			r.Address = s.self
 			err = writeRecord(string(h.folder), r)
 		}
-	case locate:
+	case dutyCorrectPeer:
 		_, err = c.MemberUpdate(ctx, uint64(t.member), []string{peerURL(t.peer, e.Encrypted)})
-	case confirm:
+	case dutyConfirm:
 		_, err = c.commit(ctx, nil, clientv3.OpPut(confirmedKeys+t.member.String(), s.self))
-	case open:
+	case dutyOpen:
 		if err = c.openWhenConfirmed(ctx, e); err == nil {
-			h.logger.Info("the cluster's coordination is complete", "slots", list(e.Wanted))
+			h.logger.Info("the cluster's coordination is complete", "slots", joinAddresses(e.Wanted))
 		}
-	case promote:
+	case dutyPromote:
 		_, err = c.MemberPromote(ctx, uint64(t.member))
-	case remove:
-		err = c.drop(ctx, t.member)
-	case choose:
+	case dutyRemove:
+		err = c.removeMember(ctx, t.member)
+	case dutyPlace:
 		if e.Voters > 0 {
 			h.logger.Info("changing the members of the cluster's coordination", "voters", t.wanted, "learner", t.learner)
 		}
-		err = c.choose(ctx, e, t.placement)
+		err = c.setPlacement(ctx, e, t.placement)
 	}
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", t.duty, t.member, err)

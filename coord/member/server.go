@@ -23,18 +23,18 @@ const (
 
 	// segmentSize is how much of the write-ahead log is allocated at a time, and
 	// segments is how many are kept.
-	segmentSize = 16 << 20
-	segments    = 2
+	segmentSize  = 16 << 20
+	keptSegments = 2
 
 	corruptCheckPeriod = 10 * time.Minute
 )
 
-// configure returns the etcd configuration of a member.
-func configure(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config {
+// etcdConfig returns the etcd configuration of a member.
+func etcdConfig(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config {
 	wal.SegmentSizeBytes = segmentSize
 	c := embed.NewConfig()
 	c.Name = l.Slot.String()
-	c.Dir = l.Folder.data()
+	c.Dir = l.Folder.dataDir()
 	c.InitialClusterToken = l.Token
 	var initial []string
 	if len(l.Initial) == 0 { // not used when there is data, but validated
@@ -66,7 +66,7 @@ func configure(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config 
 	c.AutoCompactionRetention = strconv.Itoa(keepRevisions)
 	c.QuotaBackendBytes = -1 // see upkeep.go; etcd's quota includes what is deleted, and stays in force until an operator ends it
 	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntries, logEntries
-	c.MaxWalFiles = segments
+	c.MaxWalFiles = keptSegments
 	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond // writes wait for a batch, which may be large
 	// The leader compares the members' data, and stops all writes if they differ. The check at a
 	// member's start stays off: it would wait for every member that does not answer.

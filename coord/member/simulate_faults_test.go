@@ -100,7 +100,7 @@ func (w *world) change() {
 	if s.Ensemble.wants(slot.String()) {
 		add, remove = remove, add
 	}
-	wanted, err := s.change(add, remove)
+	wanted, err := s.planChange(add, remove)
 	if err != nil {
 		return
 	}
@@ -154,14 +154,14 @@ func (w *world) recoverLost() {
 		}
 		r := *s.record
 		r.Members = s.data.ensemble.log[s.data.has].Members // the record's may be older
-		left[s.address] = remains{slot: slot, here: true, end: position{1, uint64(s.data.has)}, record: &r}
+		left[s.address] = remains{slot: slot, isLocal: true, logEnd: position{1, uint64(s.data.has)}, record: &r}
 	}
 	if len(left) == 0 {
 		w.hopeless, w.over = 1, true
 		return
 	}
 	survey := w.survey()
-	best, err := survey.survivor(left, nil)
+	best, err := survey.chooseSurvivor(left, nil)
 	if err != nil {
 		w.note("the operator cannot recover: %v", err)
 		return

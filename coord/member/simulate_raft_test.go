@@ -180,7 +180,7 @@ func (w *world) status(s *simSlot) *Status {
 // be no majority with it.
 func (w *world) addLearner(e *simEnsemble, m Member) bool {
 	c := w.count(e)
-	if len(e.now().at(m.Address)) > 0 || c.voters > 1 && len(c.running) < (c.voters+1)/2+1 {
+	if len(e.now().membersAt(m.Address)) > 0 || c.voters > 1 && len(c.running) < (c.voters+1)/2+1 {
 		return false
 	}
 	return w.commit(e, func(e *Ensemble) { e.Members = append(e.Members, m) })

@@ -18,7 +18,7 @@ type rules struct {
 	recoverEarly bool // the operator recovers an ensemble whose majority is only down
 }
 
-var rightRules = rules{decide: decide, next: next}
+var rightRules = rules{decide: decideStep, next: nextTask}
 
 // TestSimulationFindsMistakes simulates rules that look sufficient and are not.
 func TestSimulationFindsMistakes(t *testing.T) {
@@ -33,20 +33,20 @@ func TestSimulationFindsMistakes(t *testing.T) {
 				m := *own.Member
 				e := &m.Ensemble
 				voting := slices.DeleteFunc(slices.Clone(e.Wanted), func(w string) bool {
-					return !slices.ContainsFunc(e.at(w), func(m Member) bool { return !m.Learner && (!s.record.Permanent || e.Confirmed[m.ID] == w) })
+					return !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && (!s.record.Permanent || e.Confirmed[m.ID] == w) })
 				})
 				if !e.Open && 2*len(voting) > len(e.Wanted) {
 					e.Wanted = voting
 				}
-				return next(s.with(s.self, &own, &m))
+				return nextTask(s.with(s.self, &own, &m))
 			}
 		}},
 		"records become permanent after the opening": {false, func(r *rules) {
 			r.openFirst = true
 			r.next = func(s situation) task {
-				t := next(s)
-				if m := s.answers[s.self].Member; t.duty == makePermanent && !m.Ensemble.Open {
-					return task{duty: open, member: m.ID}
+				t := nextTask(s)
+				if m := s.answers[s.self].Member; t.duty == dutyMakePermanent && !m.Ensemble.Open {
+					return task{duty: dutyOpen, member: m.ID}
 				}
 				return t
 			}
@@ -58,34 +58,34 @@ func TestSimulationFindsMistakes(t *testing.T) {
 						s = s.with(address, &Answer{Address: a.Address, List: a.List}, nil)
 					}
 				}
-				return decide(s)
+				return decideStep(s)
 			}
 		}},
 		"an ensemble that is forming is never forgotten": {false, func(r *rules) {
 			r.decide = func(s situation) step {
-				if t := decide(s); t.action != forget || !s.data {
+				if t := decideStep(s); t.action != actionForget || !s.hasData {
 					return t
 				}
-				return step{action: run}
+				return step{action: actionRun}
 			}
 		}},
 		"an ensemble is only forgotten if its founder is empty": {false, func(r *rules) {
 			r.decide = func(s situation) step {
-				t := decide(s)
-				if t.action != forget || !s.data || t.alone {
+				t := decideStep(s)
+				if t.action != actionForget || !s.hasData || t.onlyIfAlone {
 					return t
 				}
 				if a := s.answers[s.record.Founder]; a != nil && a.neverJoined() {
 					return t
 				}
-				return step{action: run}
+				return step{action: actionRun}
 			}
 		}},
 		"a removed slot deletes its record": {true, func(r *rules) {
 			r.decide = func(s situation) step {
-				t := decide(s)
-				if t.action == setAside && s.damage == "" {
-					t.action = forget
+				t := decideStep(s)
+				if t.action == actionSetAside && s.damage == "" {
+					t.action = actionForget
 				}
 				return t
 			}

@@ -96,7 +96,7 @@ func (w *world) step(s *simSlot) {
 func (w *world) look(s *simSlot) {
 	s.bury()
 	now := situation{
-		self: s.address, list: s.list, record: s.record, data: s.child || s.data != nil,
+		self: s.address, startList: s.list, record: s.record, hasData: s.child || s.data != nil,
 		damage: s.damage, answers: make(map[string]*Answer),
 	}
 	others := slices.Clone(s.list)
@@ -132,7 +132,7 @@ func (w *world) look(s *simSlot) {
 		})
 	}
 	s.todo = append(s.todo, func() {
-		if s.failures >= maxFailures && now.damage == "" && now.record != nil && now.dispensable() {
+		if s.failures >= maxFailures && now.damage == "" && now.record != nil && now.isDispensable() {
 			now.damage = "the member ended again and again"
 		}
 		w.findLost(s, &now)
@@ -158,7 +158,7 @@ func (w *world) findLost(s *simSlot, now *situation) {
 		return
 	}
 	now.voters = w.voters
-	s.down = now.down(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
+	s.down = now.downSince(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
 	for _, address := range sortedKeys(s.down) {
 		if int64(w.clock)-s.down[address].Unix() >= int64(w.patience) {
 			now.lost = append(now.lost, address)
@@ -180,30 +180,30 @@ func (w *world) answer(s *simSlot) *Answer {
 
 func (w *world) act(s *simSlot, now situation) {
 	next := w.decide(now)
-	if next.action != run && next.action != wait {
+	if next.action != actionRun && next.action != actionWait {
 		w.note("%s: %s: %s", s.address, next.action, next.reason)
 	}
 	stop := func() { s.stop(w, false); s.child = false }
 	dropData := func() { s.data, s.damage, s.failures = nil, "", 0 }
 	switch next.action {
-	case run:
+	case actionRun:
 		if s.child {
 			w.serve(s, now)
-		} else if _, missing := moved(now); missing == "" {
+		} else if _, missing := movedPeers(now); missing == "" {
 			s.launch(nil)
 		}
-	case found:
+	case actionFound:
 		w.found(s)
-	case join:
+	case actionJoin:
 		w.join(s, now, next.ensemble)
-	case setAside:
+	case actionSetAside:
 		s.todo = []func(){stop, dropData}
-	case forget:
+	case actionForget:
 		if s.data != nil && slices.ContainsFunc(s.record.Wanted, func(a string) bool { return !slices.Contains(s.list, a) }) {
 			w.losses++ // because the operator has given up a slot
 		}
 		s.todo = []func(){stop, func() {
-			if next.alone && !s.data.votesAlone() {
+			if next.onlyIfAlone && !s.data.votesAlone() {
 				s.abort()
 			}
 		}, dropData, func() { s.record = nil }}
@@ -226,14 +226,14 @@ func (w *world) found(s *simSlot) {
 
 func (w *world) join(s *simSlot, now situation, seen *Ensemble) {
 	e := w.ensembles[seen.ID]
-	if lost := seen.at(s.address); w.keepIdentity && len(lost) > 0 {
+	if lost := seen.membersAt(s.address); w.keepIdentity && len(lost) > 0 {
 		s.record = &Record{Permanent: true, Ensemble: e.id, Member: lost[0].ID, Address: s.address, Wanted: seen.Wanted, Members: seen.Members}
 		s.data = &simData{ensemble: e, member: lost[0].ID}
 		return
 	}
 	m := w.newMember(s.address)
 	m.Learner = true
-	for _, lost := range seen.at(s.address) {
+	for _, lost := range seen.membersAt(s.address) {
 		s.todo = append(s.todo, w.drop(s, e, lost.ID)...)
 	}
 	add := w.request(s, func() bool {
@@ -250,7 +250,7 @@ func (w *world) join(s *simSlot, now situation, seen *Ensemble) {
 			Members: append(slices.Clone(seen.Members), m), Ancestors: seen.Ancestors,
 		}
 		for _, a := range now.answers {
-			if a.in(e.id) && a.Record.Token != "" {
+			if a.belongsTo(e.id) && a.Record.Token != "" {
 				r.Token, r.Founder = a.Record.Token, a.Record.Founder
 			}
 		}
@@ -329,11 +329,11 @@ func (w *world) serve(s *simSlot, now situation) {
 		return
 	}
 	t := w.next(now)
-	if t.duty == nothing {
+	if t.duty == dutyNone {
 		return
 	}
 	w.note("%s: %s %s", s.address, t.duty, t.member)
-	if t.duty == makePermanent {
+	if t.duty == dutyMakePermanent {
 		r := *now.record
 		r.Permanent = true
 		s.record = &r
@@ -347,19 +347,19 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 	e := w.ensembles[seen.ID]
 	var do func() bool
 	switch t.duty {
-	case want:
+	case dutyWant:
 		do = func() bool {
 			return e.now().Wanted == nil && w.commit(e, func(to *Ensemble) { to.Wanted, to.Ancestors = now.record.Wanted, []ID{e.id} })
 		}
-	case confirm:
+	case dutyConfirm:
 		do = func() bool { return w.commit(e, func(e *Ensemble) { e.Confirmed[t.member] = s.address }) }
-	case open:
+	case dutyOpen:
 		do = func() bool {
 			return w.confirmed(e, seen) && w.commit(e, func(e *Ensemble) { e.Open = true })
 		}
-	case promote:
+	case dutyPromote:
 		do = func() bool { return w.promote(e, t.member) }
-	case remove:
+	case dutyRemove:
 		if t.successor == 0 {
 			return w.drop(s, e, t.member)
 		}
@@ -374,10 +374,10 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 		default:
 			return []func(){handOver}
 		}
-	case choose:
+	case dutyPlace:
 		do = func() bool {
 			withdrawn := func(slot string) bool { return w.at(slot).withdrawn }
-			return slices.Equal(e.now().Wanted, seen.Wanted) && !slices.ContainsFunc(t.added(seen), withdrawn) && w.commit(e, func(e *Ensemble) {
+			return slices.Equal(e.now().Wanted, seen.Wanted) && !slices.ContainsFunc(t.addedSlots(seen), withdrawn) && w.commit(e, func(e *Ensemble) {
 				w.chosen++
 				e.Voters, e.Wanted, e.Learner = t.voters, strings.Split(t.wanted, ","), t.learner
 			})
@@ -393,7 +393,7 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 // the voters that it has seen there have confirmed their records.
 func (w *world) confirmed(e *simEnsemble, seen *Ensemble) bool {
 	for _, wanted := range seen.Wanted {
-		for _, m := range seen.at(wanted) {
+		for _, m := range seen.membersAt(wanted) {
 			if !m.Learner && e.now().Confirmed[m.ID] != wanted && !w.openFirst {
 				return false
 			}

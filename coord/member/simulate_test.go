@@ -226,7 +226,7 @@ func (w *world) placed(e *Ensemble) bool {
 			machines++
 		}
 	}
-	return e.Voters >= w.voters && len(e.Wanted) == odd(min(e.Voters, machines)) && (e.Learner != "") == (machines == 2)
+	return e.Voters >= w.voters && len(e.Wanted) == roundDownToOdd(min(e.Voters, machines)) && (e.Learner != "") == (machines == 2)
 }
 
 // check checks the invariants.

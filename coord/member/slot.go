@@ -23,10 +23,10 @@ import (
 )
 
 const (
-	// firstPause and lastPause are the shortest and the longest pause between two
+	// minPause and maxPause are the shortest and the longest pause between two
 	// decisions. The pause grows while nothing changes.
-	firstPause = 50 * time.Millisecond
-	lastPause  = time.Second
+	minPause = 50 * time.Millisecond
+	maxPause = time.Second
 
 	// restPeriod is the shortest pause while the ensemble does not want the slot.
 	// There may be a thousand such slots. The members ask the slot as soon as they
@@ -45,57 +45,57 @@ const (
 // their state, and carries out what decide and next return.
 type slotHost struct {
 	Slot
-	listen  netip.Addr
-	list    []string // that this process was started with, sorted
-	folder  folder
-	process Process
-	logger  *slog.Logger
+	listenAddr netip.Addr
+	startList  []string // that this process was started with, sorted
+	folder     folder
+	process    Process
+	logger     *slog.Logger
 
-	certs    *cert.Folder
-	quota    int64         // as in Config
-	calm     time.Duration // as in Config
-	insecure bool          // as in Config
-	refused  chan<- error  // receives one if it should found an ensemble, but must not
+	certs           *cert.Folder
+	quota           int64         // as in Config
+	defragmentAfter time.Duration // as in Config
+	insecure        bool          // as in Config
+	refused         chan<- error  // receives one if it should found an ensemble, but must not
 
-	lock     *lock
-	port     *os.File     // the socket for clients, which the member inherits
-	web      *http.Server // answers on it while no member runs
-	gate     net.Listener // accepts the connections for web
-	webs     sync.WaitGroup
-	client   *http.Client
-	child    *child    // the member, or nil
-	failures int       // of the member, since it last worked
-	logged   string    // the last failure that was logged
-	snapshot time.Time // when the database was last copied
-	damage   string    // why the data cannot be used, or empty
+	lock          *lock
+	clientSocket  *os.File     // the socket for clients, which the member inherits
+	web           *http.Server // answers on it while no member runs
+	gate          net.Listener // accepts the connections for web
+	webServers    sync.WaitGroup
+	client        *http.Client
+	child         *child    // the member, or nil
+	failures      int       // of the member, since it last worked
+	loggedFailure string    // the last failure that was logged
+	lastSnapshot  time.Time // when the database was last copied
+	damage        string    // why the data cannot be used, or empty
 
 	// For the placement of members.
-	voters       int                          // how many there should be, if this machine offers itself
-	replaceAfter time.Duration                // how long a slot is down before it is replaced
-	ensemble     *atomic.Pointer[etcd.Client] // a client of the ensemble, once there is one
-	down         map[string]time.Time         // slots without a running member, and since when
-	members      []string                     // slots of the ensemble, as last seen without being part of it
-	rest         time.Time                    // until then, only questions of other slots matter
+	voters         int                          // how many there should be, if this machine offers itself
+	replaceAfter   time.Duration                // how long a slot is down before it is replaced
+	ensembleClient *atomic.Pointer[etcd.Client] // a client of the ensemble, once there is one
+	downSince      map[string]time.Time         // slots without a running member, and since when
+	seenSlots      []string                     // slots of the ensemble, as last seen without being part of it
+	restUntil      time.Time                    // until then, only questions of other slots matter
 
 	hosting atomic.Bool            // the member runs
 	asked   atomic.Bool            // another slot has asked since the last decision
 	token   atomic.Pointer[string] // of the slot's request for a member, or nil
 
-	mu    sync.Mutex
-	waits string // why no member runs
+	mu         sync.Mutex
+	waitReason string // why no member runs
 }
 
 // run contends for the slot and hosts it, until the context ends.
 func (h *slotHost) run(ctx context.Context) {
-	retry, last := firstPause, ""
+	retry, last := minPause, ""
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := h.hold(ctx)
+		err := h.lockAndHost(ctx)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
 		if time.Since(began) > time.Minute {
-			retry, last = firstPause, ""
+			retry, last = minPause, ""
 		}
 		if err.Error() != last {
 			h.logger.Warn("not hosting the slot for now", "error", err)
@@ -109,9 +109,9 @@ func (h *slotHost) run(ctx context.Context) {
 	}
 }
 
-// hold hosts the slot as soon as its lock is free. It returns an error if this
+// lockAndHost hosts the slot as soon as its lock is free. It returns an error if this
 // process cannot do that, or should contend for the lock again.
-func (h *slotHost) hold(ctx context.Context) (err error) {
+func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	if h.lock, err = h.folder.waitLock(ctx); err != nil {
 		return err
 	}
@@ -119,32 +119,32 @@ func (h *slotHost) hold(ctx context.Context) (err error) {
 	if r, _ := readRecord(string(h.folder)); r != nil && r.Encrypted && h.certs == nil {
 		return errUnencrypted // since this process was started
 	}
-	if h.port, err = listen(ctx, h.listen, h.Port); err != nil {
+	if h.clientSocket, err = listen(ctx, h.listenAddr, h.Port); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, h.port.Close()) }()
+	defer func() { err = errors.Join(err, h.clientSocket.Close()) }()
 	h.client = newClient(h.certs, h.insecure)
 	defer h.client.CloseIdleConnections()
 	h.process = thisProcess()
 	if err := h.answerWithoutMember(); err != nil {
 		return err
 	}
-	defer func() { h.stopAnswering(); h.webs.Wait() }()
+	defer func() { h.stopAnswering(); h.webServers.Wait() }()
 	defer h.stopMember()
-	return h.manage(ctx)
+	return h.decideRepeatedly(ctx)
 }
 
-// manage repeatedly decides about the slot and acts, until the context ends or
+// decideRepeatedly repeatedly decides about the slot and acts, until the context ends or
 // the lock is lost.
-func (h *slotHost) manage(ctx context.Context) error {
-	pause, last := firstPause, ""
+func (h *slotHost) decideRepeatedly(ctx context.Context) error {
+	pause, last := minPause, ""
 	for {
-		if !h.lock.valid(h.folder) {
+		if !h.lock.isCurrent(h.folder) {
 			return errors.New("the slot's directory was removed")
 		}
-		progress, err := h.replace()
-		if !progress && err == nil && (h.asked.Swap(false) || time.Now().After(h.rest)) {
-			progress, err = h.act(ctx, h.situation(ctx))
+		progress, err := h.installReplacement()
+		if !progress && err == nil && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
+			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -163,10 +163,10 @@ func (h *slotHost) manage(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-done:
-			h.ended()
+			h.handleMemberExit()
 		case <-time.After(pause + rand.N(pause/5+1)):
 		}
-		pause = min(max(2*pause, firstPause), lastPause)
+		pause = min(max(2*pause, minPause), maxPause)
 	}
 }
 
@@ -183,30 +183,30 @@ func listen(ctx context.Context, addr netip.Addr, port int) (*os.File, error) {
 
 // answerWithoutMember answers for the slot while no member runs.
 func (h *slotHost) answerWithoutMember() error {
-	l, err := net.FileListener(h.port)
+	l, err := net.FileListener(h.clientSocket)
 	if err != nil {
 		return fmt.Errorf("answer for the slot: %w", err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, answering(h.folder, func(context.Context) Answer {
+	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
 		h.asked.Store(true)
 		record, _ := readRecord(string(h.folder)) // an unreadable one counts as permanent
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return Answer{
-			Address: h.String(), List: h.list, Record: record, Data: h.folder.hasData(),
-			Process: h.process, Waits: h.waits, Expires: expiry(h.certs),
+			Address: h.String(), List: h.startList, Record: record, Data: h.folder.hasData(),
+			Process: h.process, Waits: h.waitReason, Expires: certExpiry(h.certs),
 		}
 	}))
-	mux.HandleFunc("GET "+applicationPath, h.confirm)
+	mux.HandleFunc("GET "+applicationPath, h.handleConfirmation)
 	h.web = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Clients of etcd are disconnected at once, and use another member.
-	h.gate = newGate(l, h.certs, h.encrypted)
+	h.gate = newGate(l, h.certs, h.isEncrypted)
 	web, m := h.web, cmux.New(h.gate)
 	m.SetReadTimeout(web.ReadHeaderTimeout) // m.Serve waits for connections that send nothing
 	questions := m.Match(cmux.HTTP1Fast())
-	h.webs.Go(func() { _ = m.Serve() })            // until the listener is closed
-	h.webs.Go(func() { _ = web.Serve(questions) }) // until it is closed, and the listener with it
+	h.webServers.Go(func() { _ = m.Serve() })            // until the listener is closed
+	h.webServers.Go(func() { _ = web.Serve(questions) }) // until it is closed, and the listener with it
 	return nil
 }
 
@@ -219,9 +219,9 @@ func (h *slotHost) stopAnswering() {
 
 var errUnencrypted = errors.New("the ensemble accepts only processes with certificates: --tls")
 
-// encrypted reports whether the slot belongs to an encrypted ensemble, or will
+// isEncrypted reports whether the slot belongs to an encrypted ensemble, or will
 // found one.
-func (h *slotHost) encrypted() bool {
+func (h *slotHost) isEncrypted() bool {
 	r, err := readRecord(string(h.folder))
 	if r == nil {
 		return !h.insecure
@@ -229,13 +229,13 @@ func (h *slotHost) encrypted() bool {
 	return r.Encrypted || err != nil
 }
 
-// replace installs the data of a new ensemble if a command has prepared some.
-func (h *slotHost) replace() (bool, error) {
+// installReplacement installs the data of a new ensemble if a command has prepared some.
+func (h *slotHost) installReplacement() (bool, error) {
 	if _, err := os.Stat(h.folder.path(replacementDir)); err != nil {
 		return false, nil
 	}
 	h.stopMember()
-	done, err := h.folder.install(time.Now())
+	done, err := h.folder.installReplacement(time.Now())
 	if done {
 		h.damage, h.failures = "", 0
 		h.logger.Info("the slot continues with restored data")
@@ -243,14 +243,14 @@ func (h *slotHost) replace() (bool, error) {
 	return done, err
 }
 
-// situation collects what decide needs.
-func (h *slotHost) situation(ctx context.Context) situation {
-	s := situation{self: h.String(), list: h.list, data: h.child != nil || h.folder.hasData(), damage: h.damage}
+// observeSituation collects what decide needs.
+func (h *slotHost) observeSituation(ctx context.Context) situation {
+	s := situation{self: h.String(), startList: h.startList, hasData: h.child != nil || h.folder.hasData(), damage: h.damage}
 	var err error
 	if s.record, err = readRecord(string(h.folder)); err != nil {
 		h.logger.Warn("the slot counts as one that has joined an ensemble", "error", err)
 	}
-	others := slices.Concat(h.list, h.members)
+	others := slices.Concat(h.startList, h.seenSlots)
 	if s.record != nil {
 		others = append(others, s.record.Wanted...)
 		for _, m := range s.record.Members {
@@ -273,78 +273,78 @@ func (h *slotHost) situation(ctx context.Context) situation {
 	if a := own[s.self]; a != nil {
 		s.answers[s.self] = a
 	}
-	if h.failures >= maxFailures && s.damage == "" && s.record != nil && s.dispensable() {
+	if h.failures >= maxFailures && s.damage == "" && s.record != nil && s.isDispensable() {
 		s.damage = fmt.Sprintf("the member ended %d times", h.failures)
 	}
 	h.lookForMachines(ctx, &s)
 	return s
 }
 
-// act carries out the next step. progress reports whether there may be another
+// takeStep carries out the next step. progress reports whether there may be another
 // one at once.
-func (h *slotHost) act(ctx context.Context, s situation) (progress bool, err error) {
-	next := decide(s)
-	if next.action != run || h.child == nil {
+func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, err error) {
+	next := decideStep(s)
+	if next.action != actionRun || h.child == nil {
 		h.logger.Debug("deciding about the slot", "action", next.action.String(), "reason", next.reason)
 	}
 	switch next.action {
-	case run, found, join:
+	case actionRun, actionFound, actionJoin:
 		if h.child != nil {
-			return h.serve(ctx, s)
+			return h.tendEnsemble(ctx, s)
 		}
-		if err := h.canStart(ctx); err != nil {
-			h.wait(err.Error())
+		if err := h.checkCanStart(ctx); err != nil {
+			h.setWaitReason(err.Error())
 			return false, nil
 		}
 	}
-	h.rest = time.Time{}
+	h.restUntil = time.Time{}
 	if next.ensemble != nil {
-		h.members = next.ensemble.slots()
+		h.seenSlots = next.ensemble.slots()
 	}
 	switch next.action {
-	case run:
-		return h.resume(s)
-	case found:
+	case actionRun:
+		return h.resumeMember(s)
+	case actionFound:
 		if !h.mayFound() {
-			h.refuse()
+			h.reportInsecure()
 			return false, nil
 		}
-		return true, h.found()
-	case join:
-		return true, h.join(ctx, s, next.ensemble)
-	case setAside:
+		return true, h.foundEnsemble()
+	case actionJoin:
+		return true, h.joinEnsemble(ctx, s, next.ensemble)
+	case actionSetAside:
 		h.stopMember()
 		to, err := h.folder.setAside(time.Now())
 		h.damage, h.failures = "", 0
 		h.logger.Warn("the slot's data was moved aside: "+next.reason, "to", to)
 		return true, err
-	case forget:
+	case actionForget:
 		h.stopMember()
-		if next.alone {
-			if alone, err := votesAlone(h.folder.data(), s.record.Member); !alone || err != nil {
+		if next.onlyIfAlone {
+			if alone, err := votesAlone(h.folder.dataDir(), s.record.Member); !alone || err != nil {
 				return false, err // the member is started again
 			}
 		}
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
 		return true, h.folder.forget(time.Now())
-	case abstain:
-		h.rest = time.Now().Add(restPeriod + rand.N(restPeriod))
-	case wait:
+	case actionAbstain:
+		h.restUntil = time.Now().Add(restPeriod + rand.N(restPeriod))
+	case actionWait:
 		// The refusal comes only when all machines answer, and a daemon has left its terminal by then.
 		if s.record == nil && !h.mayFound() {
 			next.reason += "; " + ErrInsecure.Error()
 		}
 	}
-	h.wait(next.reason)
+	h.setWaitReason(next.reason)
 	return false, nil
 }
 
-// wait records why no member runs.
-func (h *slotHost) wait(reason string) {
+// setWaitReason records why no member runs.
+func (h *slotHost) setWaitReason(reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if reason != h.waits {
-		h.waits = reason
+	if reason != h.waitReason {
+		h.waitReason = reason
 		if reason != "" {
 			h.logger.Info("the slot has no member yet: " + reason)
 		}

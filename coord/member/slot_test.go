@@ -17,7 +17,7 @@ func TestSocketIsReleasedBeforeTheMemberStarts(t *testing.T) {
 	}
 	defer port.Close()
 	h := &slotHost{}
-	h.port, h.logger = port, slog.New(slog.DiscardHandler)
+	h.clientSocket, h.logger = port, slog.New(slog.DiscardHandler)
 	for range 20 {
 		if err := h.answerWithoutMember(); err != nil {
 			t.Fatal(err)
@@ -26,6 +26,6 @@ func TestSocketIsReleasedBeforeTheMemberStarts(t *testing.T) {
 		if err := h.gate.Close(); !errors.Is(err, net.ErrClosed) {
 			t.Fatalf("the listener was still open: %v", err)
 		}
-		h.webs.Wait()
+		h.webServers.Wait()
 	}
 }

@@ -72,7 +72,7 @@ func parseSlots(list string) ([]Slot, error) {
 		return nil, fmt.Errorf("%d slots, at most %d make sense; all other machines are plain clients", len(slots), maxSlots)
 	}
 	if err := checkPorts(slots); err != nil {
-		return nil, fmt.Errorf("%w; this list works: %s", err, String(spread(slots)))
+		return nil, fmt.Errorf("%w; this list works: %s", err, String(spreadPorts(slots)))
 	}
 	local := 0
 	for _, s := range slots {
@@ -182,8 +182,8 @@ func checkPorts(slots []Slot) error {
 	return nil
 }
 
-// spread returns slots on the same hosts whose ports do not overlap.
-func spread(slots []Slot) []Slot {
+// spreadPorts returns slots on the same hosts whose ports do not overlap.
+func spreadPorts(slots []Slot) []Slot {
 	next := make(map[string]int)
 	var out []Slot
 	for _, s := range slots {
@@ -239,9 +239,9 @@ func Advice(slots []Slot) string {
 	return ""
 }
 
-// addresses returns the addresses of slots in the order that decides which of
+// sortedAddresses returns the addresses of slots in the order that decides which of
 // them founds the ensemble.
-func addresses(slots []Slot) []string {
+func sortedAddresses(slots []Slot) []string {
 	texts := make([]string, len(slots))
 	for i, s := range slices.SortedFunc(slices.Values(slots), compareSlots) {
 		texts[i] = s.String()
@@ -261,5 +261,5 @@ func sortAddresses(texts []string) []string {
 			slots = append(slots, s)
 		}
 	}
-	return addresses(slots)
+	return sortedAddresses(slots)
 }

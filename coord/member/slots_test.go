@@ -115,10 +115,10 @@ func TestListProperties(t *testing.T) {
 			t.Fatal(diff)
 		}
 		shuffled := rapid.Permutation(slots).Draw(t, "shuffled")
-		if list(addresses(shuffled)) != list(addresses(slots)) {
-			t.Fatalf("order matters: %s, %s", list(addresses(slots)), list(addresses(shuffled)))
+		if joinAddresses(sortedAddresses(shuffled)) != joinAddresses(sortedAddresses(slots)) {
+			t.Fatalf("order matters: %s, %s", joinAddresses(sortedAddresses(slots)), joinAddresses(sortedAddresses(shuffled)))
 		}
-		if again, err := ParseSlots(list(addresses(slots))); err != nil || list(addresses(again)) != list(addresses(slots)) {
+		if again, err := ParseSlots(joinAddresses(sortedAddresses(slots))); err != nil || joinAddresses(sortedAddresses(again)) != joinAddresses(sortedAddresses(slots)) {
 			t.Fatalf("record does not read back: %v, %v", again, err)
 		}
 	})
@@ -152,8 +152,8 @@ func addrs(texts ...string) []netip.Addr {
 
 func TestLocalSlots(t *testing.T) {
 	m := machine{
-		own: addrs("127.0.0.1", "::1", "10.0.0.2", "fe00::2"),
-		names: map[string][]netip.Addr{
+		ownAddrs: addrs("127.0.0.1", "::1", "10.0.0.2", "fe00::2"),
+		resolved: map[string][]netip.Addr{
 			"localhost": addrs("::1", "127.0.0.1"),
 			"127.0.0.1": addrs("127.0.0.1"),
 			"127.0.0.9": addrs("127.0.0.9"),
@@ -223,10 +223,10 @@ func TestLocalSlotsProperties(t *testing.T) {
 		}
 		seen := make(map[Slot]bool)
 		for n := range 3 {
-			m := machine{own: addrs("127.0.0.1"), names: names}
+			m := machine{ownAddrs: addrs("127.0.0.1"), resolved: names}
 			for a, o := range owner {
 				if o == n {
-					m.own = append(m.own, a)
+					m.ownAddrs = append(m.ownAddrs, a)
 				}
 			}
 			got, err := localSlots(slots, m, "")
@@ -273,16 +273,16 @@ func TestFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer second.file.Close()
-	if free, err := second.try(); free || err != nil {
+	if free, err := second.tryLock(); free || err != nil {
 		t.Errorf("locked twice: %v", err)
 	}
 	if err := first.file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if free, err := second.try(); !free || err != nil || !second.valid(f) {
+	if free, err := second.tryLock(); !free || err != nil || !second.isCurrent(f) {
 		t.Errorf("not free after the first was closed: %v", err)
 	}
-	if err := os.RemoveAll(string(f)); err != nil || second.valid(f) {
+	if err := os.RemoveAll(string(f)); err != nil || second.isCurrent(f) {
 		t.Errorf("the lock of a removed directory counts, %v", err)
 	}
 	if _, err := folder("/proc/nowhere").openLock(); err == nil {
@@ -334,7 +334,7 @@ func TestClaim(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
-			from, err := claim(t.Context(), dir, now, ours)
+			from, err := claimFolder(t.Context(), dir, now, ours)
 			if err != nil {
 				t.Error(err)
 			}
@@ -348,7 +348,7 @@ func TestClaim(t *testing.T) {
 		t.Errorf("moved %d times, record %+v, %v", moved.Load(), r, err)
 	}
 	// Further slots are new, and those of present addresses stay.
-	if from, err := claim(t.Context(), dir, other, ours); from != "" || err != nil {
+	if from, err := claimFolder(t.Context(), dir, other, ours); from != "" || err != nil {
 		t.Errorf("took %q, %v", from, err)
 	}
 	if r, err := readRecord(string(folderOf(dir, kept))); r == nil || err != nil {

@@ -16,15 +16,15 @@ const (
 	// snapshotDir contains copies of the database, for when all members are lost.
 	snapshotDir = "snapshots"
 
-	snapshotPeriod = 12 * time.Hour
-	snapshotFirst  = 10 * time.Minute // after a member's start, if there is no copy
-	snapshotCount  = 4
+	snapshotPeriod     = 12 * time.Hour
+	firstSnapshotDelay = 10 * time.Minute // after a member's start, if there is no copy
+	snapshotCount      = 4
 )
 
 // snapshotDue reports whether it is time for another copy.
 func snapshotDue(now, newest, started time.Time) bool {
 	if newest.IsZero() {
-		return now.Sub(started) >= snapshotFirst
+		return now.Sub(started) >= firstSnapshotDelay
 	}
 	return now.Sub(newest) >= snapshotPeriod
 }
@@ -47,9 +47,9 @@ func listSnapshots(dir string, now time.Time) (copies []string, newest time.Time
 	return append(future, past...), newest
 }
 
-// surplus returns how many copies to delete, given their sizes, the oldest first. The
+// countSurplus returns how many copies to delete, given their sizes, the oldest first. The
 // others use at most limit bytes, but the last one always stays.
-func surplus(sizes []int64, limit int64) int {
+func countSurplus(sizes []int64, limit int64) int {
 	kept := 0
 	for i, size := range slices.Backward(sizes) {
 		if limit -= size; kept > 0 && limit < 0 || kept == snapshotCount {
@@ -64,21 +64,21 @@ func surplus(sizes []int64, limit int64) int {
 // copies.
 func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	now := time.Now()
-	if !snapshotDue(now, h.snapshot, h.child.started) {
+	if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 		return nil
 	}
 	dir := h.folder.path(snapshotDir)
 	copies, newest := listSnapshots(dir, now)
 	if !newest.IsZero() { // perhaps of an earlier process
-		h.snapshot = wallclock.Anchor(newest, now)
-		if !snapshotDue(now, h.snapshot, h.child.started) {
+		h.lastSnapshot = wallclock.Anchor(newest, now)
+		if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 			return nil
 		}
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("copy the database: %w", err)
 	}
-	h.snapshot = now // even if it fails, since it is only repeated in the next period
+	h.lastSnapshot = now // even if it fails, since it is only repeated in the next period
 	path := filepath.Join(dir, now.UTC().Format("20060102T150405.000")+".db")
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -92,7 +92,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 			sizes[i] = info.Size()
 		}
 	}
-	for _, old := range copies[:surplus(sizes, h.quota)] {
+	for _, old := range copies[:countSurplus(sizes, h.quota)] {
 		if err := os.Remove(old); err != nil {
 			return fmt.Errorf("remove an old copy of the database: %w", err)
 		}

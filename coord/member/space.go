@@ -12,9 +12,9 @@ const (
 	// some megabytes.
 	defaultQuota = 128 << 20
 
-	// defaultCalm is how long space must have been unused before a member
+	// defaultDefragmentAfter is how long space must have been unused before a member
 	// defragments its database, which blocks the member.
-	defaultCalm = 5 * time.Minute
+	defaultDefragmentAfter = 5 * time.Minute
 
 	// smallWrite is the largest write that may use the last part of the quota.
 	smallWrite = 4 << 10
@@ -29,10 +29,10 @@ const (
 
 // usage is how a member uses its database.
 type usage struct {
-	quota int64
-	size  int64 // of the file
-	inUse int64 // of size
-	kept  int64 // inUse after the last compaction
+	quota           int64
+	size            int64 // of the file
+	inUse           int64 // of size
+	afterCompaction int64 // inUse after the last compaction
 }
 
 // accepts reports whether there is room for a write of this size. When the quota
@@ -45,20 +45,20 @@ func (u usage) accepts(write int) bool {
 	return int64(write) <= room
 }
 
-// stale reports whether to delete old revisions now, because many are likely or,
+// needsCompaction reports whether to delete old revisions now, because many are likely or,
 // after a while, possible. etcd itself always keeps the last keepRevisions.
-func (u usage) stale(afterWhile bool) bool {
-	return u.inUse >= u.quota/4 && u.inUse-u.kept >= u.quota/8 || afterWhile && u.inUse >= u.quota/8
+func (u usage) needsCompaction(afterWhile bool) bool {
+	return u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8 || afterWhile && u.inUse >= u.quota/8
 }
 
-// sparse reports whether the file would become much smaller if it was
+// isSparse reports whether the file would become much smaller if it was
 // defragmented.
-func (u usage) sparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
+func (u usage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
-// padding returns how many empty entries to add to the log. etcd drops entries by
+// paddingEntries returns how many empty entries to add to the log. etcd drops entries by
 // their number, whatever their size, and keeps the last ones in memory, too. So
 // when few entries have many bytes, others must follow.
-func padding(entries uint64, bytes int64) int {
+func paddingEntries(entries uint64, bytes int64) int {
 	if bytes < logBytes || entries > 2*logEntries {
 		return 0
 	}

@@ -27,12 +27,12 @@ func TestUsage(t *testing.T) {
 		{"full", 130, 128, 128, false, true, false, true, false},
 		{"full of small values", 150, 144, 144, false, false, false, true, false},
 	} {
-		u := usage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, kept: test.kept * mb}
+		u := usage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, afterCompaction: test.kept * mb}
 		if u.accepts(mb) != test.large || u.accepts(smallWrite) != test.small {
 			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.accepts(mb), u.accepts(smallWrite))
 		}
-		if u.stale(false) != test.stale || u.stale(true) != test.later || u.sparse() != test.sparse {
-			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.stale(false), u.stale(true), u.sparse())
+		if u.needsCompaction(false) != test.stale || u.needsCompaction(true) != test.later || u.isSparse() != test.sparse {
+			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.needsCompaction(false), u.needsCompaction(true), u.isSparse())
 		}
 	}
 }
@@ -48,7 +48,7 @@ func TestPadding(t *testing.T) {
 		{40, logBytes, 2*logEntries - 40},
 		{100_000, 10 * logBytes, 0},
 	} {
-		if got := padding(test.entries, test.bytes); got != test.want {
+		if got := paddingEntries(test.entries, test.bytes); got != test.want {
 			t.Errorf("%d entries with %d bytes: %d more, want %d", test.entries, test.bytes, got, test.want)
 		}
 	}
@@ -68,7 +68,7 @@ func TestSurplus(t *testing.T) {
 		{[]int64{90, 90, 5, 5}, 1},
 		{[]int64{1, 1, 200}, 2},
 	} {
-		if got := surplus(test.sizes, 101); got != test.want {
+		if got := countSurplus(test.sizes, 101); got != test.want {
 			t.Errorf("%v: delete %d, want %d", test.sizes, got, test.want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestAddsData(t *testing.T) {
 // A host that writes too much is refused, but may still make small writes, and others
 // are not affected.
 func TestWriters(t *testing.T) {
-	var w writers
+	var w writeLimiter
 	one, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
 	if err := w.wait(t.Context(), one, writeBurst); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestWriters(t *testing.T) {
 		t.Errorf("another host: %v", err)
 	}
 	for i := range 2 * maxWriters {
-		w.host(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}))
+		w.limiterFor(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}))
 	}
 	if len(w.hosts) > maxWriters {
 		t.Errorf("%d hosts are remembered", len(w.hosts))

@@ -12,20 +12,20 @@ import (
 // client would keep its session there, and its watches would never fire. So such a member refuses its clients, which
 // then use another one.
 
-// hungProbe is how long a probe of the disk may take.
-const hungProbe = 3 * time.Second
+// probeLimit is how long a probe of the disk may take.
+const probeLimit = 3 * time.Second
 
-// stall finds out whether a member's disk hangs. A read that fails does not show that, because reads also fail on all
+// stallDetector finds out whether a member's disk hangs. A read that fails does not show that, because reads also fail on all
 // members of a busy ensemble.
-type stall struct {
-	suspected chan struct{}
-	began     atomic.Pointer[time.Time] // of the probe in progress, or nil
+type stallDetector struct {
+	suspected  chan struct{}
+	probeBegan atomic.Pointer[time.Time] // of the probe in progress, or nil
 }
 
-func newStall() *stall { return &stall{suspected: make(chan struct{}, 1)} }
+func newStall() *stallDetector { return &stallDetector{suspected: make(chan struct{}, 1)} }
 
-// suspect asks for a probe.
-func (s *stall) suspect() {
+// requestProbe asks for a probe.
+func (s *stallDetector) requestProbe() {
 	select {
 	case s.suspected <- struct{}{}:
 	default:
@@ -33,7 +33,7 @@ func (s *stall) suspect() {
 }
 
 // run probes a directory whenever the disk is suspected, until ctx is done.
-func (s *stall) run(ctx context.Context, dir string) {
+func (s *stallDetector) run(ctx context.Context, dir string) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -41,14 +41,14 @@ func (s *stall) run(ctx context.Context, dir string) {
 		case <-s.suspected:
 		}
 
-		s.began.Store(new(time.Now()))
+		s.probeBegan.Store(new(time.Now()))
 		_ = files.Probe(dir) // only its duration matters
-		s.began.Store(nil)
+		s.probeBegan.Store(nil)
 	}
 }
 
-// hangs reports whether a probe is overdue.
-func (s *stall) hangs() bool {
-	began := s.began.Load()
-	return began != nil && time.Since(*began) >= hungProbe
+// isHung reports whether a probe is overdue.
+func (s *stallDetector) isHung() bool {
+	began := s.probeBegan.Load()
+	return began != nil && time.Since(*began) >= probeLimit
 }

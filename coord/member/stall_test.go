@@ -15,18 +15,18 @@ func TestStallLastsWhileAProbeIsOverdue(t *testing.T) {
 		after := func(d time.Duration, when string, want bool) {
 			t.Helper()
 			time.Sleep(d)
-			if got := s.hangs(); got != want {
+			if got := s.isHung(); got != want {
 				t.Errorf("%s: hangs is %t", when, got)
 			}
 		}
 
-		s.suspect()
-		after(2*hungProbe, "with a healthy disk", false)
+		s.requestProbe()
+		after(2*probeLimit, "with a healthy disk", false)
 
 		resume := disktest.Hang(dir)
-		s.suspect()
-		after(hungProbe/2, "with a slow disk", false)
-		after(hungProbe, "with a hung disk", true)
+		s.requestProbe()
+		after(probeLimit/2, "with a slow disk", false)
+		after(probeLimit, "with a hung disk", true)
 
 		resume()
 		after(time.Millisecond, "after the repair", false)

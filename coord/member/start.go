@@ -16,10 +16,10 @@ import (
 
 // This file starts and stops a slot's member.
 
-// canStart returns an error if a member could not run here now. It is called
+// checkCanStart returns an error if a member could not run here now. It is called
 // before anything is written.
-func (h *slotHost) canStart(ctx context.Context) error {
-	peer, err := listen(ctx, h.listen, h.PeerPort)
+func (h *slotHost) checkCanStart(ctx context.Context) error {
+	peer, err := listen(ctx, h.listenAddr, h.PeerPort)
 	if err == nil {
 		err = peer.Close()
 	}
@@ -36,14 +36,14 @@ func (h *slotHost) canStart(ctx context.Context) error {
 	return nil
 }
 
-// resume starts the member from its data.
-func (h *slotHost) resume(s situation) (progress bool, err error) {
-	peers, missing := moved(s)
+// resumeMember starts the member from its data.
+func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
+	peers, missing := movedPeers(s)
 	if missing != "" {
-		h.wait(missing)
+		h.setWaitReason(missing)
 		return false, nil
 	}
-	return true, h.start(launch{Peers: peers})
+	return true, h.startMember(launch{Peers: peers})
 }
 
 // ErrInsecure means that a process must not found an ensemble, because other
@@ -54,27 +54,27 @@ var ErrInsecure = errors.New("a new cluster that other machines can reach needs 
 // mayFound reports whether this process may found an ensemble; see ErrInsecure.
 func (h *slotHost) mayFound() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
 
-// refuse reports that this process must not found an ensemble.
-func (h *slotHost) refuse() {
-	h.wait(ErrInsecure.Error())
+// reportInsecure reports that this process must not found an ensemble.
+func (h *slotHost) reportInsecure() {
+	h.setWaitReason(ErrInsecure.Error())
 	select {
 	case h.refused <- fmt.Errorf("%s: %w", h, ErrInsecure):
 	default: // it has been reported before
 	}
 }
 
-// found founds an ensemble, with this slot's member as the only one.
-func (h *slotHost) found() error {
-	r, err := founded(h.Slot, h.list, h.certs != nil)
+// foundEnsemble founds an ensemble, with this slot's member as the only one.
+func (h *slotHost) foundEnsemble() error {
+	r, err := newFoundingRecord(h.Slot, h.startList, h.certs != nil)
 	if err != nil {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
 	if err := writeRecord(string(h.folder), r); err != nil {
 		return err
 	}
-	h.logger.Info("founding the cluster's coordination", "slots", list(h.list))
+	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.startList))
 	h.warnOfOtherAddress()
-	return h.start(launch{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
+	return h.startMember(launch{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
 
 // warnOfOtherAddress logs the folders of open ensembles with this slot's port and another host. The operator may have meant
@@ -91,9 +91,9 @@ func (h *slotHost) warnOfOtherAddress() {
 	}
 }
 
-// join joins an ensemble with a new member.
-func (h *slotHost) join(ctx context.Context, s situation, e *Ensemble) error {
-	admitted, err := h.apply(ctx, s, e.ID)
+// joinEnsemble joins an ensemble with a new member.
+func (h *slotHost) joinEnsemble(ctx context.Context, s situation, e *Ensemble) error {
+	admitted, err := h.requestAdmission(ctx, s, e.ID)
 	if err != nil {
 		return fmt.Errorf("join the ensemble: %w", err)
 	}
@@ -104,7 +104,7 @@ func (h *slotHost) join(ctx context.Context, s situation, e *Ensemble) error {
 		Ancestors: e.Ancestors,
 	}
 	for _, a := range s.answers {
-		if a.in(e.ID) && a.Record.Token != "" {
+		if a.belongsTo(e.ID) && a.Record.Token != "" {
 			r.Token, r.Founder = a.Record.Token, a.Record.Founder
 		}
 	}
@@ -112,23 +112,23 @@ func (h *slotHost) join(ctx context.Context, s situation, e *Ensemble) error {
 		return err
 	}
 	h.logger.Info("joining the cluster's coordination", "ensemble", e.ID, "member", id)
-	return h.start(launch{Initial: admitted.Initial})
+	return h.startMember(launch{Initial: admitted.Initial})
 }
 
-// start starts the member.
-func (h *slotHost) start(l launch) (err error) {
+// startMember starts the member.
+func (h *slotHost) startMember(l launch) (err error) {
 	l.Secret = newSecret()
 	if h.certs != nil {
 		l.TLS = h.certs.Dir()
 	}
-	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listen.String(), h.folder, h.list, h.process
-	l.Quota, l.Calm = h.quota, h.calm
+	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listenAddr.String(), h.folder, h.startList, h.process
+	l.Quota, l.Calm = h.quota, h.defragmentAfter
 	h.stopAnswering() // from now on the member accepts connections
-	if h.child, err = startChild(l, h.lock.file, h.port, h.logger); err != nil {
+	if h.child, err = startChild(l, h.lock.file, h.clientSocket, h.logger); err != nil {
 		return errors.Join(err, h.answerWithoutMember())
 	}
 	h.hosting.Store(true)
-	h.wait("")
+	h.setWaitReason("")
 	h.logger.Info("hosting a slot of the cluster")
 	return nil
 }
@@ -139,11 +139,11 @@ func (h *slotHost) stopMember() {
 		return
 	}
 	h.child.stop()
-	h.ended()
+	h.handleMemberExit()
 }
 
-// ended records why the member has ended, and answers in its place.
-func (h *slotHost) ended() {
+// handleMemberExit records why the member has ended, and answers in its place.
+func (h *slotHost) handleMemberExit() {
 	c := h.child
 	h.child = nil
 	h.hosting.Store(false)
@@ -162,10 +162,10 @@ func (h *slotHost) ended() {
 		if !interrupted {
 			h.failures++
 		}
-		if interrupted || c.err.Error() == h.logged {
+		if interrupted || c.err.Error() == h.loggedFailure {
 			level = slog.LevelDebug
 		}
-		h.logged = c.err.Error()
+		h.loggedFailure = c.err.Error()
 		h.logger.Log(context.Background(), level, "coordination failed on this machine; it is started again", "error", c.err)
 	}
 	if err := h.answerWithoutMember(); err != nil {

@@ -34,31 +34,31 @@ const (
 
 // upkeep frees disk space while a member runs.
 type upkeep struct {
-	server *etcdserver.EtcdServer
-	client *clientv3.Client // of the server, without a connection
-	quota  int64
-	calm   time.Duration
-	logger *slog.Logger
-	ctx    context.Context // ends with close
-	stop   context.CancelFunc
-	wg     sync.WaitGroup
+	server          *etcdserver.EtcdServer
+	client          *clientv3.Client // of the server, without a connection
+	quota           int64
+	defragmentAfter time.Duration
+	logger          *slog.Logger
+	ctx             context.Context // ends with close
+	stop            context.CancelFunc
+	wg              sync.WaitGroup
 
 	written atomic.Int64 // bytes, since the entry first
 
 	// Only run uses these.
-	first     uint64
-	cleaned   time.Time // when run has last looked for old revisions after a while
-	needed    time.Time // when most of the database file was last in use
-	committed time.Time // when run has last committed a transaction
+	firstIndex uint64
+	lastSweep  time.Time // when run has last looked for old revisions after a while
+	lastDense  time.Time // when most of the database file was last in use
+	lastCommit time.Time // when run has last committed a transaction
 
-	compacting sync.Mutex
-	compacted  int64        // the revision of the last compaction
-	rest       time.Time    // there is no other one until then
-	kept       atomic.Int64 // as in usage
+	compacting        sync.Mutex
+	compactedRevision int64        // the revision of the last compaction
+	pausedUntil       time.Time    // there is no other one until then
+	afterCompaction   atomic.Int64 // as in usage
 }
 
 func newUpkeep(server *etcdserver.EtcdServer, l launch, logger *slog.Logger) *upkeep {
-	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, calm: l.Calm, logger: logger, needed: time.Now()}
+	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastDense: time.Now()}
 	u.ctx, u.stop = context.WithCancel(context.Background())
 	u.wg.Go(u.run)
 	return u
@@ -74,7 +74,7 @@ func (u *upkeep) close() {
 
 func (u *upkeep) usage() usage {
 	b := u.server.Backend()
-	return usage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), kept: u.kept.Load()}
+	return usage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), afterCompaction: u.afterCompaction.Load()}
 }
 
 // makeRoom deletes old revisions if a write needs that, and reports whether there
@@ -102,57 +102,57 @@ func (u *upkeep) run() {
 		if u.server.Leader() == 0 {
 			continue
 		}
-		if err := u.check(u.ctx); err != nil && u.ctx.Err() == nil {
+		if err := u.freeSpace(u.ctx); err != nil && u.ctx.Err() == nil {
 			u.logger.Warn("the member could not free disk space", "error", err)
 		}
 	}
 }
 
-// check does what is necessary now.
-func (u *upkeep) check(ctx context.Context) error {
+// freeSpace does what is necessary now.
+func (u *upkeep) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
-	if n := padding(index-u.first, u.written.Load()); n > 0 {
-		u.pad(ctx, n)
+	if n := paddingEntries(index-u.firstIndex, u.written.Load()); n > 0 {
+		u.padLog(ctx, n)
 		index = u.server.CommittedIndex()
 	}
-	if index-u.first > 2*logEntries {
-		u.first = index
+	if index-u.firstIndex > 2*logEntries {
+		u.firstIndex = index
 		u.written.Store(0)
 	}
 
 	now := time.Now()
-	afterWhile := now.Sub(u.cleaned) >= u.calm
+	afterWhile := now.Sub(u.lastSweep) >= u.defragmentAfter
 	if afterWhile {
-		u.cleaned = now
+		u.lastSweep = now
 	}
-	if u.leads() {
+	if u.isLeader() {
 		if err := u.endAlarms(ctx); err != nil {
 			return err
 		}
 		// Before writes have to wait for that.
-		if err := u.compactUnless(ctx, func(s usage) bool { return !s.stale(afterWhile) }, false); err != nil {
+		if err := u.compactUnless(ctx, func(s usage) bool { return !s.needsCompaction(afterWhile) }, false); err != nil {
 			return err
 		}
 	}
 	s := u.usage()
-	if !s.sparse() {
-		u.needed = now
-		if s.size >= s.quota/8 && now.Sub(u.committed) >= u.calm/4 {
-			u.committed = now
+	if !s.isSparse() {
+		u.lastDense = now
+		if s.size >= s.quota/8 && now.Sub(u.lastCommit) >= u.defragmentAfter/4 {
+			u.lastCommit = now
 			u.server.Backend().ForceCommit() // without it, the usage is not current if nothing is written
 		}
 	}
-	if now.Sub(u.needed) < u.calm {
+	if now.Sub(u.lastDense) < u.defragmentAfter {
 		return nil
 	}
 	done, err := u.defragment(ctx)
 	if done || err != nil {
-		u.needed = now // if it has failed, try again later
+		u.lastDense = now // if it has failed, try again later
 	}
 	return err
 }
 
-func (u *upkeep) leads() bool { return u.server.Leader() == u.server.MemberID() }
+func (u *upkeep) isLeader() bool { return u.server.Leader() == u.server.MemberID() }
 
 // endAlarms ends alarms about space, which refuse all writes. Earlier versions of this
 // program could raise them.
@@ -169,8 +169,8 @@ func (u *upkeep) endAlarms(ctx context.Context) error {
 	return nil
 }
 
-// pad adds entries to the log that change nothing.
-func (u *upkeep) pad(ctx context.Context, n int) {
+// padLog adds entries to the log that change nothing.
+func (u *upkeep) padLog(ctx context.Context, n int) {
 	var wg sync.WaitGroup
 	for range n {
 		wg.Go(func() { _, _ = u.server.AuthStatus(ctx, &pb.AuthStatusRequest{}) }) // the next check counts the entries
@@ -193,7 +193,7 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, for
 		return nil
 	}
 	began, revision := time.Now(), u.server.KV().Rev()
-	if revision == u.compacted || began.Before(u.rest) {
+	if revision == u.compactedRevision || began.Before(u.pausedUntil) {
 		return nil
 	}
 	_, err := u.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
@@ -209,13 +209,13 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, for
 		time.Sleep(50 * time.Millisecond)
 		u.server.Backend().ForceCommit()
 	}
-	u.compacted = revision
+	u.compactedRevision = revision
 	if forWrite && !enough(u.usage()) { // there is too much current data
 		now := time.Now()
-		u.rest = now.Add(10 * now.Sub(began))
+		u.pausedUntil = now.Add(10 * now.Sub(began))
 	}
-	u.kept.Store(u.server.Backend().SizeInUse())
-	u.logger.Debug("old revisions were deleted", "revision", revision, "bytes", u.kept.Load())
+	u.afterCompaction.Store(u.server.Backend().SizeInUse())
+	u.logger.Debug("old revisions were deleted", "revision", revision, "bytes", u.afterCompaction.Load())
 	return nil
 }
 
@@ -243,7 +243,7 @@ func (u *upkeep) defragment(ctx context.Context) (done bool, err error) {
 	others := slices.ContainsFunc(u.server.Cluster().Members(), func(m *membership.Member) bool {
 		return !m.IsLearner && m.ID != u.server.MemberID()
 	})
-	if u.leads() && others {
+	if u.isLeader() && others {
 		return false, errors.New("defragment: no other member can lead")
 	}
 	before := u.server.Backend().Size()
