@@ -93,9 +93,9 @@ func isOfCluster(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
-// title returns what log lines call an ephemeral node, as in "actor created:
+// logTitle returns what log lines call an ephemeral node, as in "actor created:
 // PATH". Nodes of the ring have no title, and are not logged.
-func title(path string) string {
+func logTitle(path string) string {
 	dir := parent(path)
 	switch {
 	case dir == Supervisors:

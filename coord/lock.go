@@ -46,11 +46,11 @@ type Lock struct {
 	c   Coordinator
 	dir string
 
-	sem     chan struct{} // held during an attempt
-	mu      sync.Mutex
-	node    string // the node that holds the lock, or empty
-	session string // the session that the node belongs to
-	orphans bool   // a failed call may have left a node; guarded by sem
+	sem            chan struct{} // held during an attempt
+	mu             sync.Mutex
+	node           string // the node that holds the lock, or empty
+	session        string // the session that the node belongs to
+	mayHaveOrphans bool   // a failed call may have left a node; guarded by sem
 }
 
 // NewLock returns the lock on a directory, not held. The directory must exist
@@ -93,10 +93,10 @@ func (l *Lock) Held() bool {
 // holds it, but may still exclude others until the next call of another method
 // or the end of the session.
 func (l *Lock) Unlock(ctx context.Context) error {
-	if err := l.enter(ctx); err != nil {
+	if err := l.beginCall(ctx); err != nil {
 		return err
 	}
-	defer l.leave()
+	defer l.endCall()
 	l.mu.Lock()
 	node, session := l.node, l.session
 	l.node = ""
@@ -105,7 +105,7 @@ func (l *Lock) Unlock(ctx context.Context) error {
 		return nil // the node was deleted with its session
 	}
 	if err := l.c.Delete(ctx, node); err != nil {
-		l.orphans = true
+		l.mayHaveOrphans = true
 		return fmt.Errorf("unlocking %s: %w", l.dir, err)
 	}
 	return nil
@@ -116,10 +116,10 @@ func (l *Lock) Unlock(ctx context.Context) error {
 // The methods that get the lock do the same first, so Clean is for a process
 // that no longer needs the lock.
 func (l *Lock) Clean(ctx context.Context) error {
-	if err := l.enter(ctx); err != nil {
+	if err := l.beginCall(ctx); err != nil {
 		return err
 	}
-	defer l.leave()
+	defer l.endCall()
 	if l.Held() {
 		return nil
 	}
@@ -129,8 +129,8 @@ func (l *Lock) Clean(ctx context.Context) error {
 	return nil
 }
 
-// enter waits for other calls of this Lock, until leave is called.
-func (l *Lock) enter(ctx context.Context) error {
+// beginCall waits for other calls of this Lock, until leave is called.
+func (l *Lock) beginCall(ctx context.Context) error {
 	select {
 	case l.sem <- struct{}{}:
 		return nil
@@ -139,14 +139,14 @@ func (l *Lock) enter(ctx context.Context) error {
 	}
 }
 
-func (l *Lock) leave() { <-l.sem }
+func (l *Lock) endCall() { <-l.sem }
 
 // lock gets the lock with a node whose name has this prefix.
 func (l *Lock) lock(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
-	if err := l.enter(ctx); err != nil {
+	if err := l.beginCall(ctx); err != nil {
 		return false, err
 	}
-	defer l.leave()
+	defer l.endCall()
 	for {
 		got, err := l.acquire(ctx, prefix, limit)
 		if err == nil {
@@ -190,12 +190,12 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	node, err := l.c.Create(ctx, l.dir+"/"+prefix, nil, Sequential)
 	if err != nil {
 		// The node may have been created although the answer was lost.
-		l.orphans = !errors.Is(err, ErrNoNode)
+		l.mayHaveOrphans = !errors.Is(err, ErrNoNode)
 		return false, err
 	}
-	got, err := l.wait(ctx, node[len(l.dir)+1:], session.ID, limit)
+	got, err := l.awaitTurn(ctx, node[len(l.dir)+1:], session.ID, limit)
 	if !got {
-		l.abandon(ctx, node, session.ID)
+		l.abandonNode(ctx, node, session.ID)
 		return false, err
 	}
 	l.mu.Lock()
@@ -207,8 +207,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 // errDeleted ends an attempt whose node was deleted by another process.
 var errDeleted = errors.New("the node of this attempt was deleted")
 
-// wait waits until no other node excludes the one called own.
-func (l *Lock) wait(ctx context.Context, own, session string, limit time.Duration) (bool, error) {
+// awaitTurn waits until no other node excludes the one called own.
+func (l *Lock) awaitTurn(ctx context.Context, own, session string, limit time.Duration) (bool, error) {
 	timeout, waiting := time.After(limit), false
 	for {
 		names, err := l.c.Children(ctx, l.dir)
@@ -263,19 +263,19 @@ func (l *Lock) waitDeleted(ctx context.Context, path, session string, timeout <-
 	}
 }
 
-// abandon deletes the node of an attempt that has failed, even if the reason is
+// abandonNode deletes the node of an attempt that has failed, even if the reason is
 // that its context has ended.
-func (l *Lock) abandon(ctx context.Context, node, session string) {
+func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer cancel()
 	switch now := l.c.Session(); {
 	case !now.Valid:
-		l.orphans = true
+		l.mayHaveOrphans = true
 	case now.ID == session:
-		l.orphans = l.c.Delete(ctx, node) != nil
+		l.mayHaveOrphans = l.c.Delete(ctx, node) != nil
 	default:
 		// The node belongs to the new session if that began before the node was created.
-		l.orphans = true
+		l.mayHaveOrphans = true
 		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // orphans stays set, so the next call tries again
 	}
 }
@@ -283,7 +283,7 @@ func (l *Lock) abandon(ctx context.Context, node, session string) {
 // deleteOrphans deletes the nodes that failed calls may have left in this
 // session.
 func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
-	if !l.orphans {
+	if !l.mayHaveOrphans {
 		return nil
 	}
 	nodes, err := l.c.List(ctx, l.dir, nil)
@@ -291,14 +291,14 @@ func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
 		return err
 	}
 	for _, n := range nodes {
-		if _, ok := sequence(n.Name); !ok || n.Owner != session {
+		if _, ok := sequenceNumber(n.Name); !ok || n.Owner != session {
 			continue
 		}
 		if err := l.c.Delete(ctx, l.dir+"/"+n.Name); err != nil {
 			return err
 		}
 	}
-	l.orphans = false
+	l.mayHaveOrphans = false
 	return nil
 }
 
@@ -307,11 +307,11 @@ func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
 // largest number, or "" if there is none. A writer is excluded by all nodes, a
 // reader by those of writers. present reports whether own is one of the nodes.
 func predecessor(own string, names []string) (before string, present bool) {
-	number, _ := sequence(own)
+	number, _ := sequenceNumber(own)
 	nearest := ""
 	for _, name := range names {
 		present = present || name == own
-		other, ok := sequence(name)
+		other, ok := sequenceNumber(name)
 		if ok && nearest < other && other < number &&
 			(strings.HasPrefix(own, writePrefix) || strings.HasPrefix(name, writePrefix)) {
 			before, nearest = name, other
@@ -320,9 +320,9 @@ func predecessor(own string, names []string) (before string, present bool) {
 	return before, present
 }
 
-// sequence returns the number of a lock's node, as text of the same length for
+// sequenceNumber returns the number of a lock's node, as text of the same length for
 // all nodes.
-func sequence(name string) (string, bool) {
+func sequenceNumber(name string) (string, bool) {
 	if strings.HasPrefix(name, writePrefix) || strings.HasPrefix(name, readPrefix) {
 		return name[len(writePrefix):], true
 	}

@@ -17,9 +17,9 @@ const lossMemory = 10 * time.Minute
 // while they were active. A server that stops properly first leaves the list of
 // active servers, and only later that of all servers.
 type Losses struct {
-	c              Coordinator
-	actives, nodes string // paths
-	stop           func()
+	c                      Coordinator
+	activesPath, nodesPath string // paths
+	stop                   func()
 
 	mu   sync.Mutex
 	lost map[Identity]time.Time
@@ -27,7 +27,7 @@ type Losses struct {
 
 // FollowLosses starts to follow a cluster. The caller must close the result.
 func FollowLosses(c Coordinator, typ, name string) *Losses {
-	l := &Losses{c: c, actives: ActivesPath(typ, name), nodes: NodesPath(typ, name), lost: make(map[Identity]time.Time)}
+	l := &Losses{c: c, activesPath: ActivesPath(typ, name), nodesPath: NodesPath(typ, name), lost: make(map[Identity]time.Time)}
 	l.stop = wait.Go(context.Background(), l.run)
 	return l
 }
@@ -45,14 +45,14 @@ func (l *Losses) List() map[Identity]time.Time {
 }
 
 func (l *Losses) run(ctx context.Context) {
-	changes := l.c.Watch(ctx, l.actives)
+	changes := l.c.Watch(ctx, l.activesPath)
 	var before []Identity
 	var session string
 	for {
-		now, err := FetchNodes(ctx, l.c, l.actives)
+		now, err := FetchNodes(ctx, l.c, l.activesPath)
 		var nodes []Identity
 		if err == nil {
-			nodes, err = FetchNodes(ctx, l.c, l.nodes)
+			nodes, err = FetchNodes(ctx, l.c, l.nodesPath)
 		}
 		if err == nil {
 			// If the own session has changed, all others may have lost theirs, too, and

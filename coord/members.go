@@ -46,7 +46,7 @@ func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Proc
 func (v *View) Clusters(ctx context.Context, typ string) ([]activity.Cluster, error) {
 	types := []string{typ}
 	if typ == "" {
-		all, err := v.get(ctx, Actors, false)
+		all, err := v.getSnapshot(ctx, Actors, false)
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +54,7 @@ func (v *View) Clusters(ctx context.Context, typ string) ([]activity.Cluster, er
 	}
 	used, empty := []activity.Cluster{}, []activity.Cluster{}
 	for _, typ := range types {
-		all, err := v.get(ctx, TypePath(typ), false)
+		all, err := v.getSnapshot(ctx, TypePath(typ), false)
 		if err != nil {
 			return nil, err
 		}

@@ -5,10 +5,10 @@ import "sync"
 // maxMissing is how many missing directories are cached.
 const maxMissing = 1024
 
-// missing is a cache of directories that do not exist. It is cleared when
+// missingCache is a cache of directories that do not exist. It is cleared when
 // something changes in the parent of one of them. The zero missing is empty and
 // ready for use.
-type missing struct {
+type missingCache struct {
 	mu      sync.RWMutex
 	dirs    map[string]bool
 	parents map[string]bool // which are watched
@@ -17,7 +17,7 @@ type missing struct {
 
 // has reports whether a directory is known to be missing, and returns the number
 // of changes so far.
-func (m *missing) has(dir string) (known bool, changes int) {
+func (m *missingCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.dirs[dir], m.changes
@@ -26,7 +26,7 @@ func (m *missing) has(dir string) (known bool, changes int) {
 // add records that a directory was missing when there had been this number of
 // changes, unless there are more by now. It reports whether the caller must begin
 // to watch the parent, and call forget at every change.
-func (m *missing) add(dir string, changes int) (watch bool) {
+func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if above := parent(dir); !m.parents[above] {
@@ -47,7 +47,7 @@ func (m *missing) add(dir string, changes int) (watch bool) {
 }
 
 // forget clears the cache after a change.
-func (m *missing) forget() {
+func (m *missingCache) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.dirs)

@@ -42,8 +42,8 @@ type Presence struct {
 	nodes []*ownNode // in the order added
 	locks []*Lock
 
-	sessions []string // all that this process has had; used by run only
-	failure  string   // the last one logged; used by run only
+	sessions    []string // all that this process has had; used by run only
+	lastFailure string   // the last one logged; used by run only
 }
 
 // ownNode is a node that a Presence keeps in the tree or still has to delete.
@@ -57,10 +57,10 @@ type ownNode struct {
 	failed  chan error    // receives a failure that is not logged; may be nil
 
 	// Used by run only.
-	created  string    // the session in which it was last created, or empty
-	tried    string    // the session in which it may have been created, or empty
-	occupied time.Time // when another process's node was found at the path
-	unwatch  context.CancelFunc
+	createdIn     string    // the session in which it was last created, or empty
+	triedIn       string    // the session in which it may have been created, or empty
+	occupiedSince time.Time // when another process's node was found at the path
+	unwatch       context.CancelFunc
 
 	changed atomic.Bool // since it was last read
 }
@@ -87,7 +87,7 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 // must have expired. If the path is kept already, the new data is used from the
 // next session on.
 func (p *Presence) Keep(path string, data []byte) <-chan struct{} {
-	return p.want(path, data, nil)
+	return p.startKeeping(path, data, nil)
 }
 
 // Drop deletes a node that is kept. It does not wait: the channel is closed when
@@ -101,7 +101,7 @@ func (p *Presence) Drop(path string) <-chan struct{} {
 		close(gone)
 		return gone
 	}
-	return p.change(n, false)
+	return p.setWanted(n, false)
 }
 
 // Has reports whether a node is kept and was created. After the loss of a session
@@ -117,7 +117,7 @@ func (p *Presence) Has(path string) bool {
 // not kept.
 func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 	failed := make(chan error, 1)
-	err := p.wait(ctx, p.want(path, data, failed), failed)
+	err := p.awaitSettled(ctx, p.startKeeping(path, data, failed), failed)
 	if err != nil {
 		p.Drop(path)
 		return fmt.Errorf("registering %s: %w", path, err)
@@ -128,7 +128,7 @@ func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 // Remove is like Drop, but waits until the node is deleted. If it fails, the node
 // will be deleted as soon as the service answers.
 func (p *Presence) Remove(ctx context.Context, path string) error {
-	if err := p.wait(ctx, p.Drop(path), nil); err != nil {
+	if err := p.awaitSettled(ctx, p.Drop(path), nil); err != nil {
 		return fmt.Errorf("removing %s: %w", path, err)
 	}
 	return nil
@@ -158,7 +158,7 @@ func (p *Presence) Close(ctx context.Context) {
 	p.nodes, p.locks = nil, nil
 	p.mu.Unlock()
 	for _, n := range slices.Backward(nodes) {
-		if ctx.Err() != nil || n.tried == "" || n.tried != p.c.Session().ID {
+		if ctx.Err() != nil || n.triedIn == "" || n.triedIn != p.c.Session().ID {
 			continue
 		}
 		if err := p.c.Delete(ctx, n.path); err != nil {
@@ -167,8 +167,8 @@ func (p *Presence) Close(ctx context.Context) {
 	}
 }
 
-// want starts to keep a node. failed, if not nil, receives the first failure.
-func (p *Presence) want(path string, data []byte, failed chan error) <-chan struct{} {
+// startKeeping starts to keep a node. failed, if not nil, receives the first failure.
+func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := p.find(path)
@@ -176,11 +176,11 @@ func (p *Presence) want(path string, data []byte, failed chan error) <-chan stru
 		n = &ownNode{path: path, settled: make(chan struct{})}
 	}
 	n.data, n.failed = data, failed
-	return p.change(n, true)
+	return p.setWanted(n, true)
 }
 
-// change changes whether a node is wanted. The caller holds the lock.
-func (p *Presence) change(n *ownNode, wanted bool) <-chan struct{} {
+// setWanted changes whether a node is wanted. The caller holds the lock.
+func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
 	if n.wanted == wanted {
 		return n.settled
 	}
@@ -211,8 +211,8 @@ func (p *Presence) find(path string) *ownNode {
 	return p.nodes[i]
 }
 
-// wait waits until a node is settled.
-func (p *Presence) wait(ctx context.Context, settled <-chan struct{}, failed <-chan error) error {
+// awaitSettled waits until a node is settled.
+func (p *Presence) awaitSettled(ctx context.Context, settled <-chan struct{}, failed <-chan error) error {
 	select {
 	case <-settled:
 		return nil

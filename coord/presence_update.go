@@ -25,15 +25,15 @@ func (p *Presence) run() {
 		case <-retry:
 		}
 		retry = nil
-		if !p.update() {
+		if !p.updateTree() {
 			retry = time.After(retryPause)
 		}
 	}
 }
 
-// update deletes and creates nodes, in order, until that fails for one, and then
+// updateTree deletes and creates nodes, in order, until that fails for one, and then
 // gets lost locks again. It reports whether the tree is complete.
-func (p *Presence) update() bool {
+func (p *Presence) updateTree() bool {
 	session := p.c.Session()
 	if session.ID == "" || !session.Valid {
 		return true // until the session changes there is nothing to do
@@ -46,11 +46,11 @@ func (p *Presence) update() bool {
 	p.mu.Unlock()
 	for _, n := range nodes {
 		if err := p.updateNode(n, session); err != nil {
-			p.report(n, err)
+			p.reportFailure(n, err)
 			return false
 		}
 	}
-	p.failure = ""
+	p.lastFailure = ""
 	for _, l := range locks {
 		if err := p.updateLock(l); err != nil {
 			p.log.Debug("a read lock is not held again yet", "error", err)
@@ -69,27 +69,27 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 	p.mu.Unlock()
 	switch {
 	case !wanted:
-		return p.delete(ctx, n, session.ID)
-	case n.created != session.ID:
-		return p.create(ctx, n, data, session)
+		return p.deleteNode(ctx, n, session.ID)
+	case n.createdIn != session.ID:
+		return p.createNode(ctx, n, data, session)
 	case n.changed.Swap(false):
-		restore, err := p.check(ctx, n)
+		restore, err := p.needsRestore(ctx, n)
 		if err != nil {
 			n.changed.Store(true)
 			return err
 		}
 		if restore {
 			p.log.Warn("restoring a node that another process has deleted or replaced", "path", n.path)
-			n.created = ""
-			return p.create(ctx, n, data, session)
+			n.createdIn = ""
+			return p.createNode(ctx, n, data, session)
 		}
 	}
-	p.settle(n, true)
+	p.markSettled(n, true)
 	return nil
 }
 
-// settle records that a node exists, or is deleted.
-func (p *Presence) settle(n *ownNode, exists bool) {
+// markSettled records that a node exists, or is deleted.
+func (p *Presence) markSettled(n *ownNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n.wanted != exists {
@@ -98,12 +98,12 @@ func (p *Presence) settle(n *ownNode, exists bool) {
 	n.failed = nil
 	closeOnce(n.settled)
 	if !exists {
-		p.forget(n)
+		p.forgetNode(n)
 	}
 }
 
-// forget removes a node from the list. The caller holds the lock.
-func (p *Presence) forget(n *ownNode) {
+// forgetNode removes a node from the list. The caller holds the lock.
+func (p *Presence) forgetNode(n *ownNode) {
 	closeOnce(n.settled)
 	if n.unwatch != nil {
 		n.unwatch()
@@ -111,24 +111,24 @@ func (p *Presence) forget(n *ownNode) {
 	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
 }
 
-// delete deletes a node, unless it was deleted with its session.
-func (p *Presence) delete(ctx context.Context, n *ownNode, session string) error {
-	if n.tried == session {
+// deleteNode deletes a node, unless it was deleted with its session.
+func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) error {
+	if n.triedIn == session {
 		if err := p.c.Delete(ctx, n.path); err != nil {
 			return err
 		}
 	}
-	if title := title(n.path); n.created != "" && title != "" {
+	if title := logTitle(n.path); n.createdIn != "" && title != "" {
 		p.log.Info(title + " removed: " + n.path)
 	}
-	n.created, n.tried = "", ""
-	p.settle(n, false)
+	n.createdIn, n.triedIn = "", ""
+	p.markSettled(n, false)
 	return nil
 }
 
-// create creates a node in the current session.
-func (p *Presence) create(ctx context.Context, n *ownNode, data []byte, session Session) error {
-	n.tried = session.ID
+// createNode creates a node in the current session.
+func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, session Session) error {
+	n.triedIn = session.ID
 	for created := false; !created; {
 		_, err := p.c.Create(ctx, n.path, data, Ephemeral)
 		switch {
@@ -146,14 +146,14 @@ func (p *Presence) create(ctx context.Context, n *ownNode, data []byte, session 
 			return err
 		}
 	}
-	if title := title(n.path); n.created != "" {
+	if title := logTitle(n.path); n.createdIn != "" {
 		p.log.Info("registered again in a new session", "path", n.path, "session", session.ID)
 	} else if title != "" {
 		p.log.Info(title + " created: " + n.path)
 	}
-	n.created, n.occupied = session.ID, time.Time{}
-	p.watch(n)
-	p.settle(n, true)
+	n.createdIn, n.occupiedSince = session.ID, time.Time{}
+	p.watchNode(n)
+	p.markSettled(n, true)
 	return nil
 }
 
@@ -176,25 +176,25 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 	case node.Owner == "": // written by hand, so it never expires
 		return false, p.c.Delete(ctx, n.path)
 	}
-	if n.occupied.IsZero() {
-		n.occupied = time.Now()
+	if n.occupiedSince.IsZero() {
+		n.occupiedSince = time.Now()
 		p.log.Info("waiting for the node of an earlier process with this identity", "path", n.path)
 	}
 	timeout := cmp.Or(session.Timeout, defaultSessionTimeout)
-	if time.Since(n.occupied) < timeout && !slices.Contains(p.sessions, node.Owner) {
-		n.tried = ""
+	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.sessions, node.Owner) {
+		n.triedIn = ""
 		return false, errOccupied
 	}
 	// This process listens on the port of that identity, so the other has ended.
 	return false, p.c.Delete(ctx, n.path)
 }
 
-// check reports whether a node that was created must be restored, because another
+// needsRestore reports whether a node that was created must be restored, because another
 // process has deleted or replaced it. It sends a deletion to the channel of Deleted.
-func (p *Presence) check(ctx context.Context, n *ownNode) (restore bool, err error) {
+func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
-	case err == nil && node.Owner == n.created:
+	case err == nil && node.Owner == n.createdIn:
 		return false, nil
 	case err == nil && node.Owner == "": // etcdctl put takes a key out of its session
 		return true, nil
@@ -205,13 +205,13 @@ func (p *Presence) check(ctx context.Context, n *ownNode) (restore bool, err err
 	if err := p.c.CheckSession(ctx); err != nil {
 		return false, err
 	}
-	if p.c.Session().ID != n.created {
+	if p.c.Session().ID != n.createdIn {
 		return false, ErrNoSession // it will be created again
 	}
 	restore = !isServerNode(n.path)
 	if !restore {
 		p.mu.Lock()
-		p.forget(n)
+		p.forgetNode(n)
 		p.mu.Unlock()
 	}
 	select {
@@ -221,8 +221,8 @@ func (p *Presence) check(ctx context.Context, n *ownNode) (restore bool, err err
 	return restore, nil
 }
 
-// watch marks a node as changed whenever it may have, once it has been created.
-func (p *Presence) watch(n *ownNode) {
+// watchNode marks a node as changed whenever it may have, once it has been created.
+func (p *Presence) watchNode(n *ownNode) {
 	if n.unwatch != nil {
 		return
 	}
@@ -237,9 +237,9 @@ func (p *Presence) watch(n *ownNode) {
 	})
 }
 
-// report sends the failure of an attempt to the caller that waits for it, or logs
+// reportFailure sends the failure of an attempt to the caller that waits for it, or logs
 // it. Temporary failures are only logged at debug level.
-func (p *Presence) report(n *ownNode, err error) {
+func (p *Presence) reportFailure(n *ownNode, err error) {
 	if p.ctx.Err() != nil {
 		return
 	}
@@ -255,13 +255,13 @@ func (p *Presence) report(n *ownNode, err error) {
 		case failed <- err:
 		default:
 		}
-	case err.Error() != p.failure:
-		p.failure = err.Error()
+	case err.Error() != p.lastFailure:
+		p.lastFailure = err.Error()
 		action := "register_"
 		if !wanted {
 			action = "unregister_"
 		}
-		p.log.Error("Failed to "+action+cmp.Or(title(n.path), "node"), "path", n.path, "error", err)
+		p.log.Error("Failed to "+action+cmp.Or(logTitle(n.path), "node"), "path", n.path, "error", err)
 	}
 }
 

@@ -57,7 +57,7 @@ func (r *Ring) Len() int { return len(r.hashes) }
 // There are fewer than n if the ring has fewer servers.
 func (r *Ring) Successors(dst []Identity, key []byte, n int) []Identity {
 	first := len(dst)
-	start := r.start(key)
+	start := r.firstIndex(key)
 	for i := 0; i < len(r.owners) && len(dst)-first < n; i++ {
 		owner := r.owners[(start+i)%len(r.owners)]
 		if !slices.Contains(dst[first:], owner) {
@@ -67,9 +67,9 @@ func (r *Ring) Successors(dst []Identity, key []byte, n int) []Identity {
 	return dst
 }
 
-// start returns the index of the first entry at or after the key's MD5, or the
+// firstIndex returns the index of the first entry at or after the key's MD5, or the
 // number of entries if there is none.
-func (r *Ring) start(key []byte) int {
+func (r *Ring) firstIndex(key []byte) int {
 	sum := md5.Sum(key)
 	var text [2 * md5.Size]byte
 	hex.Encode(text[:], sum[:])

@@ -23,10 +23,10 @@ func FetchNodes(ctx context.Context, c Coordinator, path string) ([]Identity, er
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", path, err)
 	}
-	return identities(names), nil
+	return parseIdentities(names), nil
 }
 
-func identities(names []string) []Identity {
+func parseIdentities(names []string) []Identity {
 	ids := make([]Identity, 0, len(names))
 	for _, name := range names {
 		if id, err := ParseIdentity(name); err == nil {
@@ -73,7 +73,7 @@ type View struct {
 	entries map[string]*entry // by path
 	closed  bool
 
-	missing missing
+	missing missingCache
 	empty   *snapshot // of a directory that is missing
 
 	sessionMu  sync.Mutex
@@ -83,10 +83,10 @@ type View struct {
 
 // entry is the cached state of one directory.
 type entry struct {
-	path  string
-	ring  bool
-	state atomic.Pointer[snapshot]
-	asked atomic.Bool // whether it was read while empty, since the last call of obsolete
+	path           string
+	isRing         bool
+	state          atomic.Pointer[snapshot]
+	readWhileEmpty atomic.Bool // whether it was read while empty, since the last call of obsolete
 }
 
 // obsoletePeriod is how often a view checks whether an empty directory still needs its watch.
@@ -113,7 +113,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 		session: c.Session(),
 	}
 	// This notices outages during which nothing is read.
-	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.grace(c.Session()) }) })
+	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateGrace(c.Session()) }) })
 	return v
 }
 
@@ -126,7 +126,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 // exist: the number of missing clusters that are cached is limited. Nothing else
 // in the path may come from a client.
 func (v *View) Nodes(ctx context.Context, path string) ([]Identity, error) {
-	s, err := v.get(ctx, path, false)
+	s, err := v.getSnapshot(ctx, path, false)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (v *View) Nodes(ctx context.Context, path string) ([]Identity, error) {
 
 // Ring is like Nodes for the hash ring in a directory.
 func (v *View) Ring(ctx context.Context, path string) (*Ring, error) {
-	s, err := v.get(ctx, path, true)
+	s, err := v.getSnapshot(ctx, path, true)
 	if err != nil {
 		return nil, err
 	}
@@ -151,16 +151,16 @@ func (v *View) Close() {
 	v.wg.Wait()
 }
 
-// get returns the cached state of a directory. If there is none it reads the
+// getSnapshot returns the cached state of a directory. If there is none it reads the
 // directory, and caches it from then on.
-func (v *View) get(ctx context.Context, path string, ring bool) (*snapshot, error) {
+func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapshot, error) {
 	v.mu.RLock()
 	e := v.entries[path]
 	v.mu.RUnlock()
 	if e != nil {
 		s := e.state.Load()
 		if s.isEmpty() {
-			e.asked.Store(true)
+			e.readWhileEmpty.Store(true)
 		}
 		return s, nil
 	}
@@ -195,10 +195,10 @@ func (v *View) get(ctx context.Context, path string, ring bool) (*snapshot, erro
 	if e := v.entries[path]; e != nil {
 		return e.state.Load(), nil
 	}
-	e = &entry{path: path, ring: ring}
+	e = &entry{path: path, isRing: ring}
 	e.state.Store(s)
 	v.entries[path] = e
-	v.wg.Go(func() { v.follow(e) })
+	v.wg.Go(func() { v.followEntry(e) })
 	return s, nil
 }
 
@@ -228,12 +228,12 @@ func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot)
 	if s.names, err = v.c.Children(ctx, path); err != nil {
 		return nil, fmt.Errorf("listing %s: %w", path, err)
 	}
-	s.nodes = identities(s.names)
+	s.nodes = parseIdentities(s.names)
 	return s, nil
 }
 
-// follow keeps an entry up to date, and drops it when it is obsolete.
-func (v *View) follow(e *entry) {
+// followEntry keeps an entry up to date, and drops it when it is obsolete.
+func (v *View) followEntry(e *entry) {
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
 	changes := v.c.Watch(ctx, e.path)
@@ -248,8 +248,8 @@ func (v *View) follow(e *entry) {
 		case <-ctx.Done():
 			return
 		case <-idle:
-			if v.obsolete(e) {
-				v.drop(e)
+			if v.isObsolete(e) {
+				v.dropEntry(e)
 				return
 			}
 			continue
@@ -257,15 +257,15 @@ func (v *View) follow(e *entry) {
 		case <-again:
 		}
 		again = nil
-		if delay := v.refresh(e); delay > 0 {
+		if delay := v.refreshEntry(e); delay > 0 {
 			again = time.After(delay)
 		}
 	}
 }
 
-// obsolete reports whether an empty entry is no longer read, and its parent has been deleted, as that of a deleted model is.
-func (v *View) obsolete(e *entry) bool {
-	if e.asked.Swap(false) {
+// isObsolete reports whether an empty entry is no longer read, and its parent has been deleted, as that of a deleted model is.
+func (v *View) isObsolete(e *entry) bool {
+	if e.readWhileEmpty.Swap(false) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
@@ -274,19 +274,19 @@ func (v *View) obsolete(e *entry) bool {
 	return errors.Is(err, ErrNoNode)
 }
 
-func (v *View) drop(e *entry) {
+func (v *View) dropEntry(e *entry) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.entries, e.path)
 }
 
-// refresh reads an entry again. It returns the delay after which that must be
+// refreshEntry reads an entry again. It returns the delay after which that must be
 // repeated even if nothing changes, or 0.
-func (v *View) refresh(e *entry) time.Duration {
+func (v *View) refreshEntry(e *entry) time.Duration {
 	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
 	defer cancel()
 	old := e.state.Load()
-	s, err := v.fetch(ctx, e.path, e.ring, old)
+	s, err := v.fetch(ctx, e.path, e.isRing, old)
 	if err != nil {
 		if v.ctx.Err() == nil {
 			v.log.Debug("using the last known nodes", "path", e.path, "error", err)
@@ -294,7 +294,7 @@ func (v *View) refresh(e *entry) time.Duration {
 		return retryPause
 	}
 	// Only now, since the service may have been unavailable while it was read.
-	grace := v.grace(v.c.Session())
+	grace := v.updateGrace(v.c.Session())
 	if grace > 0 {
 		s = s.merge(old)
 	}
@@ -321,14 +321,14 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 	if len(names) == len(s.names) {
 		return s
 	}
-	return &snapshot{names: names, nodes: identities(names), stale: true}
+	return &snapshot{names: names, nodes: parseIdentities(names), stale: true}
 }
 
-// grace returns the rest of the period in which nodes that are missing in the
+// updateGrace returns the rest of the period in which nodes that are missing in the
 // tree are kept. It begins when the session of this process is lost or not
 // valid, and again when it recovers: the service was then probably unavailable to
 // all processes, and they register again.
-func (v *View) grace(now Session) time.Duration {
+func (v *View) updateGrace(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()
 	if v.session.ID != "" && (now.ID != v.session.ID || !v.session.Valid) || !now.Valid {
