@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// handshake is the first byte of a connection with TLS. No RPC message and no HTTP
+	// tlsHandshakeByte is the first byte of a connection with TLS. No RPC message and no HTTP
 	// request begins with it.
-	handshake = 0x16
+	tlsHandshakeByte = 0x16
 	// handshakeTime is how long a client has for it.
 	handshakeTime = 10 * time.Second
-	// strangerTime and strangerFrame limit connections without a role.
-	strangerTime  = 10 * time.Second
-	strangerFrame = 64 << 10
-	// maxAttempts is how many wrong tokens a connection may present.
-	maxAttempts = 3
-	// invalidPeriod is how often the server looks for callers who have lost their role.
-	invalidPeriod = time.Second
+	// anonymousIdleTimeout and anonymousMaxFrame limit connections without a role.
+	anonymousIdleTimeout = 10 * time.Second
+	anonymousMaxFrame    = 64 << 10
+	// maxWrongTokens is how many wrong tokens a connection may present.
+	maxWrongTokens = 3
+	// accessCheckPeriod is how often the server looks for callers who have lost their role.
+	accessCheckPeriod = time.Second
 )
 
 // methodAuthenticate is the method with which a caller presents a token.
@@ -37,16 +37,16 @@ const methodAuthenticate = "authenticate"
 // methodMix needs the role admin, but machines call it for each version and backup. Their calls are not audited.
 const methodMix = "do_mix"
 
-// identity is who uses a connection.
-type identity struct {
-	role      role.Role
-	encrypted bool
-	rejected  bool          // reads no more
-	attempts  int           // wrong tokens
-	idle      time.Duration // see Options.IdleTimeout
-	token     token.Token   // zero: none; guarded by s.mu
-	named     string        // in its certificate; guarded by s.mu
-	expires   time.Time     // of a client's certificate, or zero; guarded by s.mu
+// callerState is who uses a connection.
+type callerState struct {
+	role        role.Role
+	encrypted   bool
+	rejected    bool          // reads no more
+	wrongTokens int           // wrong tokens
+	idleTimeout time.Duration // see Options.IdleTimeout
+	token       token.Token   // zero: none; guarded by s.mu
+	certName    string        // in its certificate; guarded by s.mu
+	certExpiry  time.Time     // of a client's certificate, or zero; guarded by s.mu
 }
 
 // Certs returns the certificates of the server, which also apply to calls of other
@@ -61,23 +61,23 @@ func (s *Server) Certs() *cert.Folder {
 // Access returns the policy of the server, or nil.
 func (s *Server) Access() *access.Policy { return s.opt.Access }
 
-// secure reports whether the server accepts TLS.
-func (s *Server) secure() bool { return s.Certs() != nil }
+// acceptsTLS reports whether the server accepts TLS.
+func (s *Server) acceptsTLS() bool { return s.Certs() != nil }
 
-// restricted reports whether roles and the models of tokens apply to the method.
-func (m *method) restricted() bool { return m.name != methodAuthenticate && !m.probe }
+// isRestricted reports whether roles and the models of tokens apply to the method.
+func (m *method) isRestricted() bool { return m.name != methodAuthenticate && !m.probe }
 
-// restrict sets which role a method requires.
-func (s *Server) restrict(m *method) {
-	if a := s.opt.Access; a != nil && m.restricted() {
+// assignRole sets which role a method requires.
+func (s *Server) assignRole(m *method) {
+	if a := s.opt.Access; a != nil && m.isRestricted() {
 		m.role = a.Role(m.name)
 		m.query = m.role == role.Read && a.Query != nil && a.Query(m.name)
 		m.audited = m.role == role.Admin && a.Audit != nil
 	}
 }
 
-// identify determines the role of a new connection. as is who calls if it is local.
-func (c *conn) identify(as *cert.Caller) {
+// identifyCaller determines the role of a new connection. as is who calls if it is local.
+func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
 		c.role = role.Node
@@ -97,20 +97,20 @@ func (c *conn) setCaller(caller cert.Caller) {
 }
 
 func (c *conn) setLimits() {
-	c.idle = c.s.opt.IdleTimeout
+	c.idleTimeout = c.s.opt.IdleTimeout
 	c.in.max = min(MaxRequest, c.s.maxFrame())
 	if c.role == role.None || c.excess != nil {
-		c.in.max = min(strangerFrame, c.in.max)
-		if c.idle <= 0 || c.idle > strangerTime {
-			c.idle = strangerTime
+		c.in.max = min(anonymousMaxFrame, c.in.max)
+		if c.idleTimeout <= 0 || c.idleTimeout > anonymousIdleTimeout {
+			c.idleTimeout = anonymousIdleTimeout
 		}
 	}
 	c.in.limit = c.in.max
 }
 
-// encrypt exchanges certificates with a client that has begun to, and waits for bytes.
+// acceptTLS exchanges certificates with a client that has begun to, and waits for bytes.
 // more is false when there will be none.
-func (c *conn) encrypt() (more bool, err error) {
+func (c *conn) acceptTLS() (more bool, err error) {
 	a := c.s.opt.Access
 	t := sock.NewTLS(c.nc, c.in.buf[c.in.r:c.in.w], c.s.opt.RawSyscalls, a.Certs.ServerHTTP1())
 	c.nc.SetDeadline(time.Now().Add(handshakeTime))
@@ -128,14 +128,14 @@ func (c *conn) encrypt() (more bool, err error) {
 	c.nc.SetWriteDeadline(time.Time{})
 	c.s.mu.Lock()
 	c.nc = t
-	c.named = caller.Name
-	c.expires = clientExpiry(caller, t.State())
+	c.certName = caller.Name
+	c.certExpiry = clientExpiry(caller, t.State())
 	c.s.mu.Unlock()
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
-	c.memory.Add(-above(len(c.in.buf)))
+	c.memory.Add(-budgetedSize(len(c.in.buf)))
 	c.in = c.newInput()
 	c.encrypted = true
-	c.change(caller)
+	c.changeCaller(caller)
 	return c.read()
 }
 
@@ -148,8 +148,8 @@ func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	return state.PeerCertificates[0].NotAfter
 }
 
-// change changes the role of an open connection.
-func (c *conn) change(caller cert.Caller) {
+// changeCaller changes the role of an open connection.
+func (c *conn) changeCaller(caller cert.Caller) {
 	c.async.waitUntilIdle() // other goroutines read the caller
 	c.setCaller(caller)
 	c.setReadDeadline()
@@ -183,19 +183,19 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// permit returns a method that the caller's role does not include, if the caller may
+// permitOrDeny returns a method that the caller's role does not include, if the caller may
 // call it after all, and otherwise a method that returns the reason as an error.
-func (c *conn) permit(m *method) *method {
+func (c *conn) permitOrDeny(m *method) *method {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
-		c.change(cert.Caller{Role: cert.Node})
+		c.changeCaller(cert.Caller{Role: cert.Node})
 		return m
 	}
-	return c.denied(m, m.role)
+	return c.deniedMethod(m, m.role)
 }
 
-// denied returns a method that fails because the caller lacks a role.
-func (c *conn) denied(m *method, need role.Role) *method {
+// deniedMethod returns a method that fails because the caller lacks a role.
+func (c *conn) deniedMethod(m *method, need role.Role) *method {
 	c.rejected = c.role == role.None
 	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.local)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
@@ -206,8 +206,8 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// terms is what access control needs when a call ends. Its request may be gone by then.
-type terms struct {
+// accessTerms is what access control needs when a call ends. Its request may be gone by then.
+type accessTerms struct {
 	redact access.Redactor // may be nil
 
 	audited   bool
@@ -215,25 +215,25 @@ type terms struct {
 	forwarded bool // by a proxy
 }
 
-// terms returns those of the current request, or nil if it is neither audited nor redacted.
-func (c *conn) terms(m *method) *terms {
+// termsFor returns those of the current request, or nil if it is neither audited nor redacted.
+func (c *conn) termsFor(m *method) *accessTerms {
 	if redact := c.redactor(m); redact != nil {
-		return &terms{redact: redact}
+		return &accessTerms{redact: redact}
 	}
 	ownTraffic := m.name == methodMix && c.role == role.Node
 	if !m.audited || ownTraffic {
 		return nil
 	}
 
-	t := &terms{audited: true, forwarded: c.role == role.Node && c.req.Relayed()}
+	t := &accessTerms{audited: true, forwarded: c.role == role.Node && c.req.Relayed()}
 	if modelOf := c.s.opt.Access.Model; modelOf != nil {
 		t.model = modelOf(m.name, c.req.Params).Name
 	}
 	return t
 }
 
-// record writes a call to the audit file if its terms, which may be nil, require that.
-func (c *conn) record(m *method, t *terms, err error) {
+// auditCall writes a call to the audit file if its terms, which may be nil, require that.
+func (c *conn) auditCall(m *method, t *accessTerms, err error) {
 	if t == nil || !t.audited {
 		return
 	}
@@ -265,10 +265,10 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		c.rejected = true
 		return nil, c.s.deny(methodAuthenticate, role.None, req.Remote, req.Caller, false)
 	}
-	caller, t, ok := c.s.present(secret, req.Remote, req.Caller)
+	caller, t, ok := c.s.applyToken(secret, req.Remote, req.Caller)
 	if !ok {
-		c.attempts++
-		c.rejected = c.attempts >= maxAttempts
+		c.wrongTokens++
+		c.rejected = c.wrongTokens >= maxWrongTokens
 		return mpack.AppendBool(out, false), nil
 	}
 	c.s.mu.Lock()
@@ -276,13 +276,13 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		c.token = t
 	}
 	c.s.mu.Unlock()
-	c.change(caller)
+	c.changeCaller(caller)
 	return mpack.AppendBool(out, true), nil
 }
 
-// present returns the caller with the role of a token, if that is valid and higher. A token for some
+// applyToken returns the caller with the role of a token, if that is valid and higher. A token for some
 // models is never combined with other rights: the last one replaces them.
-func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
+func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
 		s.stats.refused.Add(1)
@@ -308,7 +308,7 @@ func (s *Server) closeInvalid() {
 		select {
 		case <-s.stop:
 			return
-		case <-time.After(invalidPeriod):
+		case <-time.After(accessCheckPeriod):
 		}
 
 		s.mu.Lock()
@@ -326,8 +326,8 @@ func (s *Server) closeInvalid() {
 
 // lostAccess reports whether the certificate or token of a connection is no longer valid. s.mu is locked.
 func (c *conn) lostAccess(certs *cert.Folder) bool {
-	revoked := c.named != "" && certs.Revoked(c.named)
-	expired := !c.expires.IsZero() && time.Now().After(c.expires)
+	revoked := c.certName != "" && certs.Revoked(c.certName)
+	expired := !c.certExpiry.IsZero() && time.Now().After(c.certExpiry)
 	tokenEnded := c.token != (token.Token{}) && !certs.Valid(c.token)
 	return revoked || expired || tokenEnded
 }
@@ -340,10 +340,10 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 		return cert.Caller{Role: cert.Node}, nil
 	}
 	caller := c.req.Caller
-	if secret == "" || !s.secure() || c.role == role.None && !c.encrypted {
+	if secret == "" || !s.acceptsTLS() || c.role == role.None && !c.encrypted {
 		return caller, nil
 	}
-	caller, _, ok := s.present(secret, c.req.Remote, caller)
+	caller, _, ok := s.applyToken(secret, c.req.Remote, caller)
 	if !ok {
 		return caller, ErrToken
 	}

@@ -20,26 +20,26 @@ const (
 
 // admission is how an asynchronous call has passed the server's gate. It is zero unless the call is a query.
 type admission struct {
-	query  bool
-	model  uint64 // the hash of its name
-	ticket *overload.Ticket
-	gone   bool // the client had closed the connection, or only its sending side
+	query      bool
+	model      uint64 // the hash of its name
+	ticket     *overload.Ticket
+	clientGone bool // the client had closed the connection, or only its sending side
 }
 
-// admit waits until the call in c.req may be forwarded.
-func (c *conn) admit(m *method) admission {
+// admitQuery waits until the call in c.req may be forwarded.
+func (c *conn) admitQuery(m *method) admission {
 	if m.role != role.Read {
 		return admission{}
 	}
 
 	a := admission{query: true, model: overload.Key(modelName(c.req.Params))}
-	if !c.turn.gone {
+	if !c.turn.clientGone {
 		a.ticket = c.s.gate.Enter(a.model)
 	}
 	if a.ticket != nil && !c.awaitTicket(a.ticket) {
 		c.s.gate.Skip(a.ticket)
 	}
-	a.gone = c.turn.gone
+	a.clientGone = c.turn.clientGone
 	return a
 }
 
@@ -58,7 +58,7 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 		case <-time.After(holdCheck):
 		}
 
-		if c.turn.gone = c.disconnected(); c.turn.gone {
+		if c.turn.clientGone = c.isDisconnected(); c.turn.clientGone {
 			return false
 		}
 	}
@@ -68,7 +68,7 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 // leaveGate records the end of an admitted call.
 func (s *Server) leaveGate(a admission, abandoned bool) {
 	if a.query {
-		s.gate.End(a.model, a.ticket, abandoned || a.gone)
+		s.gate.End(a.model, a.ticket, abandoned || a.clientGone)
 	}
 }
 

@@ -19,7 +19,7 @@ func (r *Reply) Announce(b *Batch) {
 	}
 
 	a.mu.Lock()
-	due := r == a.head && r.queued == 0
+	due := r == a.head && r.sentAhead == 0
 	if due {
 		a.appendEarlyByte()
 	}
@@ -34,7 +34,7 @@ func (r *Reply) Announce(b *Batch) {
 func (c *Client) Announced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.state == open && c.outstanding == 1 && c.arrived.Load() == 1
+	return c.state == stateOpen && c.outstanding == 1 && c.arrived.Load() == 1
 }
 
 const (

@@ -19,17 +19,17 @@ const (
 // Reply sends the reply to an asynchronous call. Send or Fail must be called
 // exactly once, on any goroutine; after that, the Reply must not be used.
 type Reply struct {
-	a      *replies
-	m      *method
-	next   *Reply // in request order
-	id     uint32
-	start  time.Duration // when the request was read, by the server's clock
-	notify bool
-	ready  bool
-	queued int    // bytes at its beginning that were written ahead of the rest
-	buf    []byte // the reply, if it was ready before earlier ones
+	a         *replyQueue
+	m         *method
+	next      *Reply // in request order
+	id        uint32
+	start     time.Duration // when the request was read, by the server's clock
+	notify    bool
+	ready     bool
+	sentAhead int    // bytes at its beginning that were written ahead of the rest
+	buf       []byte // the reply, if it was ready before earlier ones
 
-	terms     *terms // nil for most calls
+	terms     *accessTerms // nil for most calls
 	admission admission
 }
 
@@ -40,37 +40,37 @@ func (r *Reply) Send(b *Batch, result []byte) { r.a.finish(r, b, result, nil) }
 // Fail replies with an error, as that of a Handler does.
 func (r *Reply) Fail(b *Batch, err error) { r.a.finish(r, b, nil, err) }
 
-// replies are a connection's asynchronous calls in flight, and those of their
+// replyQueue are a connection's asynchronous calls in flight, and those of their
 // replies that have not been written. While there are any, only the methods of
 // replies write to the connection, and not the connection's goroutine.
-type replies struct {
-	c        *conn
-	inFlight atomic.Int32
-	left     atomic.Bool // the caller of Server.Execute has disconnected
+type replyQueue struct {
+	c          *conn
+	inFlight   atomic.Int32
+	callerLeft atomic.Bool // the caller of Server.Execute has disconnected
 
-	mu         sync.Mutex
-	head, tail *Reply // in flight, in request order
-	free       *Reply
-	out, spare []byte // replies in order, not yet written, and a buffer for more
-	writing    bool   // by any goroutine
-	closed     bool   // replies are dropped
-	early      int    // memory of replies that were ready before earlier ones
-	taken      int    // memory of the buffer that is being written
-	counted    int    // of all buffers, in Options.Memory
+	mu           sync.Mutex
+	head, tail   *Reply // in flight, in request order
+	free         *Reply
+	out, spare   []byte // replies in order, not yet written, and a buffer for more
+	writing      bool   // by any goroutine
+	closed       bool   // replies are dropped
+	earlyBytes   int    // memory of replies that were ready before earlier ones
+	writingBytes int    // memory of the buffer that is being written
+	countedBytes int    // of all buffers, in Options.Memory
 
 	waiting bool           // the connection's goroutine waits for a change
 	wake    chan struct{}  // wakes it
 	writers sync.WaitGroup // goroutines that write to clients that are slow to read
 }
 
-// busy reports whether calls are in flight. That is false for nil.
-func (a *replies) busy() bool { return a != nil && a.inFlight.Load() > 0 }
+// isBusy reports whether calls are in flight. That is false for nil.
+func (a *replyQueue) isBusy() bool { return a != nil && a.inFlight.Load() > 0 }
 
 // startAsync starts the call in c.req.
 func (c *conn) startAsync(m *method) {
 	a := c.async
 	if a == nil {
-		a = &replies{c: c, wake: make(chan struct{}, 1)}
+		a = &replyQueue{c: c, wake: make(chan struct{}, 1)}
 		c.s.mu.Lock()
 		c.async = a
 		c.s.mu.Unlock()
@@ -84,13 +84,13 @@ func (c *conn) startAsync(m *method) {
 	if !a.waitUntil(func() bool { return a.inFlight.Load() < maxInFlight && len(a.out) < largeBuffer }) {
 		return
 	}
-	admission := c.admit(m)
+	admission := c.admitQuery(m)
 	if !c.acquireThread(m) {
 		c.s.leaveGate(admission, true)
 		return
 	}
 	r := a.add(m, &c.req)
-	r.terms = c.terms(m)
+	r.terms = c.termsFor(m)
 	r.admission = admission
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)
@@ -102,7 +102,7 @@ func (c *conn) startAsync(m *method) {
 // an error.
 func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 	defer func() {
-		if err != nil && !r.unanswered() {
+		if err != nil && !r.isUnanswered() {
 			err = nil
 		}
 	}()
@@ -114,9 +114,9 @@ func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 	return nil
 }
 
-// unanswered reports whether r is still to be sent. It must only be called on
+// isUnanswered reports whether r is still to be sent. It must only be called on
 // the connection's goroutine: another call could use r again.
-func (r *Reply) unanswered() bool {
+func (r *Reply) isUnanswered() bool {
 	r.a.mu.Lock()
 	defer r.a.mu.Unlock()
 	for other := r.a.head; other != nil; other = other.next {
@@ -128,7 +128,7 @@ func (r *Reply) unanswered() bool {
 }
 
 // add appends the reply to a request to those in flight.
-func (a *replies) add(m *method, req *Request) *Reply {
+func (a *replyQueue) add(m *method, req *Request) *Reply {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := a.free
@@ -138,7 +138,7 @@ func (a *replies) add(m *method, req *Request) *Reply {
 		a.free = r.next
 	}
 	r.m, r.next, r.id, r.start, r.notify, r.ready = m, nil, req.ID, a.c.clock, req.Notify, false
-	r.queued = 0
+	r.sentAhead = 0
 	if a.tail == nil {
 		a.head = r
 	} else {
@@ -150,7 +150,7 @@ func (a *replies) add(m *method, req *Request) *Reply {
 }
 
 // finish queues a reply for writing, and later ones that were ready before it.
-func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
+func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
 	c.s.leaveGate(r.admission, r.Abandoned())
 	if err == nil && r.terms != nil && r.terms.redact != nil {
@@ -164,9 +164,9 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 	if err != nil {
 		c.s.stats.failed.Add(1)
 		r.m.countFailure(err)
-		c.report(&Request{Method: []byte(r.m.name), ID: r.id, Notify: r.notify, Conn: c.req.Conn, Remote: c.req.Remote}, err)
+		c.reportFailure(&Request{Method: []byte(r.m.name), ID: r.id, Notify: r.notify, Conn: c.req.Conn, Remote: c.req.Remote}, err)
 	}
-	c.record(r.m, r.terms, err)
+	c.auditCall(r.m, r.terms, err)
 	c.s.stats.requests.Add(1)
 	now := c.s.now()
 	r.m.latency.record(now - r.start)
@@ -180,18 +180,18 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 		return
 	}
 	if r != a.head {
-		a.early -= above(cap(r.buf))
+		a.earlyBytes -= budgetedSize(cap(r.buf))
 		r.buf = r.append(r.buf[:0], result, err)
-		a.early += above(cap(r.buf))
+		a.earlyBytes += budgetedSize(cap(r.buf))
 		r.ready = true
-		a.count()
+		a.countMemory()
 		a.mu.Unlock()
 		return
 	}
 	start := len(a.out)
 	a.out = r.append(a.out, result, err)
-	if r.queued > 0 {
-		a.out = slices.Delete(a.out, start, start+r.queued)
+	if r.sentAhead > 0 {
+		a.out = slices.Delete(a.out, start, start+r.sentAhead)
 	}
 	for {
 		a.head = r.next
@@ -206,13 +206,13 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 		}
 		a.out = append(a.out, r.buf...)
 		if cap(r.buf) > minBuffer {
-			a.early -= above(cap(r.buf))
+			a.earlyBytes -= budgetedSize(cap(r.buf))
 			r.buf = nil
 		}
 	}
-	a.count()
+	a.countMemory()
 	more := len(a.out) > 0 && !c.direct
-	a.changed()
+	a.signalChange()
 	a.mu.Unlock()
 	if more {
 		b.add(a)
@@ -237,7 +237,7 @@ func (r *Reply) append(out, result []byte, err error) []byte {
 
 // flushNow implements flusher. What the client does not accept at once is left
 // to a goroutine.
-func (a *replies) flushNow() {
+func (a *replyQueue) flushNow() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for !a.writing && !a.closed && len(a.out) > 0 {
@@ -253,7 +253,7 @@ func (a *replies) flushNow() {
 }
 
 // write writes buf and all that follows.
-func (a *replies) write(buf []byte) {
+func (a *replyQueue) write(buf []byte) {
 	for {
 		_, err := a.c.w.Write(buf)
 		a.mu.Lock()
@@ -267,11 +267,11 @@ func (a *replies) write(buf []byte) {
 }
 
 // beginWrite takes a.out to write it, and unlocks.
-func (a *replies) beginWrite() (buf []byte) {
+func (a *replyQueue) beginWrite() (buf []byte) {
 	buf = a.out
 	a.out, a.spare = a.spare[:0], nil
 	a.writing = true
-	a.taken = above(cap(buf))
+	a.writingBytes = budgetedSize(cap(buf))
 	a.mu.Unlock()
 	a.c.countBytes(0, uint64(len(buf)))
 	a.c.deadline.extend(a.c.nc)
@@ -280,9 +280,9 @@ func (a *replies) beginWrite() (buf []byte) {
 
 // endWrite is called with the lock after buf has been written. An error ends
 // the connection.
-func (a *replies) endWrite(buf []byte, err error) {
+func (a *replyQueue) endWrite(buf []byte, err error) {
 	a.writing = false
-	a.taken = 0
+	a.writingBytes = 0
 	switch {
 	case err != nil:
 		a.closed = true
@@ -291,25 +291,25 @@ func (a *replies) endWrite(buf []byte, err error) {
 	case cap(buf) <= 4*busyBuffer && !a.c.s.opt.Memory.Scarce():
 		a.spare = buf[:0]
 	}
-	a.count()
-	a.changed()
+	a.countMemory()
+	a.signalChange()
 }
 
-// count counts the memory of all buffers. It is called with the lock.
-func (a *replies) count() {
+// countMemory counts the memory of all buffers. It is called with the lock.
+func (a *replyQueue) countMemory() {
 	size := 0
 	if !a.closed {
-		size = above(cap(a.out)) + above(cap(a.spare)) + a.taken + a.early
+		size = budgetedSize(cap(a.out)) + budgetedSize(cap(a.spare)) + a.writingBytes + a.earlyBytes
 	}
-	if size != a.counted {
-		a.c.s.opt.Memory.Add(size - a.counted)
-		a.counted = size
+	if size != a.countedBytes {
+		a.c.s.opt.Memory.Add(size - a.countedBytes)
+		a.countedBytes = size
 	}
 }
 
-// changed wakes the connection's goroutine if it waits. It is called with the
+// signalChange wakes the connection's goroutine if it waits. It is called with the
 // lock.
-func (a *replies) changed() {
+func (a *replyQueue) signalChange() {
 	if a.waiting {
 		a.waiting = false
 		a.wake <- struct{}{}
@@ -318,10 +318,10 @@ func (a *replies) changed() {
 
 // waitUntil makes the connection's goroutine wait until ok, which is called
 // with the lock. It returns false if the connection ends first.
-func (a *replies) waitUntil(ok func() bool) bool { return a.waitUnless(nil, ok) }
+func (a *replyQueue) waitUntil(ok func() bool) bool { return a.waitUnless(nil, ok) }
 
 // waitUnless is like waitUntil, but also returns false when canceled, which may be nil, is closed.
-func (a *replies) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
+func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for !ok() {
@@ -356,15 +356,15 @@ func (a *replies) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 
 // waitUntilIdle waits until no call is in flight and all replies are written:
 // then the connection's goroutine may write. a may be nil.
-func (a *replies) waitUntilIdle() {
+func (a *replyQueue) waitUntilIdle() {
 	if a != nil {
 		a.waitUntil(func() bool { return a.head == nil && len(a.out) == 0 && !a.writing })
 	}
 }
 
-// take waits until no call is in flight, and returns the replies instead of writing them. ok is false
+// takeReplies waits until no call is in flight, and returns the replies instead of writing them. ok is false
 // if the connection ends first, or canceled is closed.
-func (a *replies) take(canceled <-chan struct{}) (out []byte, ok bool) {
+func (a *replyQueue) takeReplies(canceled <-chan struct{}) (out []byte, ok bool) {
 	if !a.waitUnless(canceled, func() bool { return a.head == nil }) {
 		return nil, false
 	}
@@ -372,19 +372,19 @@ func (a *replies) take(canceled <-chan struct{}) (out []byte, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	out, a.out = a.out, nil
-	a.count()
+	a.countMemory()
 	return out, true
 }
 
 // close ends asynchronous calls, after those in flight have been answered
 // unless the connection is broken.
-func (a *replies) close() {
+func (a *replyQueue) close() {
 	if a.c.ctx.Err() == nil {
 		a.waitUntilIdle()
 	}
 	a.mu.Lock()
 	a.closed = true
-	a.count()
+	a.countMemory()
 	writing := a.writing
 	a.mu.Unlock()
 	if writing {

@@ -38,9 +38,9 @@ func (r *Request) MaxResult() int {
 	return r.conn.s.opt.Memory.MaxReply()
 }
 
-// hold counts the memory of a result, for which c.out has grown or which has an attached
+// reserveResult counts the memory of a result, for which c.out has grown or which has an attached
 // part. It returns an error if there is none. Other nodes get their results anyway.
-func (c *conn) hold(m *method, out []byte) error {
+func (c *conn) reserveResult(m *method, out []byte) error {
 	memory, node := c.s.opt.Memory, m.role == role.Node
 	if !node {
 		if err := memory.Reply(len(out) - len(c.out)); err != nil {

@@ -131,7 +131,7 @@ func BenchmarkScan(b *testing.B) {
 			if done, err := in.s.scan(msg); !done || err != nil {
 				b.Fatal(err)
 			}
-			if !in.s.request(msg, &req) {
+			if !in.s.parseRequest(msg, &req) {
 				b.Fatal("no request")
 			}
 		}
@@ -187,7 +187,7 @@ func BenchmarkProxy(b *testing.B) {
 
 // BenchmarkCount is what counting a call costs if it takes as long as the last one.
 func BenchmarkCount(b *testing.B) {
-	var l latencies
+	var l latencyBatch
 	m := &method{}
 	for b.Loop() {
 		l.add(m, 300*time.Nanosecond)

@@ -35,23 +35,23 @@ var errCanceled = errors.New("the call was canceled")
 // take the connections of another pool, and Cancel does not wait for them.
 func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
-		params := c.cancellation(unwanted)
+		params := c.cancelParams(unwanted)
 		if params == nil {
 			continue
 		}
 
 		// If this fails, the server executes the calls, which does no harm.
 		if other, err := through.Client(c.addr, 0); err == nil {
-			_ = other.Start(new(Call), ignore{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
+			_ = other.Start(new(Call), discardResponse{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
 		}
 	}
 }
 
-// cancellation returns the params of methodCancel for the unwanted calls that have not been canceled yet, or nil.
-func (c *Client) cancellation(unwanted func(h ResponseHandler, index int) bool) []byte {
+// cancelParams returns the params of methodCancel for the unwanted calls that have not been canceled yet, or nil.
+func (c *Client) cancelParams(unwanted func(h ResponseHandler, index int) bool) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.state != open {
+	if c.state != stateOpen {
 		return nil
 	}
 
@@ -75,10 +75,10 @@ func (c *Client) cancellation(unwanted func(h ResponseHandler, index int) bool) 
 	return params
 }
 
-// ignore discards a response.
-type ignore struct{}
+// discardResponse discards a response.
+type discardResponse struct{}
 
-func (ignore) HandleResponse(*Batch, int, []byte, error) {}
+func (discardResponse) HandleResponse(*Batch, int, []byte, error) {}
 
 // isCancellation reports whether the current request is one, from a caller that may affect the calls of others.
 func (c *conn) isCancellation() bool {
@@ -93,7 +93,7 @@ func (c *conn) answerCancellation() {
 		return
 	}
 
-	if target := c.s.sibling(c.req.Remote, port); target != nil {
+	if target := c.s.findSibling(c.req.Remote, port); target != nil {
 		target.canceled.add(ids)
 	}
 	c.out = mpack.AppendNil(mpack.AppendNil(c.out))
@@ -111,8 +111,8 @@ func parseCancellation(params []byte) (port int, ids []uint32, err error) {
 	return port, ids, d.Err()
 }
 
-// sibling returns the connection from a port of a peer's host, or nil.
-func (s *Server) sibling(peer net.Addr, port int) *conn {
+// findSibling returns the connection from a port of a peer's host, or nil.
+func (s *Server) findSibling(peer net.Addr, port int) *conn {
 	host, ok := peer.(*net.TCPAddr)
 	if !ok {
 		return nil
@@ -131,9 +131,9 @@ func (s *Server) sibling(peer net.Addr, port int) *conn {
 
 // cancellations are the ids of a connection's canceled calls. Any goroutine may add some.
 type cancellations struct {
-	any atomic.Bool // whether there are ids, so that other calls need no lock
-	mu  sync.Mutex
-	ids []uint32 // in the order of the calls
+	nonEmpty atomic.Bool // whether there are ids, so that other calls need no lock
+	mu       sync.Mutex
+	ids      []uint32 // in the order of the calls
 }
 
 // compareIDs orders ids by when a Client has issued them. They wrap around, and relayed ones all have the highest bit.
@@ -145,12 +145,12 @@ func (x *cancellations) add(ids []uint32) {
 	room := maxCanceled - len(x.ids)
 	x.ids = append(x.ids, ids[:min(len(ids), room)]...)
 	slices.SortFunc(x.ids, compareIDs)
-	x.any.Store(len(x.ids) > 0)
+	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
 // has reports whether the current call is canceled. It forgets earlier calls, whose ids will be used again.
 func (x *cancellations) has(current uint32) bool {
-	if !x.any.Load() {
+	if !x.nonEmpty.Load() {
 		return false
 	}
 
@@ -158,7 +158,7 @@ func (x *cancellations) has(current uint32) bool {
 	defer x.mu.Unlock()
 	i, found := slices.BinarySearchFunc(x.ids, current, compareIDs)
 	x.ids = x.ids[i:]
-	x.any.Store(len(x.ids) > 0)
+	x.nonEmpty.Store(len(x.ids) > 0)
 	return found
 }
 

@@ -131,7 +131,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 	// A caller that is alone is going to wait anyway and writes the request
 	// itself, if it is so small that this does not block. Otherwise the writer
 	// combines the requests of several callers.
-	if c.state == open && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
+	if c.state == stateOpen && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
 		c.endWrite(buf, n, err)
@@ -152,14 +152,14 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	c := p.c
 	kind := p.wait(ctx)
-	if kind != nil && !c.forget(&p.call) {
+	if kind != nil && !c.forgetCall(&p.call) {
 		<-p.done // answered at the last moment
 		kind = nil
 	}
 	p.timer.Stop()
 	result, err := p.result, p.err
 	p.result, p.err = nil, nil
-	c.opt.Memory.Add(-above(len(result)))
+	c.opt.Memory.Add(-budgetedSize(len(result)))
 	c.free.Put(p)
 	if kind == nil {
 		return result, err
@@ -190,12 +190,12 @@ func (p *Pending) wait(ctx context.Context) (kind error) {
 	}
 }
 
-// waiter is a Pending as the ResponseHandler of its call.
-type waiter Pending
+// pendingHandler is a Pending as the ResponseHandler of its call.
+type pendingHandler Pending
 
 // HandleResponse implements ResponseHandler.
-func (w *waiter) HandleResponse(_ *Batch, _ int, result []byte, err error) {
-	w.c.opt.Memory.Add(above(len(result))) // until the caller has it
+func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err error) {
+	w.c.opt.Memory.Add(budgetedSize(len(result))) // until the caller has it
 	w.result, w.err = result, err
 	w.done <- struct{}{}
 }

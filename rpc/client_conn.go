@@ -49,12 +49,12 @@ type Client struct {
 	out, spare    []byte   // later requests not yet written, and a buffer for more
 	writing       bool     // by any goroutine
 	sending       int      // bytes of what it writes
-	shared        bool     // what is being written, or was last, is from ahead
+	writingAhead  bool     // what is being written, or was last, is from ahead
 	blocked       bool     // the connection accepts no more; the writer waits for it
 	queued        uint64   // bytes of all requests so far
 	written       uint64   // of them, passed to the connection
-	taken         int      // memory of the buffer that is being written
-	counted       int      // of it, out and spare, in Options.Memory
+	writingBytes  int      // memory of the buffer that is being written
+	countedBytes  int      // of it, out and spare, in Options.Memory
 
 	expiry   *time.Timer  // fails calls whose deadline has passed; nil until one has any
 	expireAt time.Time    // when expiry fires; zero if it does not
@@ -70,9 +70,9 @@ type Client struct {
 type clientState uint8
 
 const (
-	connecting clientState = iota
-	open
-	shut
+	stateConnecting clientState = iota
+	stateOpen
+	stateClosed
 )
 
 // newClient returns a Client of a pool, or of none.
@@ -102,15 +102,15 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 	c.free.New = func() any {
 		p := &Pending{c: c, done: make(chan struct{}, 1), timer: time.NewTimer(time.Hour)}
 		p.timer.Stop()
-		p.call.handler = (*waiter)(p)
+		p.call.handler = (*pendingHandler)(p)
 		return p
 	}
 	go func() {
 		defer close(c.ended)
 		if c.connect(ctx) {
 			var reader sync.WaitGroup
-			reader.Go(c.read)
-			c.write()
+			reader.Go(c.readLoop)
+			c.writeLoop()
 			reader.Wait()
 		}
 		if pool != nil {
@@ -132,9 +132,9 @@ func (c *Client) retire() {
 	}
 }
 
-// touch reports whether calls can be made, and keeps the Client from expiring
+// markInUse reports whether calls can be made, and keeps the Client from expiring
 // before the next one. expire is that of PoolOptions.
-func (c *Client) touch(expire time.Duration) bool {
+func (c *Client) markInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -145,7 +145,7 @@ func (c *Client) touch(expire time.Duration) bool {
 	}
 
 	c.lastUsed, c.lastTaken = now, now
-	return c.state != shut && !c.retired
+	return c.state != stateClosed && !c.retired
 }
 
 // idleSince returns since when the Client has had no calls, if it has none.
@@ -157,7 +157,7 @@ func (c *Client) idleSince() (time.Time, bool) {
 
 // enqueue queues a request, whose params end with body. It is called with the lock.
 func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
-	if c.state == shut || c.retired {
+	if c.state == stateClosed || c.retired {
 		err := &CallError{Kind: ErrClosed, Addr: c.addr, notSent: true}
 		if c.err != nil {
 			err.Kind, err.Cause = c.err.Kind, c.err.Cause
@@ -192,7 +192,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 		c.ahead = append(c.ahead, c.out, body[:len(body):len(body)])
 		c.out = nil
 	}
-	c.count()
+	c.countMemory()
 	ca.end = c.queued
 	if !ca.deadline.IsZero() {
 		ca.deadline = ca.deadline.Add(c.sendTime())
@@ -211,13 +211,13 @@ func (c *Client) wakeWriter() { wait.Wake(c.wake) }
 // beginWrite takes the next bytes to write, and unlocks. It must only be called in
 // state open while no goroutine is writing.
 func (c *Client) beginWrite() (buf []byte) {
-	if c.shared = len(c.ahead) > 0; c.shared {
+	if c.writingAhead = len(c.ahead) > 0; c.writingAhead {
 		buf = c.ahead[0]
 		c.ahead = slices.Delete(c.ahead, 0, 1)
 	} else {
 		buf = c.out
 		c.out, c.spare = c.spare[:0], nil
-		c.taken = above(cap(buf))
+		c.writingBytes = budgetedSize(cap(buf))
 	}
 	c.writing, c.sending = true, len(buf)
 	c.written += uint64(len(buf))
@@ -236,27 +236,27 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 		c.mu.Lock()
 	}
 	c.writing, c.sending = false, 0
-	c.taken = 0
+	c.writingBytes = 0
 	c.blocked = n < len(buf)
 	switch {
-	case c.state == shut:
+	case c.state == stateClosed:
 	case c.blocked:
 		c.out = append(buf[n:], c.out...)
-	case !c.shared && cap(buf) <= largeBuffer && !c.opt.Memory.Scarce():
+	case !c.writingAhead && cap(buf) <= largeBuffer && !c.opt.Memory.Scarce():
 		c.spare = buf[:0]
 	}
-	c.count()
+	c.countMemory()
 }
 
-// count counts the memory of requests. It is called with the lock.
-func (c *Client) count() {
+// countMemory counts the memory of requests. It is called with the lock.
+func (c *Client) countMemory() {
 	size := 0
-	if c.state != shut {
-		size = above(cap(c.out)) + above(cap(c.spare)) + c.taken
+	if c.state != stateClosed {
+		size = budgetedSize(cap(c.out)) + budgetedSize(cap(c.spare)) + c.writingBytes
 	}
-	if size != c.counted {
-		c.opt.Memory.Add(size - c.counted)
-		c.counted = size
+	if size != c.countedBytes {
+		c.opt.Memory.Add(size - c.countedBytes)
+		c.countedBytes = size
 	}
 }
 
@@ -265,7 +265,7 @@ func (c *Client) count() {
 func (c *Client) flushNow() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.state == open && !c.writing && !c.blocked && len(c.ahead) == 0 && len(c.out) > 0 {
+	for c.state == stateOpen && !c.writing && !c.blocked && len(c.ahead) == 0 && len(c.out) > 0 {
 		buf := c.beginWrite()
 		n, err := c.w.TryWrite(buf)
 		c.endWrite(buf, n, err)
@@ -280,7 +280,7 @@ func (c *Client) flushNow() {
 func (c *Client) expireBy(deadline time.Time) {
 	switch {
 	case c.expiry == nil:
-		c.expiry = time.AfterFunc(time.Until(deadline), c.expire)
+		c.expiry = time.AfterFunc(time.Until(deadline), c.expireCalls)
 	case c.expireAt.IsZero() || deadline.Before(c.expireAt):
 		c.expiry.Reset(time.Until(deadline))
 	default:
@@ -289,12 +289,12 @@ func (c *Client) expireBy(deadline time.Time) {
 	c.expireAt = deadline
 }
 
-// expire fails the calls whose deadline has passed. As all calls of a proxy
+// expireCalls fails the calls whose deadline has passed. As all calls of a proxy
 // have the same timeout, most are answered before this runs: a call does not
 // cost a timer. While a large response is arriving, all calls have more time.
-func (c *Client) expire() {
+func (c *Client) expireCalls() {
 	c.mu.Lock()
-	if c.state == shut {
+	if c.state == stateClosed {
 		c.mu.Unlock()
 		return
 	}
@@ -341,7 +341,7 @@ func (c *Client) connect(ctx context.Context) bool {
 		}
 	}
 	if err == nil {
-		nc, err = c.secure(ctx, nc)
+		nc, err = c.secureConn(ctx, nc)
 	}
 	if err != nil {
 		c.shutdown(ErrConnect, err)
@@ -349,21 +349,21 @@ func (c *Client) connect(ctx context.Context) bool {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.state == shut {
+	if c.state == stateClosed {
 		nc.Close()
 		return false
 	}
 	c.nc = nc
 	c.w = sock.NewWriter(nc, c.opt.RawSyscalls)
-	c.state = open
+	c.state = stateOpen
 	return true
 }
 
-// write writes what other goroutines leave to it, until the connection ends.
-func (c *Client) write() {
+// writeLoop writes what other goroutines leave to it, until the connection ends.
+func (c *Client) writeLoop() {
 	for {
 		c.mu.Lock()
-		for c.state == open && !c.writing && c.written < c.queued {
+		for c.state == stateOpen && !c.writing && c.written < c.queued {
 			buf := c.beginWrite()
 			n, err := c.w.Write(buf)
 			c.endWrite(buf, n, err)
@@ -377,9 +377,9 @@ func (c *Client) write() {
 	}
 }
 
-// forget removes a pending call. It returns false if the call has already
+// forgetCall removes a pending call. It returns false if the call has already
 // ended.
-func (c *Client) forget(ca *Call) bool {
+func (c *Client) forgetCall(ca *Call) bool {
 	c.mu.Lock()
 	if c.pending[ca.id] != ca {
 		c.mu.Unlock()
@@ -398,18 +398,18 @@ func (c *Client) forget(ca *Call) bool {
 // an effect.
 func (c *Client) shutdown(kind, cause error) {
 	c.mu.Lock()
-	if c.state == shut {
+	if c.state == stateClosed {
 		c.mu.Unlock()
 		return
 	}
-	c.state = shut
+	c.state = stateClosed
 	c.err = &CallError{Kind: kind, Cause: cause, Addr: c.addr, notSent: errors.Is(kind, ErrConnect)}
 	pending := c.pending
 	c.pending = nil
 	written := c.written
 	nc := c.nc
 	c.ahead, c.out = nil, nil
-	c.count()
+	c.countMemory()
 	if c.expiry != nil {
 		c.expiry.Stop()
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// read passes responses to their calls until the connection ends.
-func (c *Client) read() {
+// readLoop passes responses to their calls until the connection ends.
+func (c *Client) readLoop() {
 	in := newInput(DefaultMaxFrame)
 	in.memory, in.eager = c.opt.Memory.Account(nil, nil), true
 	defer in.memory.Close()
@@ -34,7 +34,7 @@ func (c *Client) read() {
 			}
 			err := in.fill(r)
 			if errors.Is(err, budget.ErrFull) {
-				err = c.refuse(in, &batch, now, err)
+				err = c.refuseResponse(in, &batch, now, err)
 			}
 			if err != nil {
 				c.shutdown(connectionError(err), err)
@@ -43,16 +43,16 @@ func (c *Client) read() {
 			now = time.Now()
 			continue
 		}
-		id, errObj, result, ok := in.s.response(msg)
+		id, errObj, result, ok := in.s.parseResponse(msg)
 		if !ok {
 			c.shutdown(ErrClosed, errGarbage)
 			return
 		}
-		ca, last := c.take(id, now)
+		ca, last := c.takeCall(id, now)
 		switch {
 		case ca == nil: // it timed out
 		case len(errObj) == 1 && errObj[0] == 0xc0:
-			if _, keeps := ca.handler.(*waiter); keeps {
+			if _, keeps := ca.handler.(*pendingHandler); keeps {
 				result = in.keep(result)
 			}
 			ca.handler.HandleResponse(&batch, ca.index, result, nil)
@@ -65,9 +65,9 @@ func (c *Client) read() {
 	}
 }
 
-// take returns the call with this id, which has a response, or nil if it timed out. last
+// takeCall returns the call with this id, which has a response, or nil if it timed out. last
 // means that the Client must then be closed.
-func (c *Client) take(id uint32, now time.Time) (ca *Call, last bool) {
+func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ca = c.pending[id]
@@ -77,14 +77,14 @@ func (c *Client) take(id uint32, now time.Time) (ca *Call, last bool) {
 	return ca, c.retired && len(c.pending) == 0
 }
 
-// refuse fails the call whose response is arriving, and skips the rest of it.
-func (c *Client) refuse(in *input, b *Batch, now time.Time, reason error) error {
+// refuseResponse fails the call whose response is arriving, and skips the rest of it.
+func (c *Client) refuseResponse(in *input, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {
 		return errGarbage
 	}
 	in.skip()
-	ca, last := c.take(id, now)
+	ca, last := c.takeCall(id, now)
 	if ca != nil {
 		ca.handler.HandleResponse(b, ca.index, nil, &RemoteError{Object: mpack.AppendRaw(nil, reason.Error()), Result: nilObject})
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// secure encrypts a new connection and presents the token, as the options say. If that
+// secureConn encrypts a new connection and presents the token, as the options say. If that
 // fails, it closes the connection.
-func (c *Client) secure(ctx context.Context, nc net.Conn) (net.Conn, error) {
+func (c *Client) secureConn(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	stop := context.AfterFunc(ctx, func() { nc.Close() })
 	defer stop()
 	raw := nc
@@ -27,7 +27,7 @@ func (c *Client) secure(ctx context.Context, nc net.Conn) (net.Conn, error) {
 		}
 	}
 	if c.opt.Token != "" {
-		if err := present(nc, c.opt.Token); err != nil {
+		if err := presentToken(nc, c.opt.Token); err != nil {
 			raw.Close()
 			return nil, fmt.Errorf("present the token: %w", err)
 		}
@@ -35,13 +35,13 @@ func (c *Client) secure(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	return nc, nil
 }
 
-// present calls authenticate on a connection that has no other calls yet.
-func present(nc net.Conn, secret string) error {
+// presentToken calls authenticate on a connection that has no other calls yet.
+func presentToken(nc net.Conn, secret string) error {
 	request := mpack.AppendRaw([]byte{0x94, typeRequest, 0}, methodAuthenticate)
 	if _, err := nc.Write(mpack.AppendRaw(append(request, 0x91), secret)); err != nil {
 		return err
 	}
-	in := newInput(strangerFrame)
+	in := newInput(anonymousMaxFrame)
 	for {
 		msg, err := in.next()
 		if err == nil && msg == nil {
@@ -52,7 +52,7 @@ func present(nc net.Conn, secret string) error {
 		if err != nil {
 			return err
 		}
-		_, failure, result, ok := in.s.response(msg)
+		_, failure, result, ok := in.s.parseResponse(msg)
 		refused := &RemoteError{Object: failure, Result: result}
 		switch {
 		case !ok:

@@ -53,7 +53,7 @@ type conn struct {
 	deadline    writeDeadline
 
 	requests, unknown, failed, received uint64 // not yet added to the server's
-	latencies                           latencies
+	latencies                           latencyBatch
 	executing                           atomic.Bool // requests that it has read
 
 	memory  *budget.Account // has in.buf and out, as far as they exceed minBuffer
@@ -64,9 +64,9 @@ type conn struct {
 	// clock is when the connection's goroutine last read the server's clock:
 	// when it had read bytes, or a call had ended.
 	clock time.Duration
-	// begun is when an incomplete message began to arrive, and readUntil when reading
+	// messageBegan is when an incomplete message began to arrive, and readUntil when reading
 	// is interrupted, by the server's clock.
-	begun, readUntil time.Duration
+	messageBegan, readUntil time.Duration
 	// idleAt is when the connection counts as idle, by the server's clock.
 	idleAt atomic.Int64
 	// idleGrace is how much longer it stays open.
@@ -74,9 +74,9 @@ type conn struct {
 	// drainUntil is when the connection stops reading after the server has
 	// stopped; 0 before that.
 	drainUntil time.Duration
-	pipelines  bool     // whether the client has ever sent several requests at once
-	refusing   bool     // whether further requests get Options.Stopping
-	async      *replies // nil until the first asynchronous call; written with s.mu
+	pipelines  bool        // whether the client has ever sent several requests at once
+	refusing   bool        // whether further requests get Options.Stopping
+	async      *replyQueue // nil until the first asynchronous call; written with s.mu
 	batch      Batch
 	turn       turn
 	canceled   cancellations
@@ -84,7 +84,7 @@ type conn struct {
 	local  bool      // made by Server.Dial or Server.Execute
 	direct bool      // made by Server.Execute, which takes asynchronous replies itself
 	http   *httpConn // nil unless it speaks HTTP; guarded by s.mu
-	identity
+	callerState
 }
 
 // newConn returns a connection. as is as for Server.start, and excess the reason why it is not
@@ -102,7 +102,7 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	c.req.Remote = nc.RemoteAddr()
 	c.req.Batch = &c.batch
 	c.req.conn = c
-	c.identify(as)
+	c.identifyCaller(as)
 	c.resetIdle(s.now())
 	return c
 }
@@ -150,16 +150,16 @@ func (c *conn) serve() {
 // the server's shutdown ends the connection, and otherwise an error.
 func (c *conn) run() error {
 	c.setReadDeadline()
-	if !c.local && (c.s.http != nil || c.s.secure()) {
+	if !c.local && (c.s.http != nil || c.s.acceptsTLS()) {
 		if more, err := c.read(); err != nil || !more {
 			return err
 		}
-		if c.in.buf[c.in.r] == handshake && c.s.secure() {
-			if more, err := c.encrypt(); err != nil || !more {
+		if c.in.buf[c.in.r] == tlsHandshakeByte && c.s.acceptsTLS() {
+			if more, err := c.acceptTLS(); err != nil || !more {
 				return err
 			}
 		}
-		if letter(c.in.buf[c.in.r]) && c.s.http != nil {
+		if isLetter(c.in.buf[c.in.r]) && c.s.http != nil {
 			if c.excess != nil {
 				return c.turnAwayHTTP()
 			}
@@ -180,12 +180,12 @@ func (c *conn) run() error {
 		if c.broken.Load() {
 			return ErrClosed
 		}
-		if executed && c.in.incomplete() {
-			c.begun = c.s.now()
+		if executed && c.in.hasPartialMessage() {
+			c.messageBegan = c.s.now()
 		}
 		more, err := c.read()
 		if errors.Is(err, budget.ErrFull) {
-			more, err = true, c.refuse(err)
+			more, err = true, c.refuseMessage(err)
 		}
 		if err != nil || !more {
 			return err
@@ -200,7 +200,7 @@ func (c *conn) executeAll() (executed bool, err error) {
 		msg, err := c.in.next()
 		switch {
 		case err == errTooLarge:
-			if err := c.tooLarge(); err != nil {
+			if err := c.handleTooLarge(); err != nil {
 				return executed, err
 			}
 			continue
@@ -213,7 +213,7 @@ func (c *conn) executeAll() (executed bool, err error) {
 		default:
 			c.pipelines = true
 		}
-		if !c.in.s.request(msg, &c.req) {
+		if !c.in.s.parseRequest(msg, &c.req) {
 			return executed, errGarbage
 		}
 		c.received += uint64(len(msg))
@@ -233,11 +233,11 @@ func (c *conn) dispatch() {
 		return
 	}
 	c.extendIdleForRelay()
-	m := c.lookup()
-	if m != nil && c.req.Caller.Models != "" && m.restricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
-		m = c.denied(m, role.Node)
+	m := c.lookupMethod()
+	if m != nil && c.req.Caller.Models != "" && m.isRestricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
+		m = c.deniedMethod(m, role.Node)
 	} else if m != nil && !c.mayCall(m) {
-		m = c.permit(m)
+		m = c.permitOrDeny(m)
 	}
 	if m != nil && m.async != nil {
 		c.startAsync(m)
@@ -291,12 +291,12 @@ func (c *conn) execute(m *method) {
 	c.out = mpack.AppendNil(c.out)
 	out, err := c.invoke(m)
 	if err == nil && (cap(out) > c.outSize || c.req.attached != nil) {
-		err = c.hold(m, out)
+		err = c.reserveResult(m, out)
 	}
 	c.releaseThread()
 	c.requests++
 	if m.audited {
-		c.record(m, c.terms(m), err)
+		c.auditCall(m, c.termsFor(m), err)
 	}
 	switch {
 	case errors.Is(err, errCanceled): // no failure, because a proxy also cancels the loser of a hedge
@@ -306,7 +306,7 @@ func (c *conn) execute(m *method) {
 		c.req.detach()
 		c.failed++
 		m.countFailure(err)
-		c.report(&c.req, err)
+		c.reportFailure(&c.req, err)
 		c.out = appendError(c.out[:head], err)
 	case len(out) <= head+1:
 		c.out = c.out[:head+1]
@@ -345,8 +345,8 @@ func (c *conn) recoverPanic(m *method, err *error) {
 	}
 }
 
-// report logs a failed call.
-func (c *conn) report(req *Request, err error) {
+// reportFailure logs a failed call.
+func (c *conn) reportFailure(req *Request, err error) {
 	if denied := (*access.Denied)(nil); errors.As(err, &denied) {
 		return // it has been logged
 	}

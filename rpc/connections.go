@@ -34,9 +34,9 @@ type connections struct {
 // of all such errors.
 var ErrConnections error = outcome.TooManyConnections
 
-// admit returns an error unless there may be one more connection when a number of them are
+// checkConnectionLimits returns an error unless there may be one more connection when a number of them are
 // open, and a number from the same address.
-func admit(limit, all, same int) error {
+func checkConnectionLimits(limit, all, same int) error {
 	switch half := (limit + 1) / 2; {
 	case all >= limit:
 		return fmt.Errorf("%w: there may be %d (option --max_connections); try again later", ErrConnections, limit)
@@ -54,11 +54,11 @@ func (s *Server) maxConnections() int {
 	return DefaultConnections
 }
 
-// add counts a connection, and returns why it is not served, if so. It is called with the
+// addConnection counts a connection, and returns why it is not served, if so. It is called with the
 // lock. ok is false if the connection must be closed at once.
-func (s *Server) add(from net.Addr) (excess error, ok bool) {
+func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	addr := access.Addr(from)
-	if excess = admit(s.maxConnections(), s.open.served, s.open.from[addr]); excess == nil {
+	if excess = checkConnectionLimits(s.maxConnections(), s.open.served, s.open.from[addr]); excess == nil {
 		s.open.served++
 		s.open.from[addr]++
 		return nil, true
@@ -71,8 +71,8 @@ func (s *Server) add(from net.Addr) (excess error, ok bool) {
 	return excess, true
 }
 
-// remove reverses add for a connection that has ended. It is called with the lock.
-func (s *Server) remove(from net.Addr, excess error) {
+// removeConnection reverses add for a connection that has ended. It is called with the lock.
+func (s *Server) removeConnection(from net.Addr, excess error) {
 	if excess != nil {
 		s.open.excess--
 		return
@@ -87,7 +87,7 @@ func (s *Server) remove(from net.Addr, excess error) {
 // logExcess logs that a connection or a request exceeds a limit, unless that was logged
 // recently for its address.
 func (s *Server) logExcess(from net.Addr, excess error) {
-	if s.excess.First(access.Addr(from), excessPeriod) {
+	if s.excessLogged.First(access.Addr(from), excessPeriod) {
 		s.log.Warn(excess.Error(), "peer", access.Text(from))
 	}
 }
@@ -97,7 +97,7 @@ func (c *conn) turnAway() error {
 	for {
 		msg, err := c.in.next()
 		switch {
-		case msg != nil && c.in.s.request(msg, &c.req), err == errTooLarge && c.in.s.incomplete(c.in.buf[c.in.r:c.in.w], &c.req):
+		case msg != nil && c.in.s.parseRequest(msg, &c.req), err == errTooLarge && c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req):
 			if !c.req.Notify {
 				c.out = appendError(appendHead(c.out, c.req.ID), c.excess)
 			}

@@ -11,12 +11,12 @@ import (
 var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond}
 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
-func (r *Reply) Abandoned() bool { return r.a.left.Load() || r.a.c.ctx.Err() != nil }
+func (r *Reply) Abandoned() bool { return r.a.callerLeft.Load() || r.a.c.ctx.Err() != nil }
 
 // awaitDeparture sends a few probes to a client that has calls in flight, but sends no more requests. It may have left,
 // or closed only its sending side to wait for the replies. TCP shows the difference only by failing the second write
 // after the close, which then ends the connection. So the probes are the first bytes of the next reply.
-func (a *replies) awaitDeparture() {
+func (a *replyQueue) awaitDeparture() {
 	for _, pause := range probePauses {
 		ctx, cancel := context.WithTimeout(context.Background(), pause)
 		answered := a.waitUnless(ctx.Done(), func() bool { return a.head == nil })
@@ -34,14 +34,14 @@ func (a *replies) awaitDeparture() {
 
 // appendEarlyByte queues one more byte of the next reply, if that does not depend on the call's result.
 // It is called with the lock.
-func (a *replies) appendEarlyByte() {
+func (a *replyQueue) appendEarlyByte() {
 	r := a.head
 	if r == nil || r.notify || a.closed {
 		return
 	}
 
-	if head := appendHead(nil, r.id); r.queued < len(head) {
-		a.out = append(a.out, head[r.queued])
-		r.queued++
+	if head := appendHead(nil, r.id); r.sentAhead < len(head) {
+		a.out = append(a.out, head[r.sentAhead])
+		r.sentAhead++
 	}
 }

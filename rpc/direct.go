@@ -42,16 +42,16 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	defer s.executing.Add(-1)
 
 	web := httpConnOf(ctx)
-	nc := s.direct(web)
+	nc := s.directConnFor(web)
 	c := nc.begin(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
-	c.identify(&as)
+	c.identifyCaller(&as)
 	c.dispatch()
 	s.shareWrites(&c.batch)
 	c.batch.Flush()
 	c.flush()
 
-	if c.async != nil && !nc.collect() {
+	if c.async != nil && !nc.collectReply() {
 		s.wg.Go(nc.abandon)
 		return nil, &CallError{Kind: cmp.Or(contextError(ctx), ErrClosed)}
 	}
@@ -93,8 +93,8 @@ type directConn struct {
 	conn  conn
 }
 
-// direct returns the directConn of an HTTP connection's previous call, or a new one. web may be nil.
-func (s *Server) direct(web *httpConn) *directConn {
+// directConnFor returns the directConn of an HTTP connection's previous call, or a new one. web may be nil.
+func (s *Server) directConnFor(web *httpConn) *directConn {
 	if web != nil {
 		if d := web.direct.Swap(nil); d != nil {
 			return d
@@ -119,10 +119,10 @@ func (c *directConn) begin(ctx context.Context, from net.Addr) *conn {
 	return &c.conn
 }
 
-// collect waits for the reply to an asynchronous call, if one is in flight. It returns false if the
+// collectReply waits for the reply to an asynchronous call, if one is in flight. It returns false if the
 // client disconnects or the server is closed first.
-func (c *directConn) collect() bool {
-	reply, ok := c.conn.async.take(c.ctx.Done())
+func (c *directConn) collectReply() bool {
+	reply, ok := c.conn.async.takeReplies(c.ctx.Done())
 	if len(reply) > 0 {
 		c.reply = reply
 	}
@@ -131,8 +131,8 @@ func (c *directConn) collect() bool {
 
 // abandon ends c when the call in flight, whose client has disconnected, has been answered.
 func (c *directConn) abandon() {
-	c.conn.async.left.Store(true)
-	c.conn.async.take(nil)
+	c.conn.async.callerLeft.Store(true)
+	c.conn.async.takeReplies(nil)
 	c.conn.async.close()
 	c.release(nil)
 }

@@ -65,7 +65,7 @@ type RemoteError struct {
 func (e *RemoteError) Error() string {
 	switch n, ok := e.Code(); {
 	case !ok:
-		return text(e.Object)
+		return objectText(e.Object)
 	case n == codeMethodNotFound:
 		return ErrMethodNotFound.Error()
 	case n == codeArgument:
@@ -89,8 +89,8 @@ func (e *RemoteError) Is(target error) bool {
 		n == codeArgument && target == ErrArgument)
 }
 
-// text returns the text of a string object and a textual form of any other.
-func text(object []byte) string {
+// objectText returns the text of a string object and a textual form of any other.
+func objectText(object []byte) string {
 	r := mpack.NewReader(object)
 	if s, err := r.Raw(); err == nil {
 		return string(s)

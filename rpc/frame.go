@@ -19,37 +19,37 @@ var errGarbage = errors.New("not a MessagePack-RPC message")
 // nilObject replaces params and results that are missing in a message.
 var nilObject = []byte{0xc0}
 
-// class describes the data after a code byte.
-type class uint8
+// codeClass describes the data after a code byte.
+type codeClass uint8
 
 const (
-	classBad   class = iota // not a code, or an extension
-	classFixed              // n bytes, then nothing
-	classRaw                // a length of n bytes (n = 0: in the code), then the data
-	classArray              // a count, encoded likewise, then the elements
-	classMap                // a count, encoded likewise, then the keys and values
+	classBad   codeClass = iota // not a code, or an extension
+	classFixed                  // n bytes, then nothing
+	classRaw                    // a length of n bytes (n = 0: in the code), then the data
+	classArray                  // a count, encoded likewise, then the elements
+	classMap                    // a count, encoded likewise, then the keys and values
 )
 
-type code struct {
-	class class
+type codeInfo struct {
+	class codeClass
 	n     uint8
 }
 
 // codes contains the class of each code byte.
-var codes = func() (t [256]code) {
+var codes = func() (t [256]codeInfo) {
 	for c := range t {
 		switch {
 		case c < 0x80 || c >= 0xe0:
-			t[c] = code{classFixed, 0}
+			t[c] = codeInfo{classFixed, 0}
 		case c < 0x90:
-			t[c] = code{classMap, 0}
+			t[c] = codeInfo{classMap, 0}
 		case c < 0xa0:
-			t[c] = code{classArray, 0}
+			t[c] = codeInfo{classArray, 0}
 		case c < 0xc0:
-			t[c] = code{classRaw, 0}
+			t[c] = codeInfo{classRaw, 0}
 		}
 	}
-	for c, e := range map[byte]code{
+	for c, e := range map[byte]codeInfo{
 		0xc0: {classFixed, 0}, 0xc2: {classFixed, 0}, 0xc3: {classFixed, 0},
 		0xc4: {classRaw, 1}, 0xc5: {classRaw, 2}, 0xc6: {classRaw, 4},
 		0xca: {classFixed, 4}, 0xcb: {classFixed, 8},
@@ -64,9 +64,9 @@ var codes = func() (t [256]code) {
 	return t
 }()
 
-// lengths contains the length of objects whose code determines it, and 0 for
+// fixedLengths contains the length of objects whose code determines it, and 0 for
 // others.
-var lengths = func() (t [256]uint8) {
+var fixedLengths = func() (t [256]uint8) {
 	for i, c := range codes {
 		switch {
 		case c.class == classFixed:
@@ -82,17 +82,17 @@ var lengths = func() (t [256]uint8) {
 // the first elements of the message start. It examines every byte only once,
 // but does not store any: scan receives all bytes of the message so far.
 type scanner struct {
-	left [mpack.MaxDepth + 1]uint64 // objects still to come in each open container
-	d    int                        // open containers
-	pos  int                        // bytes scanned
-	skip uint64                     // bytes of a raw still to come
-	elem [5]int                     // where the first elements of the message begin
-	n    int                        // elements of the message begun
+	left  [mpack.MaxDepth + 1]uint64 // objects still to come in each open container
+	depth int                        // open containers
+	pos   int                        // bytes scanned
+	skip  uint64                     // bytes of a raw still to come
+	elem  [5]int                     // where the first elements of the message begin
+	n     int                        // elements of the message begun
 }
 
 // reset prepares s for the next message.
 func (s *scanner) reset() {
-	s.d, s.pos, s.skip, s.n = 0, 0, 0, 0
+	s.depth, s.pos, s.skip, s.n = 0, 0, 0, 0
 	s.left[0] = 1
 }
 
@@ -100,7 +100,7 @@ func (s *scanner) reset() {
 // s.pos. It returns an error if b cannot become a valid message. It can be
 // called again with the same or more bytes.
 func (s *scanner) scan(b []byte) (done bool, err error) {
-	pos, d := s.pos, s.d
+	pos, d := s.pos, s.depth
 	n := s.left[d]
 	for {
 		if s.skip > 0 {
@@ -115,12 +115,12 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		}
 		if d > 1 { // the fast path, for most objects
 			for n > 0 && pos < len(b) {
-				if size := shortPair(b[pos:]); size > 0 && d < mpack.MaxDepth {
+				if size := shortPairLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
 					pos += size
 					n--
 					continue
 				}
-				size := int(lengths[b[pos]])
+				size := int(fixedLengths[b[pos]])
 				if size == 0 && b[pos] == 0x92 && d < mpack.MaxDepth {
 					size = pairLength(b[pos:])
 				}
@@ -133,7 +133,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		}
 		for n == 0 {
 			if d == 0 {
-				s.pos, s.d, s.left[0] = pos, 0, 0
+				s.pos, s.depth, s.left[0] = pos, 0, 0
 				return true, nil
 			}
 			d--
@@ -202,15 +202,15 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			return false, errGarbage
 		}
 	}
-	s.pos, s.d, s.left[d] = pos, d, n
+	s.pos, s.depth, s.left[d] = pos, d, n
 	return false, nil
 }
 
-// size returns how long the message is at least, since every object takes a byte. The
+// minSize returns how long the message is at least, since every object takes a byte. The
 // elements before the third do not count: a proxy may make the id longer.
-func (s *scanner) size() uint64 {
+func (s *scanner) minSize() uint64 {
 	n := uint64(s.pos) + s.skip
-	for _, left := range s.left[:s.d+1] {
+	for _, left := range s.left[:s.depth+1] {
 		n += left
 	}
 	if s.n > 2 {
@@ -219,16 +219,16 @@ func (s *scanner) size() uint64 {
 	return n
 }
 
-// drop makes s continue without the bytes that it has scanned. The elements of the
+// dropScanned makes s continue without the bytes that it has scanned. The elements of the
 // message are lost.
-func (s *scanner) drop() (n int) {
+func (s *scanner) dropScanned() (n int) {
 	n, s.pos = s.pos, 0
 	return n
 }
 
-// shortPair returns the length of a pair of a short raw and another one or a double, as in a datum. It is 0
+// shortPairLength returns the length of a pair of a short raw and another one or a double, as in a datum. It is 0
 // for other objects, and near the end. Without a table, each position depends on only two loads.
-func shortPair(b []byte) int {
+func shortPairLength(b []byte) int {
 	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
 		return 0
 	}
@@ -247,11 +247,11 @@ func pairLength(b []byte) int {
 	if len(b) < 2 {
 		return 0
 	}
-	first := 1 + int(lengths[b[1]])
-	if first == 1 || first >= len(b) || lengths[b[first]] == 0 {
+	first := 1 + int(fixedLengths[b[1]])
+	if first == 1 || first >= len(b) || fixedLengths[b[first]] == 0 {
 		return 0
 	}
-	return first + int(lengths[b[first]])
+	return first + int(fixedLengths[b[first]])
 }
 
 // element returns the k-th element (k < 4) of the complete message b, and nil
@@ -267,18 +267,18 @@ func (s *scanner) element(b []byte, k int) []byte {
 	return b[s.elem[k]:end:end]
 }
 
-// request reads the envelope of the complete message b into r, as leniently as
+// parseRequest reads the envelope of the complete message b into r, as leniently as
 // the original's servers: surplus elements are ignored, a missing type or id
 // counts as 0, and missing params as nil. ok is false if b is not a request.
-func (s *scanner) request(b []byte, r *Request) (ok bool) {
-	typ, ok := small(s.element(b, 0))
+func (s *scanner) parseRequest(b []byte, r *Request) (ok bool) {
+	typ, ok := readUint32(s.element(b, 0))
 	if !ok || typ != typeRequest && typ != typeNotify {
 		return false
 	}
 	k := 1
 	r.ID = 0
 	if r.Notify = typ == typeNotify; !r.Notify {
-		if r.ID, ok = small(s.element(b, 1)); !ok {
+		if r.ID, ok = readUint32(s.element(b, 1)); !ok {
 			return false
 		}
 		k = 2
@@ -296,10 +296,10 @@ func (s *scanner) request(b []byte, r *Request) (ok bool) {
 	return true
 }
 
-// incomplete is like request for a message of which only the beginning has arrived. ok is
+// parsePartialRequest is like request for a message of which only the beginning has arrived. ok is
 // false unless that includes the whole method.
-func (s *scanner) incomplete(b []byte, r *Request) (ok bool) {
-	typ, ok := small(s.element(b, 0))
+func (s *scanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
+	typ, ok := readUint32(s.element(b, 0))
 	params := 3
 	if typ == typeNotify {
 		params = 2
@@ -307,13 +307,13 @@ func (s *scanner) incomplete(b []byte, r *Request) (ok bool) {
 	if !ok || s.n <= params {
 		return false
 	}
-	ok = s.request(b, r)
+	ok = s.parseRequest(b, r)
 	r.Params = nilObject
 	return ok
 }
 
-// small reads an element that must be a 32-bit integer, or 0 if it is missing.
-func small(b []byte) (uint32, bool) {
+// readUint32 reads an element that must be a 32-bit integer, or 0 if it is missing.
+func readUint32(b []byte) (uint32, bool) {
 	switch {
 	case b == nil:
 		return 0, true
@@ -328,16 +328,16 @@ func small(b []byte) (uint32, bool) {
 // responseID reads the beginning of the message b, which must be a response. It may be
 // incomplete.
 func (s *scanner) responseID(b []byte) (id uint32, ok bool) {
-	typ, ok := small(s.element(b, 0))
+	typ, ok := readUint32(s.element(b, 0))
 	if !ok || typ != typeResponse || s.n < 3 {
 		return 0, false
 	}
-	return small(s.element(b, 1))
+	return readUint32(s.element(b, 1))
 }
 
-// response reads the envelope of the complete message b, which must be a
+// parseResponse reads the envelope of the complete message b, which must be a
 // response.
-func (s *scanner) response(b []byte) (id uint32, errObj, result []byte, ok bool) {
+func (s *scanner) parseResponse(b []byte) (id uint32, errObj, result []byte, ok bool) {
 	if id, ok = s.responseID(b); !ok {
 		return 0, nil, nil, false
 	}

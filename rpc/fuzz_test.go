@@ -28,7 +28,7 @@ func FuzzServerFrames(f *testing.F) {
 		s.Handle("e", func(_ context.Context, _ *Request, out []byte) ([]byte, error) { return out, errors.New("no") })
 		s.HandleAsync("get_labels", func(_ context.Context, req *Request, reply *Reply) { reply.Send(req.Batch, req.Params) })
 		client, server := net.Pipe()
-		s.start(server, nil)
+		s.startConn(server, nil)
 		go func() {
 			for rest := data; len(rest) > 0; {
 				n := min(len(rest), int(size)+1)
@@ -86,7 +86,7 @@ func FuzzSkip(f *testing.F) {
 				return
 			}
 			if msg == nil {
-				if !skipped && in.incomplete() && which>>(i%8)&1 == 1 {
+				if !skipped && in.hasPartialMessage() && which>>(i%8)&1 == 1 {
 					in.skip()
 					skipped = true
 				}

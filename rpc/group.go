@@ -6,7 +6,7 @@ import (
 )
 
 // threads are the calls of a server that execute.
-type threads struct{ short, long group }
+type threads struct{ short, long threadGroup }
 
 // newThreads returns the threads for a number of short calls, and for so few long ones
 // that they leave processors to these.
@@ -17,19 +17,19 @@ func newThreads(short, processors int) *threads {
 	return t
 }
 
-// group limits how many calls of a kind execute at the same time.
-type group struct {
+// threadGroup limits how many calls of a kind execute at the same time.
+type threadGroup struct {
 	size int
 
 	mu      sync.Mutex
 	free    int    // 0 or less while calls wait
 	serial  uint64 // of the last call that began to execute
-	waiting queue
+	waiting fairQueue
 }
 
-// enter makes a call execute if that is possible at once, and returns its serial number,
+// tryEnter makes a call execute if that is possible at once, and returns its serial number,
 // otherwise 0.
-func (g *group) enter() (serial uint64) {
+func (g *threadGroup) tryEnter() (serial uint64) {
 	g.mu.Lock()
 	if g.free > 0 {
 		g.free--
@@ -41,7 +41,7 @@ func (g *group) enter() (serial uint64) {
 }
 
 // leave ends the execution of a call, or its turn, and wakes the next one.
-func (g *group) leave() {
+func (g *threadGroup) leave() {
 	g.mu.Lock()
 	if g.free++; g.free > 0 {
 		if next := g.waiting.pop(); next != nil {
@@ -53,15 +53,15 @@ func (g *group) leave() {
 	g.mu.Unlock()
 }
 
-// join makes a call execute immediately, even if there are too many already.
-func (g *group) join() {
+// forceEnter makes a call execute immediately, even if there are too many already.
+func (g *threadGroup) forceEnter() {
 	g.mu.Lock()
 	g.free--
 	g.mu.Unlock()
 }
 
-// queue makes a call execute as soon as possible, and then sends to wake.
-func (g *group) queue(client any, wake chan struct{}) {
+// enqueue makes a call execute as soon as possible, and then sends to wake.
+func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.free > 0 {
@@ -74,7 +74,7 @@ func (g *group) queue(client any, wake chan struct{}) {
 }
 
 // cancel undoes queue.
-func (g *group) cancel(client any, wake chan struct{}) {
+func (g *threadGroup) cancel(client any, wake chan struct{}) {
 	g.mu.Lock()
 	waited := g.waiting.remove(client, wake)
 	g.mu.Unlock()
@@ -84,42 +84,42 @@ func (g *group) cancel(client any, wake chan struct{}) {
 	}
 }
 
-// wanted reports whether calls wait.
-func (g *group) wanted() bool {
+// hasWaiters reports whether calls wait.
+func (g *threadGroup) hasWaiters() bool {
 	_, waiting := g.load()
 	return waiting > 0
 }
 
-// alone reports whether no call has begun to execute after the one with a serial number,
+// isAlone reports whether no call has begun to execute after the one with a serial number,
 // although that was possible.
-func (g *group) alone(serial uint64) bool {
+func (g *threadGroup) isAlone(serial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.free > 0 && g.serial == serial
 }
 
-// current returns the serial number of the last call that began to execute.
-func (g *group) current() uint64 {
+// lastSerial returns the serial number of the last call that began to execute.
+func (g *threadGroup) lastSerial() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.serial
 }
 
 // load returns how many calls execute and wait.
-func (g *group) load() (running, waiting int) {
+func (g *threadGroup) load() (running, waiting int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.size - g.free, g.waiting.n
 }
 
-// queue contains calls that wait. Clients take turns, however many calls each has.
-type queue struct {
+// fairQueue contains calls that wait. Clients take turns, however many calls each has.
+type fairQueue struct {
 	n     int
 	next  []any // clients with waiting calls, in the order of their turns
 	calls map[any][]chan struct{}
 }
 
-func (q *queue) push(client any, wake chan struct{}) {
+func (q *fairQueue) push(client any, wake chan struct{}) {
 	if q.calls == nil {
 		q.calls = make(map[any][]chan struct{})
 	}
@@ -132,7 +132,7 @@ func (q *queue) push(client any, wake chan struct{}) {
 }
 
 // pop returns the next call, or nil.
-func (q *queue) pop() (wake chan struct{}) {
+func (q *fairQueue) pop() (wake chan struct{}) {
 	if q.n == 0 {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (q *queue) pop() (wake chan struct{}) {
 }
 
 // remove removes a call and reports whether it was there.
-func (q *queue) remove(client any, wake chan struct{}) bool {
+func (q *fairQueue) remove(client any, wake chan struct{}) bool {
 	calls := q.calls[client]
 	i := slices.Index(calls, wake)
 	if i < 0 {

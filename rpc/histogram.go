@@ -18,25 +18,25 @@ type Histogram struct {
 const (
 	// Each power of two of microseconds has 4 buckets. The last bucket has
 	// everything from 2³⁰ µs, 18 minutes, on.
-	histogramSize = 29*4 + 1
-	longest       = 1 << 30
+	histogramSize       = 29*4 + 1
+	longestMicroseconds = 1 << 30
 )
 
-// bucket returns the bucket of a duration.
-func bucket(d time.Duration) int {
+// bucketOf returns the bucket of a duration.
+func bucketOf(d time.Duration) int {
 	us := uint64(max(d, 0)) / 1000
 	if us < 4 {
 		return int(us)
 	}
-	if us >= longest {
+	if us >= longestMicroseconds {
 		return histogramSize - 1
 	}
 	octave := bits.Len64(us) - 3
 	return octave*4 + int(us>>octave)
 }
 
-// bound returns the upper bound of a bucket, which is the lower one of the next.
-func bound(bucket int) time.Duration {
+// upperBound returns the upper bound of a bucket, which is the lower one of the next.
+func upperBound(bucket int) time.Duration {
 	next := bucket + 1
 	if next < 8 {
 		return time.Duration(next) * time.Microsecond
@@ -47,7 +47,7 @@ func bound(bucket int) time.Duration {
 
 // Record adds a duration.
 func (h *Histogram) Record(d time.Duration) {
-	h.Buckets[bucket(d)]++
+	h.Buckets[bucketOf(d)]++
 	h.Sum += d
 }
 
@@ -84,13 +84,13 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	left := uint64(q * float64(h.Count()))
 	for i, n := range h.Buckets {
 		if n > left {
-			return bound(i)
+			return upperBound(i)
 		}
 		left -= n
 	}
 	for i := histogramSize - 1; i >= 0; i-- {
 		if h.Buckets[i] > 0 {
-			return bound(i)
+			return upperBound(i)
 		}
 	}
 	return 0
@@ -99,26 +99,26 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 // Below returns how many durations are shorter than a power of two of
 // microseconds: 2^exponent µs.
 func (h *Histogram) Below(exponent int) (n uint64) {
-	for _, c := range h.Buckets[:bucket(time.Microsecond<<exponent)] {
+	for _, c := range h.Buckets[:bucketOf(time.Microsecond<<exponent)] {
 		n += c
 	}
 	return n
 }
 
-// recorder is a Histogram that goroutines may write concurrently. The sum is in
+// atomicHistogram is a Histogram that goroutines may write concurrently. The sum is in
 // the cache line of the buckets of short calls, and nothing that is only read is.
-type recorder struct {
+type atomicHistogram struct {
 	_       cpu.CacheLinePad
 	sum     atomic.Int64
 	buckets [histogramSize]atomic.Uint64
 }
 
-func (r *recorder) record(d time.Duration) {
-	r.buckets[bucket(d)].Add(1)
+func (r *atomicHistogram) record(d time.Duration) {
+	r.buckets[bucketOf(d)].Add(1)
 	r.sum.Add(int64(d))
 }
 
-func (r *recorder) read() (h Histogram) {
+func (r *atomicHistogram) read() (h Histogram) {
 	for i := range r.buckets {
 		h.Buckets[i] = r.buckets[i].Load()
 	}

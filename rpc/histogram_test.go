@@ -10,17 +10,17 @@ import (
 func TestHistogramBuckets(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		d := time.Duration(rapid.Int64Range(0, int64(longest)*1000-1).Draw(t, "duration"))
-		i := bucket(d)
-		if d >= bound(i) {
-			t.Errorf("%v is in bucket %d, which ends at %v", d, i, bound(i))
+		d := time.Duration(rapid.Int64Range(0, int64(longestMicroseconds)*1000-1).Draw(t, "duration"))
+		i := bucketOf(d)
+		if d >= upperBound(i) {
+			t.Errorf("%v is in bucket %d, which ends at %v", d, i, upperBound(i))
 		}
-		if i > 0 && d < bound(i-1) {
-			t.Errorf("%v is in bucket %d, which begins at %v", d, i, bound(i-1))
+		if i > 0 && d < upperBound(i-1) {
+			t.Errorf("%v is in bucket %d, which begins at %v", d, i, upperBound(i-1))
 		}
 	})
-	for _, d := range []time.Duration{-1, longest * time.Microsecond, 1 << 62} {
-		if i := bucket(d); i != 0 && i != histogramSize-1 {
+	for _, d := range []time.Duration{-1, longestMicroseconds * time.Microsecond, 1 << 62} {
+		if i := bucketOf(d); i != 0 && i != histogramSize-1 {
 			t.Errorf("%v is in bucket %d", d, i)
 		}
 	}

@@ -32,7 +32,7 @@ func (s *Server) HandleHTTP(h *http.Server) {
 // connection when it is idle, and Shutdown waits for the HTTP request to end first.
 func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
 	near, far := net.Pipe()
-	if !s.start(&localConn{Conn: far, from: from}, &as) {
+	if !s.startConn(&localConn{Conn: far, from: from}, &as) {
 		return nil, ErrServerClosed
 	}
 	return near, nil
@@ -48,8 +48,8 @@ func (c *localConn) RemoteAddr() net.Addr { return c.from }
 // errHTTP means that a connection speaks HTTP.
 var errHTTP = errors.New("HTTP request")
 
-// letter reports whether an HTTP request may begin with b.
-func letter(b byte) bool { return 'A' <= b&^0x20 && b&^0x20 <= 'Z' }
+// isLetter reports whether an HTTP request may begin with b.
+func isLetter(b byte) bool { return 'A' <= b&^0x20 && b&^0x20 <= 'Z' }
 
 // httpPort is the listener that passes connections to the HTTP server.
 type httpPort struct {

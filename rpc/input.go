@@ -29,20 +29,20 @@ const (
 // input is the receiving side of a connection: it splits what arrives into
 // messages.
 type input struct {
-	s     scanner
-	buf   []byte
-	r, w  int  // buf[r:w] is received and not consumed
-	whole bool // s describes the message returned last
-	full  bool // the last read filled a buffer smaller than busyBuffer
-	small int  // such reads so far
+	s              scanner
+	buf            []byte
+	r, w           int  // buf[r:w] is received and not consumed
+	returned       bool // s describes the message returned last
+	full           bool // the last read filled a buffer smaller than busyBuffer
+	smallReadCount int  // such reads so far
 
 	eager  bool // whether a raw gets up to largeBuffer before it has arrived
 	fitted bool // whether the buffer was made for such a raw
 
-	max     uint64 // size of a message
-	limit   uint64 // of the present one
-	skips   bool   // the present message is not returned
-	skipped int    // bytes of it
+	max      uint64 // size of a message
+	limit    uint64 // of the present one
+	skipping bool   // the present message is not returned
+	skipped  int    // bytes of it
 
 	memory *budget.Account
 	ctx    context.Context // ends waiting for memory
@@ -62,26 +62,26 @@ var errTooLarge = errors.New("message exceeds the size limit")
 // first. The message is valid until the next fill, and in.s describes it
 // until the next call of next.
 func (in *input) next() ([]byte, error) {
-	if in.whole {
-		in.whole = false
+	if in.returned {
+		in.returned = false
 		in.limit = in.max
 		in.s.reset()
 	}
-	for in.r < in.w || in.skips {
+	for in.r < in.w || in.skipping {
 		done, err := in.s.scan(in.buf[in.r:in.w])
 		if err != nil {
 			return nil, err
 		}
-		if in.skips {
+		if in.skipping {
 			in.skipScanned()
 			if !done {
 				return nil, nil
 			}
-			in.skips, in.skipped, in.limit = false, 0, in.max
+			in.skipping, in.skipped, in.limit = false, 0, in.max
 			in.s.reset()
 			continue
 		}
-		if (!done || uint64(in.s.pos) > in.limit) && in.s.size() > in.limit {
+		if (!done || uint64(in.s.pos) > in.limit) && in.s.minSize() > in.limit {
 			return nil, errTooLarge
 		}
 		if !done {
@@ -90,9 +90,9 @@ func (in *input) next() ([]byte, error) {
 		end := in.r + in.s.pos
 		msg := in.buf[in.r:end:end]
 		in.r = end
-		in.whole = true
+		in.returned = true
 		if len(msg) > busyBuffer {
-			in.small = 0
+			in.smallReadCount = 0
 		}
 		return msg, nil
 	}
@@ -102,13 +102,13 @@ func (in *input) next() ([]byte, error) {
 // skip makes next skip the present message, which is not complete, and releases the
 // memory that it occupies.
 func (in *input) skip() {
-	in.skips = true
+	in.skipping = true
 	in.skipScanned()
 	in.detach()
 }
 
 func (in *input) skipScanned() {
-	n := in.s.drop()
+	n := in.s.dropScanned()
 	in.r += n
 	in.skipped += n
 }
@@ -116,14 +116,14 @@ func (in *input) skipScanned() {
 // received returns how many bytes of the present message have arrived.
 func (in *input) received() int { return in.skipped + in.w - in.r }
 
-// incomplete reports whether a message has begun to arrive. It must only be called after
+// hasPartialMessage reports whether a message has begun to arrive. It must only be called after
 // next returned nil.
-func (in *input) incomplete() bool { return in.r < in.w || in.skips }
+func (in *input) hasPartialMessage() bool { return in.r < in.w || in.skipping }
 
 // fill reads once from r. It must only be called after next returned nil. The error is a
 // budget.ErrFull if there is no memory for the present message.
 func (in *input) fill(r io.Reader) error {
-	if err := in.room(); err != nil {
+	if err := in.makeRoom(); err != nil {
 		return err
 	}
 	n, err := r.Read(in.buf[in.w:])
@@ -135,14 +135,14 @@ func (in *input) fill(r io.Reader) error {
 	return err
 }
 
-// room makes room for a read.
-func (in *input) room() error {
+// makeRoom makes room for a read.
+func (in *input) makeRoom() error {
 	size := len(in.buf)
 	if in.r == in.w {
 		in.r, in.w = 0, 0
 		if size > busyBuffer {
-			if in.small++; size > largeBuffer || in.small > smallReads {
-				in.small = 0
+			if in.smallReadCount++; size > largeBuffer || in.smallReadCount > smallReads {
+				in.smallReadCount = 0
 				size = 0
 			}
 		}
@@ -173,13 +173,13 @@ func (in *input) resize(size int) error {
 	to, released := in.buf, 0
 	if size != len(to) {
 		if size > max(minBuffer, len(to)) {
-			if err := in.memory.Acquire(in.ctx, above(size)); err != nil {
+			if err := in.memory.Acquire(in.ctx, budgetedSize(size)); err != nil {
 				return err
 			}
 		} else {
-			released -= above(size)
+			released -= budgetedSize(size)
 		}
-		released += above(len(to)) // both exist until the bytes have been copied
+		released += budgetedSize(len(to)) // both exist until the bytes have been copied
 		to = make([]byte, size)
 	}
 	in.full, in.fitted = false, false
@@ -191,8 +191,8 @@ func (in *input) resize(size int) error {
 	return nil
 }
 
-// above returns how much of a buffer counts against the budget.
-func above(size int) int { return max(0, size-minBuffer) }
+// budgetedSize returns how much of a buffer counts against the budget.
+func budgetedSize(size int) int { return max(0, size-minBuffer) }
 
 // keep returns part of the message returned last, which is then not overwritten
 // by what arrives.
@@ -208,7 +208,7 @@ func (in *input) keep(part []byte) []byte {
 func (in *input) detach() {
 	rest := in.buf[in.r:in.w]
 	size := max(minBuffer, len(rest))
-	in.memory.Add(above(size) - above(len(in.buf)))
+	in.memory.Add(budgetedSize(size) - budgetedSize(len(in.buf)))
 	in.buf, in.fitted = make([]byte, size), false
 	in.r, in.w = 0, copy(in.buf, rest)
 }

@@ -346,7 +346,7 @@ func TestAdmit(t *testing.T) {
 		{10, 0, 0, ""}, {10, 9, 4, ""}, {10, 10, 0, "there may be 10 (option --max_connections)"}, {10, 5, 5, "one address may have 5, half of"},
 		{1, 0, 0, ""}, {1, 1, 1, "there may be 1 "},
 	} {
-		err := admit(test.limit, test.all, test.same)
+		err := checkConnectionLimits(test.limit, test.all, test.same)
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%+v: %v", test, err)
 		}

@@ -51,7 +51,7 @@ func NewPool(opt PoolOptions) *Pool {
 		hosts: make(map[string][]*Client),
 		all:   make(map[*Client]struct{}),
 	}
-	p.wg.Go(p.expire)
+	p.wg.Go(p.expireIdle)
 	return p
 }
 
@@ -67,7 +67,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	}
 	conns := p.hosts[addr]
 	i := int(conn % uint64(p.opt.Conns))
-	if conns != nil && conns[i] != nil && conns[i].touch(p.opt.Expire) {
+	if conns != nil && conns[i] != nil && conns[i].markInUse(p.opt.Expire) {
 		return conns[i], nil
 	}
 	if conns == nil {
@@ -170,8 +170,8 @@ func (p *Pool) unlink(c *Client) {
 	}
 }
 
-// expire drops, once per second, the connections that were idle too long. It rests while there are none.
-func (p *Pool) expire() {
+// expireIdle drops, once per second, the connections that were idle too long. It rests while there are none.
+func (p *Pool) expireIdle() {
 	for {
 		if p.Len() == 0 {
 			select {

@@ -16,8 +16,8 @@ func (s *Server) HandleProbe(name string, probe func(context.Context) uint64) {
 	s.register(&method{name: name, sync: handler, probe: true})
 }
 
-// lookup returns the method of the current request, or nil.
-func (c *conn) lookup() *method {
+// lookupMethod returns the method of the current request, or nil.
+func (c *conn) lookupMethod() *method {
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.probe && c.role == role.None {
 		return nil

@@ -32,7 +32,7 @@ func (c *conn) read() (more bool, err error) {
 				return false, err
 			}
 		}
-		incomplete := c.in.incomplete()
+		incomplete := c.in.hasPartialMessage()
 		if incomplete && c.readUntil > c.completeBy() {
 			c.setReadDeadline()
 		}
@@ -41,7 +41,7 @@ func (c *conn) read() (more bool, err error) {
 		case err == nil:
 			c.clock = c.s.now()
 			if !incomplete {
-				c.begun = c.clock
+				c.messageBegan = c.clock
 			}
 			if c.s.opt.RawSyscalls {
 				c.s.waker.Active()
@@ -55,7 +55,7 @@ func (c *conn) read() (more bool, err error) {
 			if incomplete && now >= c.completeBy() {
 				return false, nil
 			}
-			if c.idle > 0 && now >= c.closeAt() && !c.async.busy() {
+			if c.idleTimeout > 0 && now >= c.closeAt() && !c.async.isBusy() {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -72,20 +72,20 @@ func (c *conn) read() (more bool, err error) {
 
 // completeBy returns when the present message must be complete, unless more of it arrives
 // until then.
-func (c *conn) completeBy() time.Duration { return c.begun + Allowance(c.in.received()) }
+func (c *conn) completeBy() time.Duration { return c.messageBegan + Allowance(c.in.received()) }
 
 // setReadDeadline sets the read deadline to when the connection would be idle, or the
 // client too slow. It is only moved when it has passed, or is too late for an incomplete
 // message, so that a request costs no timer.
 func (c *conn) setReadDeadline() {
 	c.readUntil = math.MaxInt64
-	if t := c.idle; t > 0 {
+	if t := c.idleTimeout; t > 0 {
 		c.readUntil = c.closeAt()
 		if now := c.s.now(); c.readUntil <= now { // calls are in flight
 			c.readUntil = now + t
 		}
 	}
-	if c.in.incomplete() {
+	if c.in.hasPartialMessage() {
 		c.readUntil = min(c.readUntil, c.completeBy())
 	}
 	if c.local || c.readUntil == math.MaxInt64 {
@@ -104,13 +104,13 @@ func (c *conn) closeAt() time.Duration { return time.Duration(c.idleAt.Load()) +
 // extendIdleForRelay lets a proxy or another server be the first to close its idle connection.
 func (c *conn) extendIdleForRelay() {
 	if c.req.Relayed() && c.role != role.None {
-		c.idleGrace = max(idle.Relayed-c.idle, 0)
+		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)
 	}
 }
 
 // resetIdle restarts the idle timeout.
 func (c *conn) resetIdle(now time.Duration) {
-	if t := c.idle; t > 0 {
+	if t := c.idleTimeout; t > 0 {
 		c.idleAt.Store(int64(now + t))
 	}
 }
@@ -137,7 +137,7 @@ func (c *conn) drain() (more bool) {
 // are refused. A client that pipelines its calls always has some on their way. Others expect that the
 // connection is closed.
 func (c *conn) awaitStragglers() (more bool) {
-	if c.async.busy() {
+	if c.async.isBusy() {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()
 	}

@@ -21,31 +21,31 @@ func (s *Server) maxFrame() uint64 {
 // such errors.
 var ErrTooLarge error = outcome.TooLarge
 
-// tooLarge refuses the present message, unless it is from another node.
-func (c *conn) tooLarge() error {
-	if !c.in.s.incomplete(c.in.buf[c.in.r:c.in.w], &c.req) {
+// handleTooLarge refuses the present message, unless it is from another node.
+func (c *conn) handleTooLarge() error {
+	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errGarbage
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.limit < c.s.maxFrame() {
 		if !c.mayCall(m) {
-			m = c.permit(m)
+			m = c.permitOrDeny(m)
 		}
 		if c.role == role.Node {
 			c.in.limit = c.s.maxFrame()
 			return nil
 		}
 		_, err := m.sync(c.ctx, &c.req, nil)
-		return c.refuse(err)
+		return c.refuseMessage(err)
 	}
 	c.s.stats.large.Add(1)
-	return c.refuse(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.limit))))
+	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.limit))))
 }
 
-// refuse answers the present message with an error, and skips the rest of it: the client
+// refuseMessage answers the present message with an error, and skips the rest of it: the client
 // may read only when it has sent everything.
-func (c *conn) refuse(reason error) error {
-	if !c.in.s.incomplete(c.in.buf[c.in.r:c.in.w], &c.req) {
+func (c *conn) refuseMessage(reason error) error {
+	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errGarbage
 	}
 	c.in.skip()
@@ -55,7 +55,7 @@ func (c *conn) refuse(reason error) error {
 		c.clock = c.s.now()
 	}
 	c.rejected = c.role == role.None
-	c.report(&c.req, reason)
+	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
 		c.out = appendError(appendHead(c.out, c.req.ID), reason)
 		c.resetIdle(c.clock)

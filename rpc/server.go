@@ -133,13 +133,13 @@ type Server struct {
 	connected chan struct{} // wakes closeInvalid
 	http      *httpPort     // nil: connections that speak HTTP are closed
 
-	mu        sync.Mutex
-	listeners map[net.Listener]struct{}
-	conns     map[*conn]struct{}
-	serial    uint64
-	open      connections
-	excess    access.Recent  // addresses with connections above the limits
-	wg        sync.WaitGroup // every goroutine of the server, and Serve
+	mu           sync.Mutex
+	listeners    map[net.Listener]struct{}
+	conns        map[*conn]struct{}
+	serial       uint64
+	open         connections
+	excessLogged access.Recent  // addresses with connections above the limits
+	wg           sync.WaitGroup // every goroutine of the server, and Serve
 }
 
 // method is a registered handler.
@@ -154,8 +154,8 @@ type method struct {
 	query   bool      // the role query may call it, too
 	slow    atomic.Bool
 
-	latency           recorder // of all calls that have ended
-	argument, failure atomic.Uint64
+	latency                     atomicHistogram // of all calls that have ended
+	argumentErrors, otherErrors atomic.Uint64
 }
 
 // NewServer returns a Server without methods.
@@ -178,7 +178,7 @@ func NewServer(opt Options) *Server {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.methods.Store(&map[string]*method{})
-	if s.secure() {
+	if s.acceptsTLS() {
 		s.Handle(methodAuthenticate, authenticate)
 	}
 	return s
@@ -210,7 +210,7 @@ func (s *Server) register(m *method) {
 	if old[m.name] != nil {
 		panic(fmt.Sprintf("rpc: method %q registered twice", m.name))
 	}
-	s.restrict(m)
+	s.assignRole(m)
 	methods := maps.Clone(old)
 	methods[m.name] = m
 	s.methods.Store(&methods)
@@ -231,7 +231,7 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 	s.listeners[l] = struct{}{}
 	s.wg.Add(1)
-	if s.secure() {
+	if s.acceptsTLS() {
 		s.wg.Go(s.closeInvalid)
 	}
 	s.mu.Unlock()
@@ -248,7 +248,7 @@ func (s *Server) Serve(l net.Listener) error {
 		nc, err := l.Accept()
 		if err == nil {
 			pause = 0
-			s.start(nc, nil)
+			s.startConn(nc, nil)
 			continue
 		}
 		if s.draining.Load() {
@@ -267,9 +267,9 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// start begins to serve a connection, unless the server is closed. as is who calls
+// startConn begins to serve a connection, unless the server is closed. as is who calls
 // through a local connection, and nil for others.
-func (s *Server) start(nc net.Conn, as *cert.Caller) bool {
+func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	local := as != nil
 	s.mu.Lock()
 	if s.draining.Load() && !local || s.ctx.Err() != nil {
@@ -280,7 +280,7 @@ func (s *Server) start(nc net.Conn, as *cert.Caller) bool {
 	var excess error
 	if !local {
 		var ok bool
-		if excess, ok = s.add(nc.RemoteAddr()); !ok {
+		if excess, ok = s.addConnection(nc.RemoteAddr()); !ok {
 			s.mu.Unlock()
 			nc.Close()
 			return false
@@ -307,7 +307,7 @@ func (s *Server) start(nc net.Conn, as *cert.Caller) bool {
 		delete(s.conns, c)
 		if !local {
 			s.stats.connections.Add(-1)
-			s.remove(c.req.Remote, excess)
+			s.removeConnection(c.req.Remote, excess)
 		}
 	}()
 	return true

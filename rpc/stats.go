@@ -121,7 +121,7 @@ func (s *Server) Methods() []MethodStats {
 		m := methods[name]
 		stats := MethodStats{
 			Method: name, Latency: m.latency.read(),
-			Argument: m.argument.Load(), Failed: m.failure.Load(),
+			Argument: m.argumentErrors.Load(), Failed: m.otherErrors.Load(),
 		}
 		if stats.Latency.Count() > 0 {
 			all = append(all, stats)
@@ -133,15 +133,15 @@ func (s *Server) Methods() []MethodStats {
 // countFailure counts a failed call of the method by the kind of its error.
 func (m *method) countFailure(err error) {
 	if errors.Is(err, ErrArgument) || mpack.IsCast(err) {
-		m.argument.Add(1)
+		m.argumentErrors.Add(1)
 	} else {
-		m.failure.Add(1)
+		m.otherErrors.Add(1)
 	}
 }
 
-// latencies collects those of one connection, so that successive calls that take
+// latencyBatch collects those of one connection, so that successive calls that take
 // equally long cost no more atomic operations than one.
-type latencies struct {
+type latencyBatch struct {
 	method *method // nil: there are none
 	bucket int
 	count  uint64 // in that bucket
@@ -149,8 +149,8 @@ type latencies struct {
 }
 
 // add records a call that has ended.
-func (l *latencies) add(m *method, d time.Duration) {
-	b := bucket(d)
+func (l *latencyBatch) add(m *method, d time.Duration) {
+	b := bucketOf(d)
 	if l.method != m {
 		l.publish()
 		l.method, l.bucket = m, b
@@ -163,11 +163,11 @@ func (l *latencies) add(m *method, d time.Duration) {
 }
 
 // publish adds what was recorded to the method's counts.
-func (l *latencies) publish() {
+func (l *latencyBatch) publish() {
 	if l.method != nil {
 		l.method.latency.buckets[l.bucket].Add(l.count)
 		l.method.latency.sum.Add(int64(l.sum))
-		*l = latencies{}
+		*l = latencyBatch{}
 	}
 }
 

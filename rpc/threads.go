@@ -73,14 +73,14 @@ func (r *Request) Check(mayWait bool) error {
 	switch {
 	case ran < shortCall:
 		return nil
-	case t.group == &threads.long && (ran < longTurn || !threads.long.wanted()):
+	case t.group == &threads.long && (ran < longTurn || !threads.long.hasWaiters()):
 		return nil
-	case t.group == &threads.short && threads.short.alone(t.serial):
+	case t.group == &threads.short && threads.short.isAlone(t.serial):
 		return nil // other calls do not need the thread
 	case !mayWait:
 		if t.group == &threads.short {
 			c.releaseThread()
-			threads.long.join()
+			threads.long.forceEnter()
 			t.group, t.since = &threads.long, now
 		}
 		return nil
@@ -141,14 +141,14 @@ type turnKey struct{}
 // turn is the execution of a connection's current call. Times are those of the
 // server's clock.
 type turn struct {
-	group     *group        // in which it executes; nil: not limited
-	serial    uint64        // of the call in that group
-	wake      chan struct{} // receives a value when it is the call's turn; nil until it first waits
-	began     time.Duration // when the call was read
-	since     time.Duration // when it began to run, or to run as a long call
-	connected time.Duration // when the client was last known to be connected
-	gone      bool          // the client has disconnected
-	failed    error         // why the call ends early
+	group         *threadGroup  // in which it executes; nil: not limited
+	serial        uint64        // of the call in that group
+	wake          chan struct{} // receives a value when it is the call's turn; nil until it first waits
+	began         time.Duration // when the call was read
+	since         time.Duration // when it began to run, or to run as a long call
+	lastConnected time.Duration // when the client was last known to be connected
+	clientGone    bool          // the client has disconnected
+	failed        error         // why the call ends early
 
 	cancelable bool // its method needs at most the role read
 }
@@ -158,14 +158,14 @@ type turn struct {
 // force.
 func (c *conn) acquireThread(m *method) bool {
 	t := &c.turn
-	t.began, t.since, t.connected, t.failed = c.clock, c.clock, c.clock, nil
+	t.began, t.since, t.lastConnected, t.failed = c.clock, c.clock, c.clock, nil
 	t.cancelable = role.Read.Includes(m.role)
 	c.checkCanceled()
 	if !m.bounded || c.s.threads == nil || t.failed != nil {
 		return true
 	}
 	short := &c.s.threads.short
-	if t.serial = short.enter(); t.serial > 0 {
+	if t.serial = short.tryEnter(); t.serial > 0 {
 		t.group = short
 		return true
 	}
@@ -190,7 +190,7 @@ func (c *conn) releaseThread() {
 
 // waitForTurn waits until the call may execute in a group. It fails if the server is
 // closed by force or, when the call is a long one, if it should end.
-func (c *conn) waitForTurn(g *group) error {
+func (c *conn) waitForTurn(g *threadGroup) error {
 	t := &c.turn
 	if t.wake == nil {
 		t.wake = make(chan struct{}, 1)
@@ -201,13 +201,13 @@ func (c *conn) waitForTurn(g *group) error {
 		defer ticker.Stop()
 		tick = ticker.C
 	}
-	client := c.client()
-	g.queue(client, t.wake)
+	client := c.fairnessKey()
+	g.enqueue(client, t.wake)
 	for {
 		var err error
 		select {
 		case <-t.wake:
-			t.group, t.since, t.serial = g, c.s.now(), g.current()
+			t.group, t.since, t.serial = g, c.s.now(), g.lastSerial()
 			return nil
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
@@ -236,10 +236,10 @@ func (c *conn) checkCall(now, ago time.Duration) error {
 		t.failed = fmt.Errorf("%w %v (--call_timeout)", outcome.CallTimeout, limit)
 		return t.failed
 	}
-	if !t.gone && now-t.connected >= ago {
-		t.gone, t.connected = c.disconnected(), now
+	if !t.clientGone && now-t.lastConnected >= ago {
+		t.clientGone, t.lastConnected = c.isDisconnected(), now
 	}
-	if t.gone && !c.req.Notify {
+	if t.clientGone && !c.req.Notify {
 		c.s.stats.disconnected.Add(1)
 		t.failed = errDisconnected
 	}
@@ -251,9 +251,9 @@ func (s *Server) callTimeout() time.Duration {
 	return max(cmp.Or(s.opt.CallTimeout, defaultCallTimeout), 0)
 }
 
-// disconnected reports whether the client has ended the connection or its sending
+// isDisconnected reports whether the client has ended the connection or its sending
 // side: TCP has the same message for both.
-func (c *conn) disconnected() bool {
+func (c *conn) isDisconnected() bool {
 	if !c.local {
 		return sock.Ended(c.nc)
 	}
@@ -264,9 +264,9 @@ func (c *conn) disconnected() bool {
 	return err == io.EOF
 }
 
-// client returns which calls share turns: those of a connection or, as HTTP clients
+// fairnessKey returns which calls share turns: those of a connection or, as HTTP clients
 // open one for each call in flight, those of a host through HTTP.
-func (c *conn) client() any {
+func (c *conn) fairnessKey() any {
 	if c.local {
 		if host, _, err := net.SplitHostPort(c.req.Remote.String()); err == nil {
 			return host

@@ -246,7 +246,7 @@ func TestLocked(t *testing.T) {
 
 // Clients take turns, however many calls they have.
 func TestQueue(t *testing.T) {
-	var q queue
+	var q fairQueue
 	names := map[chan struct{}]string{}
 	push := func(client string, n int) (last chan struct{}) {
 		for range n {
