@@ -26,29 +26,29 @@ type Call struct {
 	Limiter Limiter      // nil: the call may take as long as it needs
 	MaxOut  int          // the largest result of a list of data, in bytes; 0: no limit
 
-	steps   int   // since the last check
-	checked int   // bytes of the result
-	ended   error // why the call must end, if it must
+	steps       int   // since the last check
+	checkedSize int   // bytes of the result
+	endErr      error // why the call must end, if it must
 
 	model *sync.RWMutex
 	lock  service.Lock
 	held  lockState
 
-	record record
+	record recording
 }
 
 type lockState uint8
 
 const (
-	free lockState = iota
-	shared
-	exclusive
+	unlocked lockState = iota
+	lockedShared
+	lockedExclusive
 )
 
 // Begin prepares c for a call of a method with the given lock. The mutex guards
 // the model.
 func (c *Call) Begin(model *sync.RWMutex, lock service.Lock) {
-	c.model, c.lock, c.held = model, lock, free
+	c.model, c.lock, c.held = model, lock, unlocked
 }
 
 // Acquire locks the model in the mode that the service table declares for the
@@ -63,25 +63,25 @@ func (c *Call) Acquire() {
 }
 
 // Lock locks the model for writing.
-func (c *Call) Lock() { c.model.Lock(); c.held = exclusive }
+func (c *Call) Lock() { c.model.Lock(); c.held = lockedExclusive }
 
 // RLock locks the model for reading.
-func (c *Call) RLock() { c.model.RLock(); c.held = shared }
+func (c *Call) RLock() { c.model.RLock(); c.held = lockedShared }
 
 // Unlock releases the lock, if any. The node calls it after every handler,
 // however that ended.
 func (c *Call) Unlock() {
 	switch c.held {
-	case shared:
+	case lockedShared:
 		c.model.RUnlock()
-	case exclusive:
-		if c.record.to != nil {
-			c.record.changed()
+	case lockedExclusive:
+		if c.record.recorder != nil {
+			c.record.emitChange()
 		}
 		c.model.Unlock()
-		if c.record.parts {
-			c.record.to.Between()
+		if c.record.inParts {
+			c.record.recorder.Between()
 		}
 	}
-	c.held = free
+	c.held = unlocked
 }

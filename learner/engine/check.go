@@ -20,23 +20,23 @@ const stepsPerCheck = 1024
 // then return the error. Without a lock, others may continue first. Calls that change the
 // model never end early. c may be nil.
 func (c *Call) Check() error {
-	if c == nil || c.Limiter == nil || c.held == exclusive {
+	if c == nil || c.Limiter == nil || c.held == lockedExclusive {
 		return nil
 	}
 	c.steps = 0
-	if c.ended == nil {
-		c.ended = c.Limiter.Check(c.held == free)
+	if c.endErr == nil {
+		c.endErr = c.Limiter.Check(c.held == unlocked)
 	}
-	return c.ended
+	return c.endErr
 }
 
 // Ended returns the error of a check that has failed before, unless the call is changing
 // the model. c may be nil.
 func (c *Call) Ended() error {
-	if c == nil || c.held == exclusive {
+	if c == nil || c.held == lockedExclusive {
 		return nil
 	}
-	return c.ended
+	return c.endErr
 }
 
 // Steps counts short steps, such as features, and calls Check for every thousand.
@@ -52,13 +52,13 @@ func (c *Call) Steps(n int) error {
 
 // Long is like Check before a step that can take seconds and cannot be interrupted.
 func (c *Call) Long() error {
-	if c == nil || c.Limiter == nil || c.held != free {
+	if c == nil || c.Limiter == nil || c.held != unlocked {
 		return nil
 	}
-	if c.ended == nil {
-		c.ended = c.Limiter.Long()
+	if c.endErr == nil {
+		c.endErr = c.Limiter.Long()
 	}
-	return c.ended
+	return c.endErr
 }
 
 // CheckOut returns an error if the result in out, which is not in c.Out yet, is too
@@ -68,8 +68,8 @@ func (c *Call) CheckOut(out []byte) error {
 	if err := c.CheckSize(size); err != nil {
 		return err
 	}
-	added := size - c.checked
-	c.checked = size
+	added := size - c.checkedSize
+	c.checkedSize = size
 	return c.Steps(added / 16)
 }
 

@@ -18,35 +18,35 @@ func Do0[R Value](do func() (R, error)) Handler {
 	return func(c *Call) error {
 		c.Acquire()
 		r, err := do()
-		return answer(c, r, err)
+		return appendResult(c, r, err)
 	}
 }
 
 // Do1 returns the handler of a method with one argument.
 func Do1[A, R Value](do func(A) (R, error)) Handler {
 	return func(c *Call) error {
-		a, err := read[A](c, nil)
+		a, err := readArg[A](c, nil)
 		if err != nil {
 			return err
 		}
 		c.Acquire()
 		r, err := do(a)
-		return answer(c, r, err)
+		return appendResult(c, r, err)
 	}
 }
 
 // Do3 returns the handler of a method with three arguments.
 func Do3[A, B, C, R Value](do func(A, B, C) (R, error)) Handler {
 	return func(call *Call) error {
-		a, err := read[A](call, nil)
-		b, err := read[B](call, err)
-		c, err := read[C](call, err)
+		a, err := readArg[A](call, nil)
+		b, err := readArg[B](call, err)
+		c, err := readArg[C](call, err)
 		if err != nil {
 			return err
 		}
 		call.Acquire()
 		r, err := do(a, b, c)
-		return answer(call, r, err)
+		return appendResult(call, r, err)
 	}
 }
 
@@ -59,7 +59,7 @@ func Do[A any, R Value](read func(r *mpack.Reader) (A, error), do func(A) (R, er
 		}
 		c.Acquire()
 		r, err := do(a)
-		return answer(c, r, err)
+		return appendResult(c, r, err)
 	}
 }
 
@@ -85,7 +85,7 @@ func Append0[F func(out []byte) []byte | func(out []byte) ([]byte, error)](do F)
 // Append1 is like Append0 for a method with one argument.
 func Append1[A Value](do func(out []byte, a A) ([]byte, error)) Handler {
 	return func(c *Call) error {
-		a, err := read[A](c, nil)
+		a, err := readArg[A](c, nil)
 		if err != nil {
 			return err
 		}
@@ -99,8 +99,8 @@ func Append1[A Value](do func(out []byte, a A) ([]byte, error)) Handler {
 	}
 }
 
-// read reads the next argument, unless there was an error before.
-func read[A Value](c *Call, before error) (a A, err error) {
+// readArg reads the next argument, unless there was an error before.
+func readArg[A Value](c *Call, before error) (a A, err error) {
 	if before != nil {
 		return a, before
 	}
@@ -126,8 +126,8 @@ func read[A Value](c *Call, before error) (a A, err error) {
 	return a, err
 }
 
-// answer appends the result of a call, unless there is an error.
-func answer[R Value](c *Call, r R, err error) error {
+// appendResult appends the result of a call, unless there is an error.
+func appendResult[R Value](c *Call, r R, err error) error {
 	if err != nil {
 		return err
 	}

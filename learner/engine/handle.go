@@ -25,7 +25,7 @@ func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mp
 			current.set(c)
 		}
 		before := c.Args.Pos() + len(c.Out)
-		err := handle(c, s, do, args)
+		err := runHandler(c, s, do, args)
 		if c.Args.Pos()+len(c.Out)-before < large {
 			pool.Put(s)
 		}
@@ -33,7 +33,7 @@ func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mp
 	}
 }
 
-func handle[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error), args []func(r *mpack.Reader, s *S) error) error {
+func runHandler[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error), args []func(r *mpack.Reader, s *S) error) error {
 	for _, read := range args {
 		if err := read(&c.Args, s); err != nil {
 			return err

@@ -31,32 +31,32 @@ type Change struct {
 	Time int64
 }
 
-// record is what a Call needs to record or repeat its changes.
-type record struct {
-	to Recorder // nil: changes are not recorded
+// recording is what a Call needs to record or repeat its changes.
+type recording struct {
+	recorder Recorder // nil: changes are not recorded
 	Change
-	call   uint64        // identifies the call
-	parts  bool          // whether it makes its changes in parts
-	done   bool          // whether Change has been recorded
-	other  *Change       // what to record next instead; nil: Change
-	part   []byte        // memory of Part and Instead
-	room   [16]byte      // for Outside, so that most calls allocate nothing
-	repeat *mpack.Reader // Outside of a change that is repeated; nil: it is new
+	callID        uint64        // identifies the call
+	inParts       bool          // whether it makes its changes in parts
+	recorded      bool          // whether Change has been recorded
+	substitute    *Change       // what to record next instead; nil: Change
+	argsBuffer    []byte        // memory of Part and Instead
+	outsideBuffer [16]byte      // for Outside, so that most calls allocate nothing
+	replayed      *mpack.Reader // Outside of a change that is repeated; nil: it is new
 }
 
 // Record makes c record its changes. It is called after Args has been set; call is a number that
 // no other call has. Recorded must be called when the handler has returned.
 func (c *Call) Record(to Recorder, method string, call uint64) {
 	r := &c.record
-	r.to, r.call = to, call
-	r.Change = Change{Method: method, N: c.N, Args: c.Args.Rest(), Outside: r.room[:0]}
+	r.recorder, r.callID = to, call
+	r.Change = Change{Method: method, N: c.N, Args: c.Args.Rest(), Outside: r.outsideBuffer[:0]}
 }
 
 // Recorded unlocks the model and ends a call that is recorded.
 func (c *Call) Recorded() {
 	c.Unlock()
-	if r := &c.record; r.parts {
-		r.to.Changed(Change{Call: r.call})
+	if r := &c.record; r.inParts {
+		r.recorder.Changed(Change{Call: r.callID})
 	}
 }
 
@@ -64,27 +64,27 @@ func (c *Call) Recorded() {
 func (c *Call) Repeat(change Change) {
 	c.N, c.Args = change.N, mpack.NewReader(change.Args)
 	outside := mpack.NewReader(change.Outside)
-	c.record.repeat = &outside
+	c.record.replayed = &outside
 }
 
 // Repeated reports whether c repeats a change. The handler must then make the same change to this
 // node's model as before, without calling other nodes. It must skip checks that only admit new input
 // before the model is locked: the change has passed those of the release that recorded it.
-func (c *Call) Repeated() bool { return c.record.repeat != nil }
+func (c *Call) Repeated() bool { return c.record.replayed != nil }
 
 // Instead declares that the next change is recorded as a call of another method, which changes the
 // model of this node in the same way. Handlers that also call other nodes use it. The values from
 // outside that c has used so far are not recorded.
 func (c *Call) Instead(method string, args ...[]byte) {
 	r := &c.record
-	if r.to == nil {
+	if r.recorder == nil {
 		return
 	}
-	r.part = r.part[:0]
+	r.argsBuffer = r.argsBuffer[:0]
 	for _, a := range args {
-		r.part = append(r.part, a...)
+		r.argsBuffer = append(r.argsBuffer, a...)
 	}
-	r.other = &Change{Method: method, N: len(args), Args: r.part}
+	r.substitute = &Change{Method: method, N: len(args), Args: r.argsBuffer}
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
@@ -92,26 +92,26 @@ func (c *Call) Instead(method string, args ...[]byte) {
 // list of the given length.
 func (c *Call) Part(elements []byte, n, length int) {
 	r := &c.record
-	if r.to == nil || n == length {
+	if r.recorder == nil || n == length {
 		return
 	}
-	r.part = append(mpack.AppendArrayHeader(r.part[:0], n), elements...)
-	r.N, r.Args, r.Call, r.parts, r.done = 1, r.part, r.call, true, false
+	r.argsBuffer = append(mpack.AppendArrayHeader(r.argsBuffer[:0], n), elements...)
+	r.N, r.Args, r.Call, r.inParts, r.recorded = 1, r.argsBuffer, r.callID, true, false
 }
 
-// changed records a change, unless it was recorded when the model was locked before. The model
+// emitChange records a change, unless it was recorded when the model was locked before. The model
 // is locked.
-func (r *record) changed() {
+func (r *recording) emitChange() {
 	switch {
-	case r.other != nil:
-		r.other.Outside, r.other.Time = r.Outside, r.Time
-		r.to.Changed(*r.other)
-		r.other = nil
-	case r.done:
+	case r.substitute != nil:
+		r.substitute.Outside, r.substitute.Time = r.Outside, r.Time
+		r.recorder.Changed(*r.substitute)
+		r.substitute = nil
+	case r.recorded:
 		return
 	default:
-		r.to.Changed(r.Change)
-		r.done = true
+		r.recorder.Changed(r.Change)
+		r.recorded = true
 	}
 	r.Outside, r.Time = r.Outside[:0], 0
 }
@@ -121,11 +121,11 @@ func (r *record) changed() {
 // same again without calling get.
 func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 	r := &c.record
-	if r.repeat != nil {
-		return r.repeat.Uint64()
+	if r.replayed != nil {
+		return r.replayed.Uint64()
 	}
 	n, err := get()
-	if err == nil && r.to != nil {
+	if err == nil && r.recorder != nil {
 		r.Outside = mpack.AppendUint(r.Outside, n)
 	}
 	return n, err
@@ -134,12 +134,12 @@ func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 // Time is like Number for the present time.
 func (c *Call) Time(now func() time.Time) time.Time {
 	r := &c.record
-	if r.repeat != nil {
-		n, _ := r.repeat.Int64() // 1970 if the record is not valid
+	if r.replayed != nil {
+		n, _ := r.replayed.Int64() // 1970 if the record is not valid
 		return time.Unix(0, n)
 	}
 	t := now()
-	if r.to != nil {
+	if r.recorder != nil {
 		r.Time = t.UnixNano()
 		r.Outside = mpack.AppendInt(r.Outside, r.Time)
 	}
@@ -149,11 +149,11 @@ func (c *Call) Time(now func() time.Time) time.Time {
 // Bytes is like Number for bytes.
 func (c *Call) Bytes(get func() ([]byte, error)) ([]byte, error) {
 	r := &c.record
-	if r.repeat != nil {
-		return r.repeat.Raw()
+	if r.replayed != nil {
+		return r.replayed.Raw()
 	}
 	b, err := get()
-	if err == nil && r.to != nil {
+	if err == nil && r.recorder != nil {
 		r.Outside = mpack.AppendRaw(r.Outside, b)
 	}
 	return b, err

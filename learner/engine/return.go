@@ -67,7 +67,7 @@ func NewOthers[T any](ctx context.Context, peers Peers) (*Others[T], error) {
 func (x *Others[T]) Each(do func(o *Other[T]) error) {
 	x.List = slices.DeleteFunc(slices.Clone(x.List), func(o *Other[T]) bool {
 		err := do(o)
-		if failed(err) {
+		if isRealFailure(err) {
 			x.errs = append(x.errs, fmt.Errorf("%s: %w", o.Addr, err))
 		}
 		return err != nil
@@ -91,15 +91,15 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answer, err := o.peers.Call(ctx, o.Peer, method, args...)
-	if failed(err) {
+	if isRealFailure(err) {
 		answer, err = o.peers.Call(ctx, o.Peer, method, args...)
 	}
 	o.answered = err == nil
 	return answer, err
 }
 
-// failed reports whether a call has failed, other than on a node that has nothing to compare or, like the
+// isRealFailure reports whether a call has failed, other than on a node that has nothing to compare or, like the
 // original, lacks the method. Implementations of Peers need to keep only the texts of errors.
-func failed(err error) bool {
+func isRealFailure(err error) bool {
 	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

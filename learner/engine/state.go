@@ -19,9 +19,9 @@ type Stateful interface {
 
 // State writes or reads the values that models lack.
 type State struct {
-	out  []byte
-	in   *mpack.Decoder // nil when writing
-	rest *mpack.Reader  // that of in
+	out    []byte
+	in     *mpack.Decoder // nil when writing
+	reader *mpack.Reader  // that of in
 }
 
 // AppendState appends what an engine keeps besides its model, if anything (shared lock).
@@ -34,15 +34,15 @@ func AppendState(b []byte, e Engine) []byte {
 // ReadState reads what AppendState wrote when the engine's model was packed, and which
 // has just been loaded (exclusive lock). After an error, the engine must load a model again.
 func ReadState(r *mpack.Reader, e Engine) error {
-	s := &State{in: mpack.Decode(r), rest: r}
+	s := &State{in: mpack.Decode(r), reader: r}
 	s.Of(e)
 	if s.in.Err() == nil && len(r.Rest()) > 0 {
-		return errState
+		return errForeignState
 	}
 	return s.in.Err()
 }
 
-var errState = errors.New("the state is that of another engine")
+var errForeignState = errors.New("the state is that of another engine")
 
 // Of passes the state of a part, if it has any.
 func (s *State) Of(part any) {
@@ -55,7 +55,7 @@ func (s *State) Of(part any) {
 func (s *State) Reading() bool { return s.in != nil }
 
 // More reports whether there is more to read.
-func (s *State) More() bool { return s.in != nil && s.rest.Len() > 0 }
+func (s *State) More() bool { return s.in != nil && s.reader.Len() > 0 }
 
 // Uint64 passes a number.
 func (s *State) Uint64(n *uint64) {
@@ -89,7 +89,7 @@ func (s *State) Len(n, max int) int {
 	passed := uint64(n)
 	s.Uint64(&passed)
 	if passed > uint64(max) {
-		s.Fail(errState)
+		s.Fail(errForeignState)
 		return 0
 	}
 	return int(passed)
