@@ -1,6 +1,6 @@
 package service
 
-var outlier = result{"score", "double", "The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1."}
+var outlierScore = result{"score", "double", "The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1."}
 
 var anomalyService = &Service{
 	Type: "anomaly", Ring: true, IDs: true, Divided: true,
@@ -10,23 +10,23 @@ var anomalyService = &Service{
 		clearRow,
 		// The id is generated without the lock, and in a cluster the row
 		// goes to other servers.
-		unlocked(learn("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
+		unlocked(writeMethod("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
 			result{"row", "id_with_score", "The new id and the row's outlier score."})),
-		unlocked(learn("add_bulk", "Adds rows under new ids, without returning their scores.",
+		unlocked(writeMethod("add_bulk", "Adds rows under new ids, without returning their scores.",
 			args{{"data", "[datum]", "The rows' data."}},
 			result{"ids", "[string]", "The new ids, in order; a row that could not be added has none."})),
-		keyedLearn("update", 2, "Replaces the given values of a row and returns its outlier score.",
-			args{rowID, rowData}, outlier, Pass),
-		keyedLearn("overwrite", 2, "Replaces a whole row and returns its outlier score.",
-			args{rowID, rowData}, outlier, Pass),
+		keyedWrite("update", 2, "Replaces the given values of a row and returns its outlier score.",
+			args{rowID, rowData}, outlierScore, Pass),
+		keyedWrite("overwrite", 2, "Replaces a whole row and returns its outlier score.",
+			args{rowID, rowData}, outlierScore, Pass),
 		clearMethod("Deletes all rows."),
-		open(query("calc_score", "Returns the outlier score of a datum without adding it.",
-			args{{"row", "datum", "The datum."}}, outlier)),
-		open(query("explain", "Returns the outlier score of a datum and the reasons for it, without adding it.",
+		forQueryRole(readMethod("calc_score", "Returns the outlier score of a datum without adding it.",
+			args{{"row", "datum", "The datum."}}, outlierScore)),
+		forQueryRole(readMethod("explain", "Returns the outlier score of a datum and the reasons for it, without adding it.",
 			args{{"row", "datum", "The datum."}}, result{"explanation", "outlier_explanation", "The score and its reasons."})),
-		collected("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
+		broadcastRead("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
 			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
-		query("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
+		readMethod("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
 			nil, result{"row", "datum", "The datum without its ignored values; empty except with tails of edition 3."}),
 		allRows,
 		getColumns,

@@ -1,10 +1,10 @@
 package service
 
 var (
-	keyword = entry{"keyword", "string", "The keyword."}
-	pos     = entry{"pos", "double", "A position that the window covers."}
-	burst   = result{"window", "window", "The window; its start is -1 if there is none."}
-	bursts  = result{"windows", "{string: window}", "The window of each bursting keyword."}
+	keywordArg    = entry{"keyword", "string", "The keyword."}
+	positionArg   = entry{"pos", "double", "A position that the window covers."}
+	windowResult  = result{"window", "window", "The window; its start is -1 if there is none."}
+	windowsResult = result{"windows", "{string: window}", "The window of each bursting keyword."}
 )
 
 var burstService = &Service{
@@ -12,24 +12,24 @@ var burstService = &Service{
 	Doc:   "Watches a stream of documents for keywords that suddenly become frequent.",
 	Usage: "detect keywords that suddenly become frequent",
 	Methods: []Method{
-		everywhere("add_documents", "Adds documents to the stream.",
+		broadcastWrite("add_documents", "Adds documents to the stream.",
 			args{{"data", "[document]", "The documents."}},
 			result{"added", "int32", "How many documents were counted."}, Pass),
-		open(keyed("get_result", 2, "Returns the newest window of a keyword.", args{keyword}, burst)),
-		open(keyed("get_result_at", 2, "Returns the newest window of a keyword that covers a position.",
-			args{keyword, pos}, burst)),
-		open(collected("get_all_bursted_results", "Returns the newest windows of all keywords that are bursting now.",
-			nil, bursts)),
-		open(collected("get_all_bursted_results_at", "Returns the windows of all keywords that were bursting at a position.",
-			args{pos}, bursts)),
-		open(query("get_all_keywords", "Returns all keywords and their parameters.", nil,
+		forQueryRole(keyedRead("get_result", 2, "Returns the newest window of a keyword.", args{keywordArg}, windowResult)),
+		forQueryRole(keyedRead("get_result_at", 2, "Returns the newest window of a keyword that covers a position.",
+			args{keywordArg, positionArg}, windowResult)),
+		forQueryRole(broadcastRead("get_all_bursted_results", "Returns the newest windows of all keywords that are bursting now.",
+			nil, windowsResult)),
+		forQueryRole(broadcastRead("get_all_bursted_results_at", "Returns the windows of all keywords that were bursting at a position.",
+			args{positionArg}, windowsResult)),
+		forQueryRole(readMethod("get_all_keywords", "Returns all keywords and their parameters.", nil,
 			result{"keywords", "[keyword_with_params]", "The keywords."})),
-		committed("add_keyword", "Adds a keyword to watch.",
+		committedWrite("add_keyword", "Adds a keyword to watch.",
 			args{{"keyword", "keyword_with_params", "The keyword and its parameters."}},
 			result{"added", "bool", "Whether the keyword is new; a known one keeps its parameters."}, AllAnd),
-		deleting(committed("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keyword},
+		deleting(committedWrite("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keywordArg},
 			result{"removed", "bool", "Whether the keyword was watched."}, AllAnd)),
-		deleting(committed("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, done, AllAnd)),
+		deleting(committedWrite("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, doneResult, AllAnd)),
 		clearMethod("Deletes all keywords and windows."),
 	},
 }

@@ -14,7 +14,7 @@ func (s *Service) Closest(name string) string { return Nearest(name, s.publicNam
 func (s *Service) Suggest(name string) string { return suggest.Action(name, s.publicNames()) }
 
 func (s *Service) publicNames() (names []string) {
-	for _, m := range slices.Concat(s.Methods, common) {
+	for _, m := range slices.Concat(s.Methods, commonMethods) {
 		if m.Role != Node {
 			names = append(names, m.Name)
 		}
@@ -27,16 +27,16 @@ func Nearest(name string, names []string) string {
 	var best string
 	least := -1
 	for _, n := range names {
-		if d := distance(name, n); least < 0 || d < least {
+		if d := editDistance(name, n); least < 0 || d < least {
 			best, least = n, d
 		}
 	}
 	return best
 }
 
-// distance returns the edit distance between a and b. It only uses the
+// editDistance returns the edit distance between a and b. It only uses the
 // first 64 bytes of a.
-func distance(a, b string) int {
+func editDistance(a, b string) int {
 	a = a[:min(len(a), 64)]
 	row := make([]int, len(b)+1)
 	for j := range row {

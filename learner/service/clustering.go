@@ -1,30 +1,30 @@
 package service
 
-var point = entry{"point", "datum", "The datum."}
+var pointArg = entry{"point", "datum", "The datum."}
 
 var clusteringService = &Service{
 	Type: "clustering", Divided: true,
 	Doc:   "Finds groups of similar data.",
 	Usage: "find groups of similar data",
 	Methods: []Method{
-		learn("push", "Adds points to the clusters.",
-			args{{"points", "[indexed_point]", "The points."}}, done),
-		open(query("get_revision", "Returns how many times the points have been clustered.", nil,
+		writeMethod("push", "Adds points to the clusters.",
+			args{{"points", "[indexed_point]", "The points."}}, doneResult),
+		forQueryRole(readMethod("get_revision", "Returns how many times the points have been clustered.", nil,
 			result{"revision", "uint32", "The number of times."})),
-		query("get_core_members", "Returns the members of each cluster with their data.", nil,
+		readMethod("get_core_members", "Returns the members of each cluster with their data.", nil,
 			result{"clusters", "[[weighted_datum]]", "For each cluster, its members."}),
-		query("get_core_members_light", "Returns the members of each cluster by their ids.", nil,
+		readMethod("get_core_members_light", "Returns the members of each cluster by their ids.", nil,
 			result{"clusters", "[[weighted_index]]", "For each cluster, its members."}),
-		query("get_k_center", "Returns the center of each cluster.", nil,
+		readMethod("get_k_center", "Returns the center of each cluster.", nil,
 			result{"centers", "[datum]", "The centers, in the order of the clusters."}),
-		open(query("get_nearest_cluster", "Returns the number of the cluster nearest to a datum, and its distance.", args{point},
+		forQueryRole(readMethod("get_nearest_cluster", "Returns the number of the cluster nearest to a datum, and its distance.", args{pointArg},
 			result{"nearest", "cluster_distance", "The cluster and the distance."})),
-		query("get_nearest_center", "Returns the cluster center nearest to a datum.", args{point},
+		readMethod("get_nearest_center", "Returns the cluster center nearest to a datum.", args{pointArg},
 			result{"center", "datum", "The center."}),
-		query("get_nearest_members", "Returns the members of the cluster nearest to a datum, with their data.",
-			args{point}, result{"members", "[weighted_datum]", "The members."}),
-		open(query("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
-			args{point}, result{"members", "[weighted_index]", "The members."})),
+		readMethod("get_nearest_members", "Returns the members of the cluster nearest to a datum, with their data.",
+			args{pointArg}, result{"members", "[weighted_datum]", "The members."}),
+		forQueryRole(readMethod("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
+			args{pointArg}, result{"members", "[weighted_index]", "The members."})),
 		getColumns,
 		clearMethod("Deletes all points and clusters."),
 	},

@@ -1,12 +1,12 @@
 package service
 
 var (
-	userID        = entry{"id", "string", "The id of the user's row; an unknown user gets the items that are popular now."}
-	userItems     = entry{"row", "datum", "The user's items."}
-	allowedItems  = entry{"items", "[string]", "The items that may be returned, such as those in stock."}
-	excludedItems = entry{"items", "[string]", "The items that must not be returned."}
-	itemCount     = entry{"size", "uint32", "The largest number of items to return."}
-	recommended   = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only popular."}
+	userID           = entry{"id", "string", "The id of the user's row; an unknown user gets the items that are popular now."}
+	userItems        = entry{"row", "datum", "The user's items."}
+	allowedItems     = entry{"items", "[string]", "The items that may be returned, such as those in stock."}
+	excludedItems    = entry{"items", "[string]", "The items that must not be returned."}
+	itemCount        = entry{"size", "uint32", "The largest number of items to return."}
+	recommendedItems = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only popular."}
 )
 
 var recommenderService = &Service{
@@ -15,45 +15,45 @@ var recommenderService = &Service{
 	Usage: "recommend items, find similar rows and fill in missing values",
 	Methods: []Method{
 		clearRow,
-		keyedLearn("update_row", 2, "Adds a row, or replaces the given values of one.", args{rowID, rowData}, done, AllAnd),
+		keyedWrite("update_row", 2, "Adds a row, or replaces the given values of one.", args{rowID, rowData}, doneResult, AllAnd),
 		clearMethod("Deletes all rows."),
-		open(keyed("recommend_from_id", 2, "Returns the items that a user is most likely to take next; needs the method items.",
-			args{userID, itemCount}, recommended)),
-		open(keyed("recommend_from_id_among", 2, "Returns the best of some items, like recommend_from_id.",
-			args{userID, itemCount, allowedItems}, recommended)),
-		open(keyed("recommend_from_id_except", 2, "Returns the best items except for some, like recommend_from_id.",
-			args{userID, itemCount, excludedItems}, recommended)),
-		open(query("recommend_from_datum", "Returns the best further items for a user with some items; needs the method items.",
-			args{userItems, itemCount}, recommended)),
-		open(query("recommend_from_datum_among", "Returns the best of some items, like recommend_from_datum.",
-			args{userItems, itemCount, allowedItems}, recommended)),
-		open(query("recommend_from_datum_except", "Returns the best items except for some, like recommend_from_datum.",
-			args{userItems, itemCount, excludedItems}, recommended)),
-		deleting(committed("delete_item", "Removes an item from all users; needs the method items.",
+		forQueryRole(keyedRead("recommend_from_id", 2, "Returns the items that a user is most likely to take next; needs the method items.",
+			args{userID, itemCount}, recommendedItems)),
+		forQueryRole(keyedRead("recommend_from_id_among", 2, "Returns the best of some items, like recommend_from_id.",
+			args{userID, itemCount, allowedItems}, recommendedItems)),
+		forQueryRole(keyedRead("recommend_from_id_except", 2, "Returns the best items except for some, like recommend_from_id.",
+			args{userID, itemCount, excludedItems}, recommendedItems)),
+		forQueryRole(readMethod("recommend_from_datum", "Returns the best further items for a user with some items; needs the method items.",
+			args{userItems, itemCount}, recommendedItems)),
+		forQueryRole(readMethod("recommend_from_datum_among", "Returns the best of some items, like recommend_from_datum.",
+			args{userItems, itemCount, allowedItems}, recommendedItems)),
+		forQueryRole(readMethod("recommend_from_datum_except", "Returns the best items except for some, like recommend_from_datum.",
+			args{userItems, itemCount, excludedItems}, recommendedItems)),
+		deleting(committedWrite("delete_item", "Removes an item from all users; needs the method items.",
 			args{{"item", "string", "The item's name."}}, result{"deleted", "bool", "Whether any user had it."}, AllOr)),
-		keyed("complete_row_from_id", 2, "Returns a row with the values it lacks filled in from similar rows.",
+		keyedRead("complete_row_from_id", 2, "Returns a row with the values it lacks filled in from similar rows.",
 			args{rowID}, result{"row", "datum", "The completed data."}),
-		query("complete_row_from_datum", "Returns a datum with the values it lacks filled in from similar rows.",
+		readMethod("complete_row_from_datum", "Returns a datum with the values it lacks filled in from similar rows.",
 			args{{"row", "datum", "The datum."}}, result{"row", "datum", "The completed data."}),
-		open(keyed("similar_row_from_id", 2, "Returns the rows most similar to a row.", args{rowID, size}, similar)),
-		open(keyed("similar_row_from_id_and_score", 2, "Returns all rows that are at least so similar to a row.",
-			args{rowID, minScore}, similar)),
-		open(keyed("similar_row_from_id_and_rate", 2, "Returns a share of all rows, those most similar to a row.",
-			args{rowID, rate}, similar)),
-		open(query("similar_row_from_datum", "Returns the rows most similar to a datum.", args{likeRow, size}, similar)),
-		open(query("similar_row_from_datum_and_score", "Returns all rows that are at least so similar to a datum.",
-			args{likeRow, minScore}, similar)),
-		open(query("similar_row_from_datum_and_rate", "Returns a share of all rows, those most similar to a datum.",
-			args{likeRow, rate}, similar)),
-		keyed("decode_row", 2, "Returns the data of a row.", args{rowID}, result{"row", "datum", "The row's data."}),
+		forQueryRole(keyedRead("similar_row_from_id", 2, "Returns the rows most similar to a row.", args{rowID, sizeArg}, similarRows)),
+		forQueryRole(keyedRead("similar_row_from_id_and_score", 2, "Returns all rows that are at least so similar to a row.",
+			args{rowID, minScore}, similarRows)),
+		forQueryRole(keyedRead("similar_row_from_id_and_rate", 2, "Returns a share of all rows, those most similar to a row.",
+			args{rowID, rateArg}, similarRows)),
+		forQueryRole(readMethod("similar_row_from_datum", "Returns the rows most similar to a datum.", args{likeRow, sizeArg}, similarRows)),
+		forQueryRole(readMethod("similar_row_from_datum_and_score", "Returns all rows that are at least so similar to a datum.",
+			args{likeRow, minScore}, similarRows)),
+		forQueryRole(readMethod("similar_row_from_datum_and_rate", "Returns a share of all rows, those most similar to a datum.",
+			args{likeRow, rateArg}, similarRows)),
+		keyedRead("decode_row", 2, "Returns the data of a row.", args{rowID}, result{"row", "datum", "The row's data."}),
 		allRows,
-		open(query("calc_similarity", "Returns the similarity of two data.",
+		forQueryRole(readMethod("calc_similarity", "Returns the similarity of two data.",
 			args{{"lhs", "datum", "One datum."}, {"rhs", "datum", "The other datum."}},
 			result{"similarity", "double", "The cosine of the angle between them, 0 if one is empty."})),
-		open(query("calc_l2norm", "Returns the norm of a datum.", args{{"row", "datum", "The datum."}},
+		forQueryRole(readMethod("calc_l2norm", "Returns the norm of a datum.", args{{"row", "datum", "The datum."}},
 			result{"norm", "double", "The Euclidean norm of its features."})),
 		getColumns,
-		evaluated("Returns how well a sample of the updates was predicted before it was learned; needs the method items.", "recommender_evaluation"),
+		evaluationMethod("Returns how well a sample of the updates was predicted before it was learned; needs the method items.", "recommender_evaluation"),
 		listRows, getRows, putRows,
 	},
 }

@@ -138,7 +138,7 @@ func (s *Service) RoleOf(method string) Role {
 	if m, ok := s.Method(method); ok {
 		return m.Role
 	}
-	for _, m := range unnamed {
+	for _, m := range unnamedMethods {
 		if m.Name == method {
 			return m.Role
 		}

@@ -2,36 +2,36 @@ package service
 
 // Arguments and results that several methods have.
 var (
-	rowID      = entry{"id", "string", "The row's id."}
-	rowData    = entry{"row", "datum", "The row's data."}
-	likeRow    = entry{"row", "datum", "The datum to compare rows with."}
-	likeDatum  = entry{"query", "datum", "The datum to compare rows with."}
-	size       = entry{"size", "uint32", "The largest number of rows to return."}
-	retNum     = entry{"ret_num", "uint32", "The largest number of rows to return."}
-	minScore   = entry{"score", "double", "The lowest similarity to return."}
-	rate       = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
-	similar    = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
-	near       = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
-	allRows    = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
-	getColumns = open(query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
+	rowID       = entry{"id", "string", "The row's id."}
+	rowData     = entry{"row", "datum", "The row's data."}
+	likeRow     = entry{"row", "datum", "The datum to compare rows with."}
+	likeDatum   = entry{"query", "datum", "The datum to compare rows with."}
+	sizeArg     = entry{"size", "uint32", "The largest number of rows to return."}
+	retNum      = entry{"ret_num", "uint32", "The largest number of rows to return."}
+	minScore    = entry{"score", "double", "The lowest similarity to return."}
+	rateArg     = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
+	similarRows = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
+	nearestRows = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
+	allRows     = readMethod("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
+	getColumns  = forQueryRole(readMethod("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		result{"columns", "[column]", "The columns in the order of their keys."}))
-	getExample = query("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
+	getExample = readMethod("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
 		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
-	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))
+	clearRow     = deleting(keyedWrite("clear_row", 2, "Deletes a row.", args{rowID}, doneResult, AllAnd))
 	predictionID = entry{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 
 // The methods with which servers compare the original data of their rows.
 var (
-	clears   = entry{"clears", "uint64", "How often the caller's model was cleared or replaced."}
-	listRows = asked("list_rows_here", "Returns digests of rows on this server.",
-		args{clears, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
+	clearsArg = entry{"clears", "uint64", "How often the caller's model was cleared or replaced."}
+	listRows  = internalRead("list_rows_here", "Returns digests of rows on this server.",
+		args{clearsArg, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
 		result{"rows", "string", "The number of all rows and the digests of this part, encoded."})
-	getRows = asked("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
+	getRows = internalRead("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
 		args{{"ids", "[string]", "The ids of the rows."}},
 		result{"rows", "[string]", "The rows, encoded; those at the end can be left out."})
-	putRows = internal("put_rows_here", "Merges rows of another server into those of this one.",
-		args{clears, {"rows", "[string]", "The rows, encoded."}}, done)
+	putRows = internalWrite("put_rows_here", "Merges rows of another server into those of this one.",
+		args{clearsArg, {"rows", "[string]", "The rows, encoded."}}, doneResult)
 )
 
 var services = []*Service{

@@ -14,7 +14,7 @@ type StructType struct {
 func Structs() []StructType { return structs }
 
 func structOf(name, doc string, members ...entry) StructType {
-	return StructType{Name: name, Doc: doc, Fields: fields(members)}
+	return StructType{Name: name, Doc: doc, Fields: toFields(members)}
 }
 
 var structs = slices.Concat(learningStructs, banditStructs, anomalyStructs, burstStructs, clusteringStructs, graphStructs, recommenderStructs)

@@ -15,12 +15,12 @@ func Lookup(typ string) (*Service, bool) {
 
 // Common returns the methods that all services have. The caller must not modify
 // them.
-func Common() []Method { return common }
+func Common() []Method { return commonMethods }
 
 // Unnamed returns the methods that do not take a cluster's name and that only
 // some processes have: do_mix on servers in a cluster and get_proxy_status on
 // proxies. The caller must not modify them.
-func Unnamed() []Method { return unnamed }
+func Unnamed() []Method { return unnamedMethods }
 
 // Method returns a method by name, including common ones.
 func (s *Service) Method(name string) (*Method, bool) {
@@ -29,9 +29,9 @@ func (s *Service) Method(name string) (*Method, bool) {
 			return &s.Methods[i], true
 		}
 	}
-	for i := range common {
-		if common[i].Name == name {
-			return &common[i], true
+	for i := range commonMethods {
+		if commonMethods[i].Name == name {
+			return &commonMethods[i], true
 		}
 	}
 	return nil, false
@@ -43,92 +43,92 @@ type (
 	result = entry
 )
 
-// query returns a method that only reads, on any one server.
-func query(name, doc string, a args, r result) Method {
-	return Method{Name: name, Doc: doc, Args: fields(a), Result: r.field(), Role: Read, Routing: Random, Lock: Analysis}
+// readMethod returns a method that only reads, on any one server.
+func readMethod(name, doc string, a args, r result) Method {
+	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Read, Routing: Random, Lock: Analysis}
 }
 
-// learn returns a method that writes, on any one server.
-func learn(name, doc string, a args, r result) Method {
-	return Method{Name: name, Doc: doc, Args: fields(a), Result: r.field(), Role: Write, Routing: Random,
+// writeMethod returns a method that writes, on any one server.
+func writeMethod(name, doc string, a args, r result) Method {
+	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Write, Routing: Random,
 		Lock: Update, Counts: true}
 }
 
-// everywhere returns a method that writes, on all servers.
-func everywhere(name, doc string, a args, r result, merge Aggregation) Method {
-	m := learn(name, doc, a, r)
+// broadcastWrite returns a method that writes, on all servers.
+func broadcastWrite(name, doc string, a args, r result, merge Aggregation) Method {
+	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, merge
 	return m
 }
 
-// committed is like everywhere for a method whose calls no server may miss.
-func committed(name, doc string, a args, r result, merge Aggregation) Method {
-	m := everywhere(name, doc, a, r, merge)
+// committedWrite is like everywhere for a method whose calls no server may miss.
+func committedWrite(name, doc string, a args, r result, merge Aggregation) Method {
+	m := broadcastWrite(name, doc, a, r, merge)
 	m.Commits = true
 	return m
 }
 
-// keyed returns a method that reads the data of a key, its first argument, on
+// keyedRead returns a method that reads the data of a key, its first argument, on
 // the servers of that key.
-func keyed(name string, copies int, doc string, a args, r result) Method {
-	m := query(name, doc, a, r)
+func keyedRead(name string, copies int, doc string, a args, r result) Method {
+	m := readMethod(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
 }
 
-// keyedLearn is like keyed for a method that writes.
-func keyedLearn(name string, copies int, doc string, a args, r result, merge Aggregation) Method {
-	m := learn(name, doc, a, r)
+// keyedWrite is like keyed for a method that writes.
+func keyedWrite(name string, copies int, doc string, a args, r result, merge Aggregation) Method {
+	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
 	return m
 }
 
-// collected is like query for a method that calls all servers and merges their
+// broadcastRead is like query for a method that calls all servers and merges their
 // maps.
-func collected(name, doc string, a args, r result) Method {
-	m := query(name, doc, a, r)
+func broadcastRead(name, doc string, a args, r result) Method {
+	m := readMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, Merge
 	return m
 }
 
-// evaluated returns the method get_evaluation, which all servers answer.
-func evaluated(doc, typ string) Method {
-	m := open(query("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."}))
+// evaluationMethod returns the method get_evaluation, which all servers answer.
+func evaluationMethod(doc, typ string) Method {
+	m := forQueryRole(readMethod("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
 
-// issued returns a method that writes, on the server that issued an id, its first
+// issuerWrite returns a method that writes, on the server that issued an id, its first
 // argument.
-func issued(name, doc string, a args, r result) Method {
-	m := learn(name, doc, a, r)
+func issuerWrite(name, doc string, a args, r result) Method {
+	m := writeMethod(name, doc, a, r)
 	m.Routing = Issuer
 	return m
 }
 
-// internal returns a method that servers call on each other.
-func internal(name, doc string, a args, r result) Method {
-	m := learn(name, doc, a, r)
+// internalWrite returns a method that servers call on each other.
+func internalWrite(name, doc string, a args, r result) Method {
+	m := writeMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
-// asked is like internal for a method that only reads.
-func asked(name, doc string, a args, r result) Method {
-	m := query(name, doc, a, r)
+// internalRead is like internal for a method that only reads.
+func internalRead(name, doc string, a args, r result) Method {
+	m := readMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
-// open returns m so that the role query may call it. Its result must have no values of learned rows,
+// forQueryRole returns m so that the role query may call it. Its result must have no values of learned rows,
 // except for those that package redact removes.
-func open(m Method) Method {
+func forQueryRole(m Method) Method {
 	m.Query = true
 	return m
 }
 
-// admin returns m with the role Admin.
-func admin(m Method) Method {
+// forAdminRole returns m with the role Admin.
+func forAdminRole(m Method) Method {
 	m.Role = Admin
 	return m
 }
@@ -153,30 +153,30 @@ func deleting(m Method) Method {
 	return m
 }
 
-// done is the result of methods that either succeed or fail.
-var done = result{"done", "bool", "True."}
+// doneResult is the result of methods that either succeed or fail.
+var doneResult = result{"done", "bool", "True."}
 
 // clearMethod returns the method clear, which all services have.
 func clearMethod(doc string) Method {
-	return deleting(admin(everywhere("clear", doc, nil, done, AllAnd)))
+	return deleting(forAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
 }
 
-var common = []Method{
-	open(query("get_config", "Returns the configuration.", nil,
+var commonMethods = []Method{
+	forQueryRole(readMethod("get_config", "Returns the configuration.", nil,
 		result{"config", "string", "The configuration's JSON text, as it was given."})),
-	admin(collected("save", "Saves the model to a file on each server.",
+	forAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
 		args{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		result{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
-	admin(unlocked(everywhere("load", "Replaces the model by the one that was last saved with an id.",
-		args{{"id", "string", "The name given to save."}}, done, AllAnd))),
-	open(collected("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
+	forAdminRole(unlocked(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
+		args{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
+	forQueryRole(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
 		result{"status", "{string: {string: string}}", "For each server, its values by name."})),
 }
 
-var unnamed = []Method{
+var unnamedMethods = []Method{
 	{Name: "do_mix", Doc: "Starts a MIX and waits for its end; only servers in a cluster have this method.",
-		Result: done.field(), Role: Admin, Routing: Internal},
+		Result: doneResult.field(), Role: Admin, Routing: Internal},
 	{Name: "get_proxy_status", Doc: "Returns the state of a proxy: its version, options, memory and counts of calls.",
 		Result: result{"status", "{string: {string: string}}", "For the proxy, its values by name."}.field(),
 		Role:   Read, Query: true, Routing: Internal},

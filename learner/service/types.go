@@ -23,7 +23,7 @@ const (
 	Struct // with a Name, see Fields; on the wire an array of its members
 )
 
-var basic = map[string]Kind{
+var basicKinds = map[string]Kind{
 	"string": String, "bool": Bool, "int32": Int32, "uint32": Uint32, "uint64": Uint64,
 	"float": Float, "double": Double, "datum": Datum,
 }
@@ -81,7 +81,7 @@ func parseType(text string) (*Type, error) {
 	case text == "" || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_0123456789") != "":
 		return nil, fmt.Errorf("not a type: %q", text)
 	}
-	if kind, ok := basic[text]; ok {
+	if kind, ok := basicKinds[text]; ok {
 		return &Type{Kind: kind, Name: text}, nil
 	}
 	return &Type{Kind: Struct, Name: text}, nil
@@ -100,7 +100,7 @@ func (e entry) field() Field {
 	return Field{Name: e.name, Type: t, Doc: e.doc}
 }
 
-func fields(entries []entry) []Field {
+func toFields(entries []entry) []Field {
 	var out []Field
 	for _, e := range entries {
 		out = append(out, e.field())
