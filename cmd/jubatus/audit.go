@@ -9,20 +9,20 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 )
 
-// readOnly lists the commands that connect to a cluster without changing it.
-var readOnly = []string{
+// readOnlyCommands lists the commands that connect to a cluster without changing it.
+var readOnlyCommands = []string{
 	"cert list", "cert show", "cluster backup", "cluster check", "machine list",
 	"model compare", "model export", "model history", "model list", "token list",
 }
 
-// audit makes a command and its subcommands record themselves in the cluster that they connect to,
-// unless readOnly lists them. A new command is thus audited by default.
-func audit(parent string, c *cli.Command) {
+// enableAudit makes a command and its subcommands record themselves in the cluster that they connect to,
+// unless readOnlyCommands lists them. A new command is thus audited by default.
+func enableAudit(parent string, c *cli.Command) {
 	name := strings.TrimSpace(parent + " " + c.Name)
 	for _, sub := range c.Subcommands {
-		audit(name, sub)
+		enableAudit(name, sub)
 	}
-	if len(c.Subcommands) == 0 && !slices.Contains(readOnly, name) {
+	if len(c.Subcommands) == 0 && !slices.Contains(readOnlyCommands, name) {
 		c.Action = connect.Audited(name, c.Action)
 	}
 }

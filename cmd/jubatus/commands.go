@@ -34,71 +34,71 @@ import (
 
 // Categories of commands in the help text.
 const (
-	first    = "to begin with"
-	clusters = "clusters"
-	tools    = "tools"
-	original = "programs of the original"
-	servers  = "servers"
-	proxies  = "proxies"
+	categoryFirst    = "to begin with"
+	categoryClusters = "clusters"
+	categoryTools    = "tools"
+	categoryOriginal = "programs of the original"
+	categoryServers  = "servers"
+	categoryProxies  = "proxies"
 )
 
-// register returns all commands. called returns the name by which a command was
+// registerCommands returns all commands. called returns the name by which a command was
 // called.
-func register(called func(name string) string, stdout, stderr io.Writer) *registry {
-	r := &registry{called: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
-	r.add(first, demo.Command())
-	r.add(first, learn.Command(called))
-	r.add(first, predict.Command())
-	r.add(first, serve.Command())
-	r.add(first, status.Command())
-	r.add(first, status.StopCommand())
+func registerCommands(called func(name string) string, stdout, stderr io.Writer) *registry {
+	r := &registry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
+	r.add(categoryFirst, demo.Command())
+	r.add(categoryFirst, learn.Command(called))
+	r.add(categoryFirst, predict.Command())
+	r.add(categoryFirst, serve.Command())
+	r.add(categoryFirst, status.Command())
+	r.add(categoryFirst, status.StopCommand())
 	for _, s := range service.Services() {
-		r.server(s)
+		r.addServer(s)
 	}
 	for _, s := range service.Services() {
-		r.proxy(s)
+		r.addProxy(s)
 	}
 
-	r.program("jubavisor", original, "start and supervise servers on this machine for jubactl", func(called string, args []string) int {
+	r.addProgram("jubavisor", categoryOriginal, "start and supervise servers on this machine for jubactl", func(called string, args []string) int {
 		return programs.Visor{Called: called, Stdout: stdout, Stderr: stderr}.Run(args)
 	})
-	r.program("jubaconfig", original, "write, read, list and delete configurations of clusters", func(called string, args []string) int {
+	r.addProgram("jubaconfig", categoryOriginal, "write, read, list and delete configurations of clusters", func(called string, args []string) int {
 		return jubaconfig(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
 	})
-	r.program("jubactl", original, "start, stop and restart servers of clusters, and show their status", func(called string, args []string) int {
+	r.addProgram("jubactl", categoryOriginal, "start, stop and restart servers of clusters, and show their status", func(called string, args []string) int {
 		return jubactl.Run(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
 	})
-	r.program("jubaconv", original, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
+	r.addProgram("jubaconv", categoryOriginal, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
 		return jubaconv(args, stdout, stderr)
 	})
-	r.program("jubadump", original, "print a model file as JSON", func(_ string, args []string) int {
+	r.addProgram("jubadump", categoryOriginal, "print a model file as JSON", func(_ string, args []string) int {
 		return dump.Run(args, stdout, stderr)
 	})
-	r.add(clusters, up.Command())
-	r.add(clusters, model.Command())
-	r.add(clusters, model.MachineCommand())
-	r.add(clusters, up.ClientCommand())
-	r.add(clusters, up.CertificateCommand())
-	r.add(clusters, up.TokenCommand())
-	r.add(clusters, cluster.Command(func(args []string) int {
+	r.add(categoryClusters, up.Command())
+	r.add(categoryClusters, model.Command())
+	r.add(categoryClusters, model.MachineCommand())
+	r.add(categoryClusters, up.ClientCommand())
+	r.add(categoryClusters, up.CertificateCommand())
+	r.add(categoryClusters, up.TokenCommand())
+	r.add(categoryClusters, cluster.Command(func(args []string) int {
 		return jubactl.Run(coordination.Tool{Called: "jubatus cluster", Stdout: stdout, Stderr: stderr}, args)
 	}))
-	r.add(tools, starter.Command())
-	r.add(tools, call.Command())
-	r.add(clusters, top.Command())
-	r.add(tools, health.Command())
-	r.add(tools, bench.Command())
-	r.add(tools, journal.Command())
-	r.add(tools, journal.CheckpointCommand())
-	r.add(tools, linkCommand(r.programs))
-	r.add(tools, completion.Command(usage))
+	r.add(categoryTools, starter.Command())
+	r.add(categoryTools, call.Command())
+	r.add(categoryClusters, top.Command())
+	r.add(categoryTools, health.Command())
+	r.add(categoryTools, bench.Command())
+	r.add(categoryTools, journal.Command())
+	r.add(categoryTools, journal.CheckpointCommand())
+	r.add(categoryTools, linkCommand(r.programs))
+	r.add(categoryTools, completion.Command(programUsage))
 	return r
 }
 
-// overview returns the list of commands for the help text. Servers and proxies take two lines.
-func overview(all []*cli.Command) string {
+// formatCommandList returns the list of commands for the help text. Servers and proxies take two lines.
+func formatCommandList(all []*cli.Command) string {
 	var b strings.Builder
-	for _, category := range []string{first, clusters, tools, original} {
+	for _, category := range []string{categoryFirst, categoryClusters, categoryTools, categoryOriginal} {
 		fmt.Fprintf(&b, "\n   %s:\n", category)
 		for _, c := range all {
 			if c.Category == category && !c.Hidden {
@@ -106,7 +106,7 @@ func overview(all []*cli.Command) string {
 			}
 		}
 	}
-	for _, category := range []string{servers, proxies} {
+	for _, category := range []string{categoryServers, categoryProxies} {
 		var names []string
 		for _, c := range all {
 			if c.Category == category {
@@ -118,11 +118,11 @@ func overview(all []*cli.Command) string {
 	return b.String()
 }
 
-// usage returns the usage text of one of the original's programs, or "" for
+// programUsage returns the usage text of one of the original's programs, or "" for
 // other commands.
-func usage(name string) string {
+func programUsage(name string) string {
 	var text bytes.Buffer
-	main := register(nil, io.Discard, &text).mains[name]
+	main := registerCommands(nil, io.Discard, &text).mains[name]
 	if main == nil {
 		return ""
 	}
@@ -136,7 +136,7 @@ func nameProcess(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name)
 
 // registry collects commands.
 type registry struct {
-	called         func(name string) string
+	invocation     func(name string) string
 	stdout, stderr io.Writer
 
 	commands []*cli.Command
@@ -150,13 +150,13 @@ type program func(called string, args []string) int
 // add adds a command that the cli package parses.
 func (r *registry) add(kind string, c *cli.Command) {
 	c.Category = kind
-	audit("", c)
+	enableAudit("", c)
 	r.commands = append(r.commands, c)
 }
 
-// program adds one of the original's programs, which parse their command lines
+// addProgram adds one of the original's programs, which parse their command lines
 // themselves.
-func (r *registry) program(name, kind, about string, main program) {
+func (r *registry) addProgram(name, kind, about string, main program) {
 	r.programs = append(r.programs, name)
 	r.mains[name] = main
 	r.add(kind, &cli.Command{
@@ -167,7 +167,7 @@ func (r *registry) program(name, kind, about string, main program) {
 		HideHelpCommand: true,
 		Action: func(c *cli.Context) error {
 			nameProcess(name)
-			if code := main(r.called(name), c.Args().Slice()); code != 0 {
+			if code := main(r.invocation(name), c.Args().Slice()); code != 0 {
 				return cli.Exit("", code)
 			}
 			return nil
@@ -175,18 +175,18 @@ func (r *registry) program(name, kind, about string, main program) {
 	})
 }
 
-// server adds the server program of a service.
-func (r *registry) server(s *service.Service) {
+// addServer adds the server program of a service.
+func (r *registry) addServer(s *service.Service) {
 	factory, _ := engines.Lookup(s.Type)
-	r.program("juba"+s.Type, servers, s.Usage, func(called string, args []string) int {
+	r.addProgram("juba"+s.Type, categoryServers, s.Usage, func(called string, args []string) int {
 		server := programs.Server{Type: s.Type, Factory: factory, Called: called, Stdout: r.stdout, Stderr: r.stderr}
 		return server.Run(args)
 	})
 }
 
-// proxy adds the proxy program of a service. It needs no engine.
-func (r *registry) proxy(s *service.Service) {
-	r.program("juba"+s.Type+"_proxy", proxies, "forward calls to the servers of "+s.Type+" clusters", func(called string, args []string) int {
+// addProxy adds the proxy program of a service. It needs no engine.
+func (r *registry) addProxy(s *service.Service) {
+	r.addProgram("juba"+s.Type+"_proxy", categoryProxies, "forward calls to the servers of "+s.Type+" clusters", func(called string, args []string) int {
 		p := programs.Proxy{Service: s, Called: called, Stdout: r.stdout, Stderr: r.stderr}
 		return p.Run(args)
 	})

@@ -91,7 +91,7 @@ func leaves(parent []string, commands []*cli.Command, f func(path []string, c *c
 		switch {
 		case len(c.Subcommands) > 0:
 			leaves(path, c.Subcommands, f)
-		case c.Category != original && c.Category != servers && c.Category != proxies:
+		case c.Category != categoryOriginal && c.Category != categoryServers && c.Category != categoryProxies:
 			f(path, c)
 		}
 	}
@@ -128,7 +128,7 @@ func TestAllCommands(t *testing.T) {
 		"model export":   {"ADDR --at last", 1, "keeps no versions", false},
 	}
 
-	commands := register(func(name string) string { return name }, io.Discard, io.Discard).commands
+	commands := registerCommands(func(name string) string { return name }, io.Discard, io.Discard).commands
 	leaves(nil, commands, func(path []string, c *cli.Command) {
 		name := strings.Join(path, " ")
 		var args []string

@@ -14,7 +14,7 @@ import (
 )
 
 func TestCommandsAndFlagsAreKept(t *testing.T) {
-	r := register(func(name string) string { return name }, io.Discard, io.Discard)
+	r := registerCommands(func(name string) string { return name }, io.Discard, io.Discard)
 	lines := describeCommands("jubatus", r.commands)
 	for _, program := range r.programs {
 		lines = append(lines, describeProgram(t, program)...)
@@ -70,7 +70,7 @@ var optionLine = regexp.MustCompile(`(?m)^  (?:-(.), |    )(--\S+) .*?( \((?:int
 
 // describeProgram returns such lines for one of the original's programs.
 func describeProgram(t *testing.T, program string) (lines []string) {
-	options := optionLine.FindAllStringSubmatch(usage(program), -1)
+	options := optionLine.FindAllStringSubmatch(programUsage(program), -1)
 	if len(options) == 0 {
 		t.Errorf("the usage text of %s has no options", program)
 	}

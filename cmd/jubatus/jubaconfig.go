@@ -55,7 +55,7 @@ func jubaconfig(t coordination.Tool, args []string) int {
 	if err != nil {
 		return t.UsageError(o, err.Error())
 	}
-	if text := r.incomplete(); text != "" {
+	if text := r.usageProblem(); text != "" {
 		return t.UsageError(o, text)
 	}
 
@@ -72,8 +72,8 @@ func jubaconfig(t coordination.Tool, args []string) int {
 	return 0
 }
 
-// incomplete returns an error message if the command line is incomplete.
-func (r *configTool) incomplete() string {
+// usageProblem returns an error message if the command line is incomplete.
+func (r *configTool) usageProblem() string {
 	switch *r.command {
 	case "write", "read", "delete":
 		if *r.typ == "" || *r.name == "" {

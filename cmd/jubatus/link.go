@@ -38,7 +38,7 @@ func makeLinks(program, dir string, names []string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return fmt.Errorf("make folder: %w", err)
 	}
-	target, err := relative(program, dir)
+	target, err := relativePath(program, dir)
 	if err != nil {
 		return fmt.Errorf("find the program from %s: %w", dir, err)
 	}
@@ -69,8 +69,8 @@ func setLink(target, path string) error {
 	return nil
 }
 
-// relative returns the path of a program relative to a directory.
-func relative(program, dir string) (string, error) {
+// relativePath returns the path of a program relative to a directory.
+func relativePath(program, dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err

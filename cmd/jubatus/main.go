@@ -35,10 +35,10 @@ func run(argv []string, stdout, stderr io.Writer) int {
 	path := argv[0]
 	self := filepath.Base(path)
 	called := func(name string) string { return shell.Quote(path) + " " + name }
-	all := register(called, stdout, stderr).commands
-	if find(all, self) != nil {
+	all := registerCommands(called, stdout, stderr).commands
+	if findCommand(all, self) != nil {
 		called = func(string) string { return shell.Quote(path) }
-		all = register(called, stdout, stderr).commands
+		all = registerCommands(called, stdout, stderr).commands
 		argv = append([]string{"jubatus", self}, argv[1:]...)
 	}
 	argv = append(argv[:1:1], command.Normalize(argv[1:], all)...)
@@ -55,9 +55,9 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		HideVersion:     false,
 		Version:         version.Program + " (compatible with Jubatus " + version.Protocol + ")",
 		ExitErrHandler:  func(*cli.Context, error) {}, // run does it
-		Action:          unknown,
+		Action:          handleUnknownCommand,
 
-		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus help [COMMAND]\n   jubatus version\n\nCOMMANDS:" + overview(all) + "\n{{.Description}}\n",
+		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus help [COMMAND]\n   jubatus version\n\nCOMMANDS:" + formatCommandList(all) + "\n{{.Description}}\n",
 	}
 	err := app.Run(argv)
 	var exit cli.ExitCoder
@@ -66,18 +66,18 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		return 0
 	case errors.As(err, &exit):
 		if text := exit.Error(); text != "" {
-			fmt.Fprintln(stderr, activity.VisibleLines(text, maxError))
+			fmt.Fprintln(stderr, activity.VisibleLines(text, maxErrorLine))
 		}
 		return exit.ExitCode()
 	default:
-		fmt.Fprintln(stderr, "jubatus:", activity.VisibleLines(err.Error(), maxError))
+		fmt.Fprintln(stderr, "jubatus:", activity.VisibleLines(err.Error(), maxErrorLine))
 		return 1
 	}
 }
 
-// maxError is the maximum length of a line in an error message, which may be of
+// maxErrorLine is the maximum length of a line in an error message, which may be of
 // another host.
-const maxError = 8000
+const maxErrorLine = 8000
 
 // guide is the output of "jubatus" without arguments.
 const guide = `Jubatus learns from data as it arrives, and answers at any time.
@@ -100,8 +100,8 @@ List all commands:
    jubatus --help
 `
 
-// unknown handles command lines without a known command.
-func unknown(c *cli.Context) error {
+// handleUnknownCommand handles command lines without a known command.
+func handleUnknownCommand(c *cli.Context) error {
 	if c.NArg() == 0 {
 		_, err := io.WriteString(c.App.Writer, guide)
 		return err
@@ -109,7 +109,7 @@ func unknown(c *cli.Context) error {
 	return command.Unknown(c, "jubatus", c.App.VisibleCommands())
 }
 
-func find(all []*cli.Command, name string) *cli.Command {
+func findCommand(all []*cli.Command, name string) *cli.Command {
 	for _, c := range all {
 		if c.Name == name {
 			return c

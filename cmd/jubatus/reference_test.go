@@ -24,7 +24,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	var describe func(path []string, commands []*cli.Command)
 	describe = func(parent []string, commands []*cli.Command) {
 		for _, c := range commands {
-			if c.Hidden || (c.Category == servers || c.Category == proxies) && !strings.HasPrefix(c.Name, "jubaclassifier") {
+			if c.Hidden || (c.Category == categoryServers || c.Category == categoryProxies) && !strings.HasPrefix(c.Name, "jubaclassifier") {
 				continue
 			}
 			path := append(slices.Clone(parent), c.Name)
@@ -37,8 +37,8 @@ func TestReferenceIsCurrent(t *testing.T) {
 			describe(path, c.Subcommands)
 		}
 	}
-	all := register(func(name string) string { return name }, io.Discard, io.Discard).commands
-	for _, category := range []string{first, clusters, tools, servers, proxies, original} {
+	all := registerCommands(func(name string) string { return name }, io.Discard, io.Discard).commands
+	for _, category := range []string{categoryFirst, categoryClusters, categoryTools, categoryServers, categoryProxies, categoryOriginal} {
 		describe([]string{"jubatus"}, slices.DeleteFunc(slices.Clone(all), func(c *cli.Command) bool { return c.Category != category }))
 	}
 	pagetest.Check(t, "../../docs/options.md", "the programs' help texts", page.String())

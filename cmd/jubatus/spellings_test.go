@@ -43,7 +43,7 @@ func TestUsualSpellings(t *testing.T) {
 func TestHyphensEqualUnderscores(t *testing.T) {
 	u := newUser(t)
 	underscored := regexp.MustCompile(`--[a-z]+_\w+`)
-	commands := register(func(name string) string { return name }, io.Discard, io.Discard).commands
+	commands := registerCommands(func(name string) string { return name }, io.Discard, io.Discard).commands
 	leaves(nil, commands, func(path []string, c *cli.Command) {
 		var help strings.Builder
 		run(slices.Concat([]string{"jubatus", "help"}, path), &help, &help)
