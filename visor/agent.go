@@ -29,34 +29,62 @@ import (
 // Agent is a process agent. It cannot be reused.
 type Agent struct {
 	Options
-	server         *rpc.Server
-	bootID         string // see bootID
+	server *rpc.Server
+
+	// bootID identifies the machine's current boot. Process ids from another boot are meaningless.
+	bootID string
+
+	// leavesChildren is set by LeaveChildren.
 	leavesChildren atomic.Bool
-	crashes        atomic.Uint64 // of children
-	overview       *overview.Node
-	created        time.Time
-	resumed        atomic.Bool // see resuming
-	readyPorts     sync.Map    // has the ports of the servers that have reported to be ready
 
-	// Only Run's goroutine uses these fields. It also calls all methods, unless
-	// their comment states otherwise.
-	plan       plan
-	state      stateFile
-	running    map[*child]*process
-	waiters    map[*child][]chan struct{} // closed when the child has ended or was restarted
-	dueWaiters []chan struct{}            // of those: to be closed when the state is saved
-	closing    bool
+	// crashes counts the children's processes that have ended unexpectedly.
+	crashes atomic.Uint64
 
-	calls        chan func() // executed by Run
-	loopEnded    chan struct{}
-	watchers     sync.WaitGroup  // goroutines that watch processes and delete their nodes
-	watchCtx     context.Context // for work
+	// overview reports the agent's activity to other processes.
+	overview *overview.Node
+	created  time.Time
+
+	// resumed is set once checkResumed has succeeded. Later failures of servers do not clear it.
+	resumed atomic.Bool
+
+	// readyPorts has a key for the port of each server that has reported that it is ready.
+	readyPorts sync.Map
+
+	// Only Run's goroutine uses these fields. It also calls all unexported methods, unless their comment states
+	// otherwise.
+	plan    plan
+	state   stateFile
+	running map[*child]*process
+
+	// waiters has the channels of calls that wait for a child's process to end or to be restarted.
+	waiters map[*child][]chan struct{}
+
+	// dueWaiters has the waiters whose event has happened. They are closed once the state is saved.
+	dueWaiters []chan struct{}
+
+	// closing is set once Run's context is done.
+	closing bool
+
+	// calls passes functions from other goroutines to Run's goroutine, which executes them.
+	calls chan func()
+
+	// loopEnded is closed when Run no longer receives from calls.
+	loopEnded chan struct{}
+
+	// watchers counts the goroutines that watch processes and delete their nodes and files.
+	watchers sync.WaitGroup
+
+	// watchCtx is the context of the watchers. It outlasts Run's context, because children must be watched while they
+	// stop.
+	watchCtx     context.Context
 	stopWatching context.CancelFunc
-	coordinator  atomic.Pointer[coord.Coordinator]
-	view         atomic.Pointer[coord.View]
+
+	// coordinator and view are nil until the agent has connected to the coordination service.
+	coordinator atomic.Pointer[coord.Coordinator]
+	view        atomic.Pointer[coord.View]
 }
 
-// New returns an agent.
+// New returns an agent, which does nothing until Run is called.
 func New(o Options) *Agent {
 	if o.Grace == 0 {
 		o.Grace = DefaultGrace
@@ -88,8 +116,8 @@ func New(o Options) *Agent {
 	return a
 }
 
-// checkConnected returns an error while the agent is not connected to the coordination
-// service, so that controllers do not find it.
+// checkConnected returns an error until the agent has connected to the coordination service. Before that, controllers
+// cannot find it.
 func (a *Agent) checkConnected() error {
 	if a.coordinator.Load() == nil {
 		return errors.New("the agent is not connected to the coordination service yet")
@@ -108,7 +136,7 @@ func (a *Agent) LeaveChildren() { a.leavesChildren.Store(true) }
 // exitFailure is the exit code of an agent that fails.
 const exitFailure = 255
 
-// fail logs why the agent ends.
+// fail logs message, and returns the error with which Run makes the program exit.
 func (a *Agent) fail(message string, err error) error {
 	a.Log.ErrorContext(activity.Lines, message)
 	return &daemon.ExitError{Code: exitFailure, Message: message, Err: err}
@@ -197,7 +225,8 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		case call := <-a.calls:
 			call()
 		case err := <-joined:
-			joined <- nil // for Run
+			// Run receives from joined once more, and would block without this value.
+			joined <- nil
 			if err != nil {
 				return err
 			}
@@ -213,8 +242,8 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 	}
 }
 
-// runOnLoop calls a function on Run's goroutine and reports whether it was called. Any
-// goroutine may call do.
+// runOnLoop calls call on Run's goroutine and waits for it. It reports false if ctx or the loop has ended first. Any
+// goroutine but Run's may use it.
 func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	done := make(chan struct{})
 	select {
@@ -227,11 +256,11 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	return false
 }
 
-// stopSignals are the signals for the verbs that stop a server. Servers of release e1f43a6 and of
-// the original treat both alike.
+// stopSignals has the signal for each verb that stops a server. Servers of release e1f43a6 and of the original treat
+// both signals alike.
 var stopSignals = map[verb]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
-// executeActions executes actions of the plan.
+// executeActions executes actions, and returns how many processes could not be started or asked to stop.
 func (a *Agent) executeActions(actions []action) (failures int) {
 	for _, next := range actions {
 		c := next.child
@@ -266,15 +295,14 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 	return failures
 }
 
-// markWaitersDue releases the calls that wait until a child's process has ended or
-// was started again, after the state is saved: a call must not report a server as
-// stopped that the next agent would start again.
+// markWaitersDue records that the process of c has ended or was restarted. The calls that wait for that are only
+// released after the state is saved: a call must not report a server as stopped that the next agent would start again.
 func (a *Agent) markWaitersDue(c *child) {
 	a.dueWaiters = append(a.dueWaiters, a.waiters[c]...)
 	delete(a.waiters, c)
 }
 
-// releaseWaiters is called after the state has been saved.
+// releaseWaiters wakes the calls in dueWaiters. The caller has saved the state.
 func (a *Agent) releaseWaiters() {
 	for _, w := range a.dueWaiters {
 		close(w)
@@ -290,14 +318,19 @@ func (a *Agent) spawn(c *child) error {
 		}
 	}
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
-	if a.belongsTo(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
+
+	// A child of another cluster was adopted while it ran. It keeps its command line, and so stays in that cluster.
+	if a.belongsTo(c.Cluster) {
 		if c.Options.BindInterface == "" {
 			c.Host = a.Host // the machine may have a new address
 		}
 		c.Cluster, c.Args = parseLocation(a.Where), a.commandLine(&c.server)
 	}
 	a.assignDirectory(c, time.Now())
-	a.saveState() // in case the agent is killed before the process id is recorded
+
+	// Save first, so that the next agent can find the process by its command line if this agent is killed before it has
+	// recorded the process id.
+	a.saveState()
 	out, err := openAppend(a.outputPath(c), a.outputMode())
 	if err != nil {
 		return err
@@ -334,7 +367,7 @@ func (a *Agent) outputMode() os.FileMode {
 	return files.Private
 }
 
-// watchProcess logs a process's output and updates the plan when the process has ended.
+// watchProcess starts goroutines that log the output of p, and that update the plan for c when p has ended.
 func (a *Agent) watchProcess(c *child, p *process) {
 	a.running[c] = p
 	var output *follower
@@ -371,6 +404,8 @@ func (a *Agent) watchProcess(c *child, p *process) {
 			return
 		}
 		close(ended)
+
+		// The last lines explain a crash, so the exit is only reported once all output has been read.
 		<-followed
 		if a.LogDir != "" {
 			if last, err = readTail(path); err != nil {
@@ -382,7 +417,7 @@ func (a *Agent) watchProcess(c *child, p *process) {
 	})
 }
 
-// handleExit updates the plan when a process has ended.
+// handleExit updates the plan after p, the process of c, has ended.
 func (a *Agent) handleExit(c *child, p *process, how exit) {
 	p.release()
 	delete(a.running, c)
@@ -401,12 +436,12 @@ func (a *Agent) handleExit(c *child, p *process, how exit) {
 	}
 }
 
-// cleanTimeout limits the time to delete a server's nodes. They are also deleted
-// when its session expires.
+// cleanTimeout limits the time to delete a server's nodes. Giving up is harmless, because they also vanish when its
+// session expires.
 const cleanTimeout = 2 * time.Second
 
-// deleteNodesLater deletes the nodes of a process that crashed, so that proxies do not call it
-// and the next server with its identity need not wait.
+// deleteNodesLater deletes, in the background, the nodes that the crashed process of c has left in the coordination
+// service. Otherwise proxies would keep calling it, and its successor would have to wait for its session to expire.
 func (a *Agent) deleteNodesLater(c *child) {
 	s := c.server
 	a.watchers.Go(func() {
@@ -441,7 +476,7 @@ func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
 // saveState records all children for the next agent.
 func (a *Agent) saveState() {
 	if a.Resume && a.closing {
-		return // it starts those that this one stops now
+		return // the next agent must start the children that this one is stopping
 	}
 	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.former})
 	if err != nil {
@@ -449,9 +484,12 @@ func (a *Agent) saveState() {
 	}
 }
 
-// adoptChildren takes over the children of the previous agent. After an error, it has changed nothing.
+// adoptChildren takes over the children in the previous agent's state file. If it returns an error, it has changed
+// nothing.
 func (a *Agent) adoptChildren() error {
 	left, err := a.state.load()
+
+	// A file of a later format is left in place, so that a later release can still read it.
 	if later := (*format.LaterError)(nil); errors.As(err, &later) {
 		return err
 	}
@@ -506,10 +544,10 @@ func (a *Agent) adoptChildren() error {
 	return nil
 }
 
-// isValidChild reports whether a child in a state file is a server that the agent may start.
+// isValidChild reports whether c, which comes from a state file, is a server that the agent may start.
 func (a *Agent) isValidChild(c *child) bool {
 	return c != nil && c.Type != "" && a.Programs[c.Program] == c.Type && checkName(c.Name) == nil
 }
 
-// isPortFree reports whether no process listens on a port.
+// isPortFree reports whether a server could listen on port at the address bind.
 func isPortFree(bind string, port int) bool { return daemon.CheckPort(bind, port) == nil }

@@ -32,12 +32,13 @@ const (
 	maxQuoted = 300
 )
 
-// roles has the role that each method requires. Others are for nodes.
+// roles has the role that each of the agent's own methods requires.
 var roles = map[string]role.Role{
 	MethodStart: role.Admin, MethodStop: role.Admin, MethodStopServer: role.Admin, MethodRestartServer: role.Admin,
 	MethodList: role.Read, overview.Method: role.Read, supervised.MethodCheck: role.Read,
 }
 
+// roleOf returns the role that a caller of method needs. Unlisted methods are reserved for other nodes of the cluster.
 func (a *Agent) roleOf(method string) role.Role {
 	if r, ok := roles[method]; ok {
 		return r
@@ -132,7 +133,7 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 	return result, nil
 }
 
-// logRejected logs why a call is not executed.
+// logRejected logs err as the reason why a call is not executed.
 func (a *Agent) logRejected(err error) {
 	var refused *refusedError
 	if !errors.As(err, &refused) {
@@ -147,6 +148,7 @@ func (a *Agent) logRejected(err error) {
 // logged.
 var errStart = errors.New("not all processes could be started")
 
+// startTarget validates the arguments of a call of start, and then starts servers of target until there are number.
 func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
@@ -174,7 +176,7 @@ func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error
 	return a.startServers(server{Program: program, Type: typ, Name: name}, int(number), o)
 }
 
-// startServers starts servers like one that has no address yet, until there are n.
+// startServers starts servers until the machine has n of their cluster. like is their template, without an address.
 func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	if a.Programs[like.Program] != like.Type || checkName(like.Name) != nil {
 		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuoted))
@@ -243,8 +245,8 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	return 0, a.awaitAll(ctx, ends)
 }
 
-// serverHandler returns a handler for a method about one server. do returns what to
-// execute, and done reports whether it was successful.
+// serverHandler returns a handler for a method whose argument is the id of one server. The handler executes the actions
+// that do returns, waits until the process has ended or was restarted, and succeeds if done then reports true.
 func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
 	return func(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 		if n != 1 {
@@ -283,8 +285,8 @@ func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) 
 	}
 }
 
-// addWaiters returns channels that are closed when the children's processes have ended
-// or were started again.
+// addWaiters returns a channel for each child that which selects. It is closed when the child's process has ended or
+// was restarted.
 func (a *Agent) addWaiters(which func(*child) bool) []chan struct{} {
 	var ends []chan struct{}
 	for _, c := range a.plan.children {
@@ -297,7 +299,7 @@ func (a *Agent) addWaiters(which func(*child) bool) []chan struct{} {
 	return ends
 }
 
-// awaitAll waits until all channels are closed or the client has disconnected.
+// awaitAll waits until all of ends are closed. It fails if ctx is done or the agent stops first.
 func (a *Agent) awaitAll(ctx context.Context, ends []chan struct{}) error {
 	for _, end := range ends {
 		select {
@@ -311,8 +313,8 @@ func (a *Agent) awaitAll(ctx context.Context, ends []chan struct{}) error {
 	return nil
 }
 
-// stayRegistered connects to the coordination service and keeps the agent registered
-// until ctx is done. adopted is whether servers of the previous agent still run.
+// stayRegistered connects to the coordination service and keeps the agent registered until ctx is done. adopted says
+// whether servers of the previous agent still run.
 func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	c, err := a.Open(ctx)
 	if ctx.Err() != nil {
@@ -326,7 +328,8 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	}
 
 	path := coord.SupervisorPath(a.identity())
-	// If the servers were killed too, their registrations are as stale. Scripts that wait for the agent then also outwait those.
+	// If the servers were killed with the previous agent, their registrations are stale too. Then the agent's own is
+	// left to expire, so that a script that waits for the agent also waits until theirs are gone.
 	if adopted {
 		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
@@ -356,9 +359,9 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	return nil
 }
 
-// replaceRegistration replaces the registration that a killed agent has left, if there is one. Otherwise it would expire some seconds
-// after its successor is ready, and a command at that moment would miss the machine. The caller listens on the port of the
-// registration, so its owner has ended.
+// replaceRegistration replaces the node at path, if a killed agent has left it. Otherwise the node would expire some
+// seconds after this agent is ready, and a command at that moment would miss the machine. The caller listens on the
+// registered port, which proves that the node's owner has ended.
 func replaceRegistration(ctx context.Context, c coord.Coordinator, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanTimeout)
 	defer cancel()

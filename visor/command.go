@@ -27,7 +27,7 @@ type serverOptions struct {
 	Mixer               string `json:"mixer"`
 }
 
-// serverOptions returns the options that belong to a server.
+// serverOptions returns the part of o that is stored with each server.
 func (o *StartOptions) serverOptions() serverOptions {
 	return serverOptions{
 		o.BindInterface, o.Threads, o.Timeout, o.ZooKeeperTimeout, o.InterconnectTimeout,
@@ -35,7 +35,7 @@ func (o *StartOptions) serverOptions() serverOptions {
 	}
 }
 
-// startOptions is the inverse of StartOptions.own.
+// startOptions is the inverse of StartOptions.serverOptions.
 func (s *serverOptions) startOptions() *StartOptions {
 	return &StartOptions{
 		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
@@ -45,7 +45,7 @@ func (s *serverOptions) startOptions() *StartOptions {
 	}
 }
 
-// commandLine returns the command line with which an agent with these options starts a server.
+// commandLine returns the command line with which the agent would start s now.
 func (o *Options) commandLine(s *server) []string {
 	var more []string
 	if s.Options.BindInterface == "" && o.DefaultBind != "" {
@@ -72,11 +72,11 @@ func (o *Options) commandLine(s *server) []string {
 	return start.arguments(s.Program, s.Name, s.Port, o.Where, more)
 }
 
-// hasJournal reports whether a server's mixer allows a state directory.
+// hasJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state directory.
 func (s *server) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
-// isOutdated reports whether an adopted server of "jubatus up" runs with other options than it would get now,
-// and can be restarted without a loss.
+// isOutdated reports whether s, an adopted server of "jubatus up", runs with other options than it would get now, and
+// can be restarted without losing data.
 func (o *Options) isOutdated(s *server) bool {
 	if o.Wanted == nil || !s.hasJournal() || !o.belongsTo(s.Cluster) {
 		return false
@@ -93,8 +93,8 @@ func (o *Options) isOutdated(s *server) bool {
 	})
 }
 
-// parseOptions returns a server's own options from its command line, which is all that version 1 of
-// the state file has. ok is false if the command line is not one of this server.
+// parseOptions recovers the options of s from its command line, because version 1 of the state file has nothing else.
+// ok is false if the command line does not fit s.
 func parseOptions(s *server) (_ serverOptions, ok bool) {
 	o := DefaultStartOptions()
 	texts := map[string]*string{"-B": &o.BindInterface, "-d": &o.DataDir, "-l": &o.LogDir, "-g": &o.LogConfig, "-x": &o.Mixer}
@@ -130,11 +130,12 @@ func parseOptions(s *server) (_ serverOptions, ok bool) {
 
 // location identifies the coordination service of a server.
 type location struct {
-	Embedded bool     `json:"embedded"` // false: ZooKeeper
+	// Embedded is true for the embedded etcd, and false for ZooKeeper.
+	Embedded bool     `json:"embedded"`
 	Hosts    []string `json:"hosts"`
 }
 
-// parseLocation returns the location in options like Options.Where.
+// parseLocation returns the coordination service that where names. where has the form of Options.Where.
 func parseLocation(where []string) location {
 	for i := 0; i+1 < len(where); i++ {
 		switch where[i] {
@@ -145,9 +146,9 @@ func parseLocation(where []string) location {
 	return location{}
 }
 
-// belongsTo reports whether an agent with these options belongs to the cluster at a location. Lists of
-// hosts name the same service if they have one in common. An agent that resumes keeps its state
-// with that of its embedded ensemble, whose addresses may therefore change.
+// belongsTo reports whether the agent uses the coordination service at l. Two lists of hosts name the same service if
+// they have a host in common. With Resume, any embedded service matches: the agent's state is stored beside that of its
+// ensemble, whose addresses may change.
 func (o *Options) belongsTo(l location) bool {
 	own := parseLocation(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })

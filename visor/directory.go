@@ -20,10 +20,11 @@ import (
 // This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own.
 // A directory lasts from start to stop, so the next start begins with an empty model, as in the original.
 
-// currentSuffix ends the name of a directory until it is released. One of release 1.7.0 has no suffix, and is never displaced.
+// currentSuffix ends the name of a state directory that is still assigned to a child. Directories of release 1.7.0 have
+// no suffix, and are never renamed or pruned.
 const currentSuffix = ".current"
 
-// serversDir returns the folder with these directories.
+// serversDir returns the folder that contains the state directories of all children.
 func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers") }
 
 // assignDirectory gives a state directory to a child that needs one, before its process is started.
@@ -40,15 +41,17 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 	c.Directory = &supervised.State{Dir: filepath.Join(a.serversDir(), c.Type+"_"+c.Name, name), Since: since}
 }
 
-// releaseDirectory deletes the state directory of a server that has stopped properly, and so has shared or
-// saved its data. After any other end, the directory may have their only copy.
+// releaseDirectory deletes the state directory of c if its server has stopped properly, and so has shared or saved its
+// data. After any other end, it keeps the directory, which may have the only copy.
 func (a *Agent) releaseDirectory(c *child) {
 	if c.Directory == nil {
 		return
 	}
 
 	dir := c.Directory.Dir
-	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir() // the path may come from a state file
+
+	// The path may come from a state file, so nothing outside the agent's folder is deleted or renamed.
+	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir()
 	switch {
 	case own && c.EndedCleanly:
 		a.deleteLater(func() error { return os.RemoveAll(dir) })
@@ -59,7 +62,7 @@ func (a *Agent) releaseDirectory(c *child) {
 	}
 }
 
-// setDirectoryAside keeps a child's directory as one of the few copies for its address.
+// setDirectoryAside renames the state directory of c to a kept copy, and prunes older copies for the same address.
 func (a *Agent) setDirectoryAside(c *child) {
 	dir := c.Directory.Dir
 	kept := strings.TrimSuffix(dir, currentSuffix) + retention.Suffix
@@ -77,7 +80,7 @@ func (a *Agent) setDirectoryAside(c *child) {
 	a.deleteLater(func() error { return retention.Prune(retention.EndingWith(copies, kept), retention.DirSize) })
 }
 
-// deleteLater deletes files outside the agent's loop, because that can take long.
+// deleteLater calls remove in the background, because deleting files could block the agent's loop for long.
 func (a *Agent) deleteLater(remove func() error) {
 	a.watchers.Go(func() {
 		if err := remove(); err != nil {

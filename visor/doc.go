@@ -2,11 +2,21 @@
 // requests the number of servers that a cluster should have on this machine;
 // the agent starts them, keeps them running and stops them.
 //
-// Decisions are made by pure functions on plain data (plan.go). The other
-// files run processes, store their output, answer calls, and record the
-// processes in a file, so that the next agent can take them over if this one
-// is killed. The format of the calls is in wire.go.
+// [Agent] is the supervisor, and [Options] configures it. [StartOptions] and [Child] are
+// the arguments and results of its methods, whose format is in wire.go.
+//
+// All decisions are made by a plan (plan.go), a state machine without I/O or a clock. Run's
+// goroutine owns the plan: it feeds it events, executes the actions that it returns, and saves
+// the state. RPC handlers and the goroutines that watch processes send functions to that goroutine.
 //
 // This package is an implementation detail of Jubatus, and is not meant for other programs.
 // They should use rpc/client or learner/embedded.
+//
+// # Adoption
+//
+// The hardest part is that servers survive their agent, and that the next agent adopts them.
+// Each child therefore runs in a session of its own, and writes its output to a file instead of
+// a pipe. The agent records a child in its state file before it starts the process, so that a
+// crash between the two steps leaves no unknown server. Process ids are reused, so the next
+// agent only adopts a process whose boot, start time and command line match the record.
 package visor

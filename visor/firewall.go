@@ -33,7 +33,7 @@ func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) 
 	})
 }
 
-// usedPorts returns those of the agent, its gateway, its servers, and its member of the coordination service.
+// usedPorts returns the ports of the agent, its gateway, its servers, and its member of the coordination service.
 func (a *Agent) usedPorts() []int {
 	used := []int{a.Port}
 	if a.Gateway > 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
 
-// This file reports the figures of an agent to Prometheus.
+// This file reports the metrics of an agent to Prometheus.
 
 var (
 	childrenGauge = metrics.Gauge("jubatus_agent_children",
@@ -19,10 +19,10 @@ var (
 		"Times that a server of the agent has ended unexpectedly.")
 )
 
-// metricsTimeout is how long figures wait for the agent.
+// metricsTimeout is how long a scrape waits for Run's goroutine to count the children.
 const metricsTimeout = time.Second
 
-// newCollector returns a collector for the agent's figures.
+// newCollector returns a collector for the agent's metrics.
 func (a *Agent) newCollector() metrics.Collector {
 	session := coord.Metrics(a.session)
 	return func(set metrics.Set) {

@@ -23,12 +23,19 @@ const DefaultGrace = 30 * time.Second
 
 // Options configure an Agent.
 type Options struct {
-	Host string // the agent's own address, without the port
-	Bind string // the address it listens on
-	// Advertise is set if Host is not the address of an interface, so that servers must be told it.
+	// Host is the address with which the agent registers, without the port.
+	Host string
+
+	// Bind is the address on which the agent listens.
+	Bind string
+	// Advertise is set if Host is not the address of an interface. Servers then get it with --advertise.
 	Advertise bool
-	Port      int // children use the following ports
-	Gateway   int // a port that no child may have, even if it had it before; 0 for none
+
+	// Port is the agent's own port. Children use the ports after it.
+	Port int
+
+	// Gateway is the port of the machine's gateway, or 0. No child gets it, even one that had it before.
+	Gateway int
 
 	// Programs maps the programs that the agent may start to the types of
 	// servers.
@@ -43,20 +50,30 @@ type Options struct {
 	DefaultBind string
 	// Address returns the IPv4 address of a network interface.
 	Address func(name string) (string, error)
-	// Environment is the environment of the agent. Children inherit a part of
-	// it.
+	// Environment is the environment of the agent. Children inherit the variables that childenv.Filter keeps.
 	Environment []string
 
 	// Allow contains the directories that callers may choose for models, logs and log
 	// configurations of servers, without symbolic links. The defaults are always allowed.
 	Allow []string
 
-	Limits   rpc.Limits    // for clients
-	FileMode os.FileMode   // of models and logs; 0 means files.Private
-	LogDir   string        // for the output of children, one file each; if empty, output is logged
-	StateDir string        // for the list of children
-	Grace    time.Duration // 0 means DefaultGrace
-	Resume   bool          // whether the next agent starts the children again, also after a reboot
+	// Limits restricts the clients of the agent's own RPC server.
+	Limits rpc.Limits
+
+	// FileMode is the mode of the servers' models and logs. Zero means files.Private.
+	FileMode os.FileMode
+
+	// LogDir gets one file with the output of each child. If it is empty, the output goes to Log.
+	LogDir string
+
+	// StateDir is the directory in which the agent records its children for the next agent.
+	StateDir string
+
+	// Grace is how long a child may take to exit before it is killed. Zero means DefaultGrace.
+	Grace time.Duration
+
+	// Resume makes the next agent start the children again, even after a reboot.
+	Resume bool
 
 	// Wanted, if not nil, starts and stops the servers of the models that "jubatus model" has created.
 	Wanted *wanted.Reconciler
@@ -71,14 +88,13 @@ type Options struct {
 	// Registered, if not nil, is called each time the agent has registered.
 	Registered func()
 
-	// Handle, if not nil, adds methods to the agent's server. Roles has the roles that
-	// they require.
+	// Handle, if not nil, adds methods to the agent's server. Roles has the role that each of these methods requires.
 	Handle func(*rpc.Server)
 	Roles  map[string]role.Role
 
 	Access     access.Settings
 	HTTP       web.Settings
-	Collectors []prometheus.Collector // of further figures for Prometheus
+	Collectors []prometheus.Collector // further metrics for Prometheus
 	Log        *slog.Logger
 	Overview   overview.Settings
 }

@@ -20,12 +20,11 @@ const (
 	followPeriod = 200 * time.Millisecond
 	// maxLine is the length after which lines of children are broken.
 	maxLine = 8 << 10
-	// maxOutputSize is the maximum length of a file of output on systems that cannot
-	// discard its beginning.
+	// maxOutputSize is the size above which a file of output is emptied, on systems that cannot discard its beginning.
 	maxOutputSize = 1 << 20
 )
 
-// logPath returns the file in LogDir for a server's output.
+// logPath returns the file in dir for the output of s.
 func logPath(dir string, s *server) string {
 	return filepath.Join(dir, fmt.Sprintf("%s.%s.%d.log", s.Program, s.Name, s.Port))
 }
@@ -43,10 +42,16 @@ func openAppend(path string, mode os.FileMode) (*os.File, error) {
 // to a pipe, so that it never waits for its agent and survives it. The next agent
 // continues where the previous one stopped.
 type follower struct {
-	f           *os.File
-	offset      int64  // everything before has been read
-	partialLine []byte // the beginning of a line
-	onLine      func(string)
+	f *os.File
+
+	// offset is the position in f at which the next read begins.
+	offset int64
+
+	// partialLine holds the beginning of a line whose end has not been read yet.
+	partialLine []byte
+
+	// onLine is called with each line.
+	onLine func(string)
 
 	buffer [32 << 10]byte
 }
@@ -85,7 +90,7 @@ func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 	}
 }
 
-// read reads all complete lines.
+// read emits all new complete lines, and frees the disk space of what it has read.
 func (o *follower) read() error {
 	before := o.offset
 	for {
@@ -102,6 +107,9 @@ func (o *follower) read() error {
 	if o.offset == before || discardPrefix(o.f, o.offset) == nil {
 		return nil
 	}
+
+	// This system cannot punch holes. The file is only emptied if the child has written nothing since the read, because
+	// that output would be lost.
 	if info, err := o.f.Stat(); err == nil && info.Size() == o.offset && o.offset > maxOutputSize {
 		o.offset = 0
 		return o.f.Truncate(0)
@@ -160,8 +168,8 @@ func (o *follower) splitLines(b []byte) {
 	}
 }
 
-// emitLine calls the function for a line without the zeros in place of discarded bytes,
-// and without characters that control a terminal.
+// emitLine passes line to onLine, without the zeros that replace discarded bytes, and without characters that control a
+// terminal.
 func (o *follower) emitLine(line []byte) {
 	text := strings.NewReplacer("\x00", "", "\t", "    ").Replace(string(line))
 	if text != "" {

@@ -11,10 +11,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// listTimeout is how long others wait for the list of children.
+// listTimeout is how long the overview and the readiness check wait for Run's goroutine to list the children.
 const listTimeout = 300 * time.Millisecond
 
-// newOverview returns the part of the agent that shows what it and all clusters do.
+// newOverview returns the node that reports the activity of the agent and of all clusters.
 func (a *Agent) newOverview() *overview.Node {
 	return overview.New(a.server, overview.Options{
 		Settings: a.Overview,

@@ -8,10 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// confinePaths replaces the paths in the options by absolute ones without symbolic
-// links. It returns an error if one is neither the default nor in the directories,
-// which must have that form, because the servers write files there and use the
-// configurations that they find.
+// confinePaths makes the paths in o absolute and resolves their symbolic links. It returns an error if a path is
+// neither the default nor within dirs, which must be resolved in the same way. Otherwise a caller could make servers
+// write and read files anywhere.
 func (o *StartOptions) confinePaths(dirs []string) error {
 	standard := DefaultStartOptions()
 	for _, p := range []struct {
@@ -39,7 +38,7 @@ func (o *StartOptions) confinePaths(dirs []string) error {
 	return nil
 }
 
-// isWithin reports whether a path is a directory or in it.
+// isWithin reports whether path is dir or lies below it.
 func isWithin(dir, path string) bool {
 	relative, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsLocal(relative)

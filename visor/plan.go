@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	// sparePorts is the number of ports after the regular ones, in case other
-	// processes use some of those.
+	// sparePorts is the number of extra ports after the regular range. They replace regular ports that other programs
+	// occupy.
 	sparePorts = 48
 	// maxCrashes is the maximum number of restarts of a child within
 	// crashWindow.
 	maxCrashes  = 5
 	crashWindow = time.Minute
-	// probation is how long a retry must run until it no longer counts as failed. A child that runs so
-	// long between its crashes has no more than maxCrashes within crashWindow.
+	// probation is how long the replacement of a failed server must run until it no longer counts as failed. A child
+	// that runs this long between its crashes has no more than maxCrashes within crashWindow.
 	probation = crashWindow / maxCrashes
-	// handoverGrace is how long a server of a wanted model may take to leave. It has a limit of its own,
-	// which depends on the size of its model.
+	// handoverGrace is how long a server of a wanted model may take to leave its cluster before it is killed. It is
+	// only a backstop: the server has a limit of its own, which depends on the size of its model.
 	handoverGrace = 6 * time.Hour
 )
 
@@ -39,9 +39,13 @@ type server struct {
 	Program string `json:"program"`
 	Type    string `json:"type"`
 	Name    string `json:"name"`
-	Host    string `json:"host"` // of its identity
-	Port    int    `json:"port"`
-	Wanted  bool   `json:"wanted,omitempty"` // it belongs to a model of Options.Wanted
+
+	// Host and Port are the identity with which the server registers.
+	Host string `json:"host"`
+	Port int    `json:"port"`
+
+	// Wanted is set if the server belongs to a model that Options.Wanted manages.
+	Wanted bool `json:"wanted,omitempty"`
 
 	Cluster location      `json:"cluster"`
 	Options serverOptions `json:"options"`
@@ -54,28 +58,58 @@ type server struct {
 // child is a server and its state.
 type child struct {
 	server
-	State     State       `json:"state"`
-	PID       int         `json:"pid"`   // 0 while there is no process
-	StartTime uint64      `json:"ticks"` // of the process, see startTime
-	Started   time.Time   `json:"started"`
-	Restarts  int         `json:"restarts"`
-	Crashes   []time.Time `json:"deaths,omitempty"` // within crashWindow
-	Error     string      `json:"error,omitempty"`
-	Output    tail        `json:"output,omitempty"`
-	Again     bool        `json:"again,omitempty"` // stopping: to be restarted
-	Leaves    bool        `json:"-"`               // it was told to leave its cluster
+	State State `json:"state"`
 
-	Directory    *supervised.State `json:"directory,omitempty"` // nil unless the agent has assigned one
-	EndedCleanly bool              `json:"-"`                   // its last process has exited with status 0
+	// PID is 0 while there is no process.
+	PID int `json:"pid"`
 
-	Due      time.Time `json:"-"` // backoff: when it is to be started; stopping: when its signal is to be sent, or zero if it was
-	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
-	Cleaning bool      `json:"-"` // its process crashed, and the nodes are being deleted
-	Adopted  bool      `json:"-"`
-	Retry    bool      `json:"-"` // it replaces a failed server of a wanted model, and no earlier process has outlasted the probation
+	// StartTime is when the process began, in clock ticks since boot. It distinguishes the process from a later one
+	// with its PID.
+	StartTime uint64 `json:"ticks"`
+
+	// Started is when the current or last process was started.
+	Started  time.Time `json:"started"`
+	Restarts int       `json:"restarts"`
+
+	// Crashes has the times of the crashes within crashWindow.
+	Crashes []time.Time `json:"deaths,omitempty"`
+
+	// Error and Output are the exit status and the last lines of the last process that ended unexpectedly.
+	Error  string `json:"error,omitempty"`
+	Output tail   `json:"output,omitempty"`
+
+	// Again is set if a stopping child is to be restarted.
+	Again bool `json:"again,omitempty"`
+
+	// Leaves is set if the child leaves its cluster for good.
+	Leaves bool `json:"-"`
+
+	// Directory is the server's state directory. It is nil unless the agent has assigned one.
+	Directory *supervised.State `json:"directory,omitempty"`
+
+	// EndedCleanly is set if the last process has exited with status 0.
+	EndedCleanly bool `json:"-"`
+
+	// Due is when a child in Backoff is to be started, or when a stopping child is to be signaled. It is zero once that
+	// is done.
+	Due time.Time `json:"-"`
+
+	// Deadline is when a stopping child is to be killed. It is zero once that is done.
+	Deadline time.Time `json:"-"`
+
+	// Cleaning is set while the nodes of a crashed process are being deleted.
+	Cleaning bool `json:"-"`
+
+	// Adopted is set if the child comes from a previous agent and has not been restarted since.
+	Adopted bool `json:"-"`
+
+	// Retry is set if the child replaces a failed server of a wanted model, until one of its processes has ended after
+	// the probation.
+	Retry bool `json:"-"`
 }
 
-// reportedState returns the state for metrics. A failed server stays failed during retries, so that its alert does not end each minute.
+// reportedState returns the state of c for metrics. A failed server stays failed during retries, so that its alert does
+// not end each minute.
 func (c *child) reportedState(now time.Time) State {
 	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < probation
 	if c.Retry && unproven {
@@ -88,14 +122,15 @@ func (c *child) reportedState(now time.Time) State {
 type verb uint8
 
 const (
-	spawn     verb = iota // start its process, then call spawned or recordStartFailure
+	spawn     verb = iota // start its process, then call recordSpawn or recordStartFailure
 	terminate             // request that the process stops, and stays in its cluster's roster
 	retire                // request that the process leaves its cluster
 	kill                  // kill it
-	clean                 // delete the nodes of the process, then call cleaned
-	release               // it is no longer a child
+	clean                 // delete the nodes of its process, then call recordCleanup
+	release               // dispose of its files, because it is no longer a child
 )
 
+// An action is a step that the plan asks the agent to execute.
 type action struct {
 	verb  verb
 	child *child
@@ -103,7 +138,7 @@ type action struct {
 
 // exit describes how a process has ended.
 type exit struct {
-	clean bool // with status 0
+	clean bool // the exit status was 0
 	text  string
 
 	output tail
@@ -112,12 +147,18 @@ type exit struct {
 // plan decides what to do with the children. Its methods are called when something
 // happens and return actions. They have no other effects and use no clock.
 type plan struct {
-	ports        ports
-	grace        time.Duration // between the request to stop and SIGKILL
-	backoff      backoff
-	pace         pace
-	restartsHeld bool     // no child is started again
-	children     []*child // in the order of their start
+	ports ports
+
+	// grace is the time between the request to stop and SIGKILL.
+	grace   time.Duration
+	backoff backoff
+	pace    pace
+
+	// restartsHeld suspends all restarts, until the other machines can reach this one.
+	restartsHeld bool
+
+	// children is ordered by first start.
+	children []*child
 }
 
 // refusedError contains the reasons why start does nothing, as lines for the
@@ -130,9 +171,8 @@ func refusedf(format string, args ...any) *refusedError {
 	return &refusedError{lines: []string{fmt.Sprintf(format, args...)}}
 }
 
-// start increases the number of a cluster's processes to n. It replaces failed ones.
-// usable reports whether no other process uses a port, and with returns the server to
-// start there.
+// start increases the number of servers with program and name to n, and replaces failed ones. usable reports whether no
+// other process uses a port, and with returns the server to start on a port.
 func (p *plan) start(program, name string, n int, usable func(port int) bool, with func(port int) server) ([]action, error) {
 	var actions []action
 	live, failed := 0, 0
@@ -156,7 +196,9 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 			fmt.Sprintf("currently remaining %d while %d requested.", remaining, need),
 		}}
 	}
-	next := *p // which is discarded if there are too few ports
+
+	// Work on a copy, so that the plan is unchanged if there are too few ports.
+	next := *p
 	next.children, next.ports = slices.Clone(p.children), p.ports.clone()
 	for _, c := range p.children {
 		if c.Program == program && c.Name == name && c.State == Failed {
@@ -183,7 +225,8 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 	return actions, nil
 }
 
-// inheritDirectories lets new children continue with the models of the failed ones whose ports they take.
+// inheritDirectories gives each child in fresh the state directory of the child in earlier whose port it takes, so that
+// it continues with that failed server's model.
 func inheritDirectories(fresh, earlier []*child) {
 	for _, c := range fresh {
 		for _, failed := range earlier {
@@ -194,7 +237,7 @@ func inheritDirectories(fresh, earlier []*child) {
 	}
 }
 
-// relocate gives another port to a child that has no process. Its server finds its state directory all the same.
+// relocate gives another port to c, which has no process. Its server still finds its state directory.
 func (p *plan) relocate(c *child, usable func(port int) bool) error {
 	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
 	if !ok {
@@ -211,8 +254,8 @@ func (p *plan) recordSpawn(c *child, pid int, startTime uint64, now time.Time) {
 	c.Adopted = false
 }
 
-// recordStartFailure records that a child's process could not be started. That removes a
-// new child, and counts as a crash of another.
+// recordStartFailure records that the process of c could not be started. If c has never run, it is removed. Otherwise
+// the failure counts as a crash.
 func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []action {
 	if c.Started.IsZero() {
 		return p.dropChild(c)
@@ -221,7 +264,7 @@ func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []acti
 	return nil
 }
 
-// recordExit records that a child's process has ended.
+// recordExit records that the process of c has ended, and returns the actions that follow.
 func (p *plan) recordExit(c *child, how exit, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
 	c.EndedCleanly = how.clean
@@ -249,7 +292,7 @@ func (p *plan) recordExit(c *child, how exit, now time.Time) []action {
 	return []action{{clean, c}}
 }
 
-// recordCrash schedules a restart, unless there were too many.
+// recordCrash schedules a restart of c, or marks it as failed if it has crashed too often.
 func (p *plan) recordCrash(c *child, reason string, now time.Time) {
 	c.Error = reason
 	c.Crashes = append(recentCrashes(c.Crashes, now), now)
@@ -261,12 +304,12 @@ func (p *plan) recordCrash(c *child, reason string, now time.Time) {
 	c.Due = now.Add(p.backoff[len(c.Crashes)-1])
 }
 
-// recentCrashes returns the crashes within the window.
+// recentCrashes returns a copy of crashes without the times that are older than crashWindow.
 func recentCrashes(crashes []time.Time, now time.Time) []time.Time {
 	return slices.DeleteFunc(slices.Clone(crashes), func(t time.Time) bool { return now.Sub(t) >= crashWindow })
 }
 
-// scheduleFreshStart restarts a child at once, as if it were new.
+// scheduleFreshStart makes c due to start at once, and forgets its crashes and restarts.
 func (p *plan) scheduleFreshStart(c *child, now time.Time) {
 	c.State, c.Again, c.Due, c.Crashes, c.Restarts, c.Error = Backoff, false, now, nil, -1, ""
 	c.Leaves = false
@@ -316,7 +359,7 @@ func (p *plan) tick(now time.Time) []action {
 	return actions
 }
 
-// nextTick returns the time at which to call tick, or zero.
+// nextTick returns when tick must be called next, or the zero time if nothing is scheduled.
 func (p *plan) nextTick() time.Time {
 	var first time.Time
 	for _, c := range p.children {
@@ -336,8 +379,8 @@ func (p *plan) nextTick() time.Time {
 	return first
 }
 
-// stop stops children that are expected back with their state directories. Each is released when
-// its process has ended.
+// stop stops the children that which selects. They stay in their clusters' rosters, and are expected back with their
+// state directories. Each is released when its process has ended.
 func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 	var actions []action
 	preceding := 0
@@ -359,7 +402,7 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 				actions = append(actions, action{terminate, c})
 			}
 		case c.Cleaning:
-			c.State = Stopping // until it is clean
+			c.State = Stopping // recordCleanup drops it
 		default:
 			actions = append(actions, p.dropChild(c)...)
 		}
@@ -399,13 +442,12 @@ func (p *plan) restart(c *child, now time.Time) []action {
 	return nil
 }
 
-// adopt takes over a child of the previous agent. alive reports whether its process
-// is running.
+// adopt takes over c from the previous agent. alive says whether its process is running.
 func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.Adopted = true
-	if c.Started.IsZero() { // the previous agent was killed before it recorded that
+	if c.Started.IsZero() { // the previous agent was killed before it recorded the start
 		c.Started = now
 	}
 	c.anchorTimes(now)

@@ -7,15 +7,21 @@ import (
 
 const maxPort = 65535
 
-// ports are the ports for children, which follow the agent's own. Ports that
-// were returned come last, so that other clusters do not get them soon. Spare ports replace
-// those that other processes use.
+// ports is the pool of ports for children, which follow the agent's own. A port that is returned goes to the end of the
+// queue, so that another cluster does not get it soon.
 type ports struct {
-	capacity    int // the maximum number of children
-	lastRegular int // of those that are not spare
-	free        []int
-	spare       []int
-	former      []formerPort // at most one for each port
+	// capacity is the maximum number of children.
+	capacity int
+
+	// lastRegular is the highest port that is not spare.
+	lastRegular int
+
+	// free and spare are the queues of unassigned ports. Spare ports replace regular ones that other programs occupy.
+	free  []int
+	spare []int
+
+	// former records which cluster has last used an unassigned port. It has at most one entry for each port.
+	former []formerPort
 }
 
 func newPorts(agent, capacity int) ports {
@@ -30,7 +36,7 @@ func (p *ports) clone() ports {
 	return ports{p.capacity, p.lastRegular, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
 }
 
-// takeNext returns the next port that is usable.
+// takeNext removes and returns the first port that usable accepts. Rejected ports move to the end of their queue.
 func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
 	for _, list := range []*[]int{&p.free, &p.spare} {
 		for range len(*list) {
@@ -45,7 +51,7 @@ func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
 	return 0, false
 }
 
-// put returns a port.
+// put returns port to the pool.
 func (p *ports) put(port int) {
 	if port <= p.lastRegular {
 		p.free = append(p.free, port)
@@ -75,7 +81,7 @@ type formerPort struct {
 	Left    bool   `json:"left,omitempty"` // the server has left its cluster
 }
 
-// rememberFormer records that a port was last used by a server of a cluster, unless it is not free.
+// rememberFormer records which cluster has last used f.Port. It does nothing if that port is not in the pool.
 func (p *ports) rememberFormer(f formerPort) {
 	if p.isFree(f.Port) {
 		p.former = append(slices.DeleteFunc(p.former, func(old formerPort) bool { return old.Port == f.Port }), f)
@@ -86,9 +92,9 @@ func (p *ports) isFree(port int) bool {
 	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
 }
 
-// takeFor returns a port for a cluster's server. It prefers those that the cluster has had, because
-// clients know them and state directories are named after them: the lowest one, but those of servers
-// that have left come last. It takes another cluster's only if no port but the spare ones is unused.
+// takeFor removes and returns a port for a server with program and name. It prefers the cluster's former ports, because
+// clients know them and state directories are named after them: the lowest first, and last those of servers that have
+// left. Next come regular ports that no cluster has had, and then any port.
 func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, bool) {
 	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {

@@ -21,11 +21,18 @@ const watchPeriod = 50 * time.Millisecond
 type process struct {
 	pid       int
 	startTime uint64
-	cmd       *exec.Cmd // nil for one of another agent
-	pidfd     *pidfd    // nil where the system has none
 
-	mu     sync.Mutex
-	reaped bool // its id may belong to another process now
+	// cmd is nil if a previous agent has started the process.
+	cmd *exec.Cmd
+
+	// pidfd is nil on systems without pidfds.
+	pidfd *pidfd
+
+	mu sync.Mutex
+
+	// reaped is set once the exit status is collected. After that, pid may belong to another process and must not be
+	// signaled.
+	reaped bool
 }
 
 // startProcess starts a server in a session of its own, so that signals to the agent's
@@ -45,8 +52,8 @@ func startProcess(executable string, s *server, env []string, out *os.File) (*pr
 	return p, nil
 }
 
-// findProcess returns the process that a previous agent started, or nil if it has ended.
-// Another process may have its id now.
+// findProcess returns the process that a previous agent started for c, or nil if it has ended. It checks the start time
+// and the command line, because another process may have the id now.
 func findProcess(c *child) *process {
 	pid := c.PID
 	if pid == 0 {
@@ -56,7 +63,10 @@ func findProcess(c *child) *process {
 	if pid <= 0 {
 		return nil
 	}
-	p := &process{pid: pid, pidfd: openPidfd(pid)} // before the checks, so that they apply to this process
+
+	// Open the pidfd before the checks. Otherwise the id could be reused in between, and the pidfd would refer to
+	// another process.
+	p := &process{pid: pid, pidfd: openPidfd(pid)}
 	startTime, err := startTime(pid)
 	if err != nil || c.PID != 0 && startTime != c.StartTime || !runsCommand(pid, c.Args) {
 		p.release()
@@ -143,7 +153,7 @@ func (p *process) signal(s syscall.Signal) error {
 	return err
 }
 
-// release frees the resources of the agent for the process, which may continue.
+// release frees the agent's handles of the process, which may continue to run.
 func (p *process) release() {
 	if p.pidfd != nil {
 		p.pidfd.close()

@@ -23,8 +23,7 @@ import (
 // another process.
 type pidfd struct{ f *os.File }
 
-// openPidfd returns nil if the kernel does not support it or the process does not
-// exist.
+// openPidfd returns a pidfd for pid, or nil if the kernel has no pidfds or the process does not exist.
 func openPidfd(pid int) *pidfd {
 	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
 	if err != nil {
@@ -71,7 +70,7 @@ func (s *pidfd) signal(sig syscall.Signal) error {
 
 func (s *pidfd) close() { s.f.Close() }
 
-// readStat returns the fields of a process after its name: state, parent, ...
+// readStat returns the fields of /proc/PID/stat that follow the name of the process: state, parent, and so on.
 func readStat(pid int) ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -94,13 +93,13 @@ func startTime(pid int) (uint64, error) {
 	return strconv.ParseUint(fields[19], 10, 64)
 }
 
-// isAlive reports whether the process with an id and a start time is running.
+// isAlive reports whether process pid is running and was started at startTime.
 func isAlive(pid int, startTime uint64) bool {
 	fields, err := readStat(pid)
 	return err == nil && fields[0] != "Z" && fields[0] != "X" && fields[19] == strconv.FormatUint(startTime, 10)
 }
 
-// runsCommand reports whether a process of this user is running with a command line.
+// runsCommand reports whether process pid is running, belongs to this user, and has the command line args.
 func runsCommand(pid int, args []string) bool {
 	fields, err := readStat(pid)
 	if err != nil || fields[0] == "Z" || fields[0] == "X" {
@@ -117,8 +116,8 @@ func runsCommand(pid int, args []string) bool {
 	return err == nil && len(text) > 0 && slices.Equal(strings.Split(string(text[:len(text)-1]), "\x00"), args)
 }
 
-// searchProcess returns the id of a process for which runs is true, or 0. One in another network
-// namespace, such as a container's, can have the same command line and belongs to another agent.
+// searchProcess returns the id of this user's process with the command line args, or 0. It ignores other network
+// namespaces, where a container can run the same command line for another agent.
 func searchProcess(args []string) int {
 	own := networkNamespace("/proc/self")
 	for _, entry := range files.Glob("/proc", "[0-9]*") {
@@ -129,7 +128,7 @@ func searchProcess(args []string) int {
 	return 0
 }
 
-// networkNamespace identifies the network namespace of the process with a directory in /proc.
+// networkNamespace identifies the network namespace of a process, given its directory in /proc.
 func networkNamespace(process string) string {
 	name, err := os.Readlink(filepath.Join(process, "ns", "net"))
 	if err != nil {
@@ -153,7 +152,7 @@ func discardPrefix(f *os.File, n int64) error {
 	return unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 0, n)
 }
 
-// firstKeptOffset returns an offset before which everything has been discarded.
+// firstKeptOffset returns an offset in f before which all bytes have been discarded.
 func firstKeptOffset(f *os.File) int64 {
 	at, err := f.Seek(0, unix.SEEK_DATA)
 	if errors.Is(err, unix.ENXIO) { // nothing but discarded bytes

@@ -17,8 +17,8 @@ import (
 // model must not keep a load balancer away from the others.
 const resumeLimit = 5 * time.Minute
 
-// checkReady returns why clients should call another machine, and a rolling restart should wait for this one.
-// Any goroutine may call it.
+// checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
+// one. Any goroutine may call it.
 func (a *Agent) checkReady() error {
 	if err := a.checkResumed(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
 		return err
@@ -26,8 +26,8 @@ func (a *Agent) checkReady() error {
 	return a.Wanted.Gateway.Ready()
 }
 
-// checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been
-// active once. Those of challengers answer no clients, and do not count.
+// checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been active
+// once. The servers of challengers answer no clients, and do not count.
 func (a *Agent) checkResumed() error {
 	if err := a.checkConnected(); err != nil || !a.Resume || a.resumed.Load() {
 		return err
@@ -67,9 +67,10 @@ func (a *Agent) checkResumed() error {
 	return nil
 }
 
-// confirmReady returns an error until a server itself has reported once that it is ready. Any goroutine may call it.
+// confirmReady returns an error until s itself has reported once that it is ready. Any goroutine may call it.
 func (a *Agent) confirmReady(ctx context.Context, s server) error {
-	if _, done := a.readyPorts.Load(s.Port); done { // one call may be too short to ask all servers
+	// Answers are remembered, because the timeout of one readiness check may be too short to ask all servers.
+	if _, done := a.readyPorts.Load(s.Port); done {
 		return nil
 	}
 

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// maxName leaves room for the other parts of a log file's name.
+	// maxName is the maximum length of a cluster's name. It leaves room for the other parts of a log file's name.
 	maxName = 200
 	// maxText is the maximum length of strings in options.
 	maxText = 4096
@@ -21,7 +21,7 @@ func (s *server) id() string { return coord.Identity{Host: s.Host, Port: s.Port}
 // label returns the name of the server for the log.
 func (s *server) label() string { return s.Program + "/" + s.Name + ":" + strconv.Itoa(s.Port) }
 
-// parseTarget splits program/name. Without a slash, both are the target.
+// parseTarget splits a target of the form program/name. If it has no slash, both program and name are the whole target.
 func parseTarget(target string) (program, name string, ok bool) {
 	program, name, found := strings.Cut(target, "/")
 	if !found {
@@ -31,8 +31,7 @@ func parseTarget(target string) (program, name string, ok bool) {
 	return program, name, ok
 }
 
-// checkName returns an error for names that are not valid in the tree or in
-// file names.
+// checkName returns an error unless name is valid both as a node in the coordination service and in file names.
 func checkName(name string) error {
 	if !coord.ValidName(name) || len(name) > maxName {
 		return fmt.Errorf("%q cannot be the name of a cluster", name)
@@ -67,8 +66,8 @@ func (o *StartOptions) check() error {
 	return nil
 }
 
-// arguments returns the command line of a server: the options for the
-// coordination service, those of the controller, and those that the agent adds.
+// arguments returns the command line of a server. where has the options for the coordination service, and more has the
+// options that the agent adds to the controller's.
 func (o *StartOptions) arguments(program, name string, port int, where, more []string) []string {
 	args := append([]string{program}, where...)
 	args = append(args,

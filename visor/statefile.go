@@ -24,8 +24,10 @@ func DefaultStateDir() (string, error) {
 
 // stateFile is the file in which an agent records its children for the next one.
 type stateFile struct {
-	path    string
-	written string // its content
+	path string
+
+	// written is the content that save has last written.
+	written string
 }
 
 // stateVersion is the version of the state file's format. A file without one has version 1, in
@@ -34,8 +36,11 @@ const stateVersion = 2
 
 // savedState is the content of a state file.
 type savedState struct {
-	Boot     string       `json:"boot"`            // id of the boot, until the end of which process ids are valid
-	Where    []string     `json:"where,omitempty"` // version 1: options of the children about the coordination service
+	// Boot identifies the boot of the machine during which the process ids are valid.
+	Boot string `json:"boot"`
+
+	// Where has the children's options for the coordination service. Only version 1 uses it.
+	Where    []string     `json:"where,omitempty"`
 	Children []*child     `json:"children"`
 	Former   []formerPort `json:"former_ports,omitempty"`
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
-// reconciledAgent is an agent as its Reconciler uses it. Any goroutine may call its methods.
+// reconciledAgent adapts an Agent to the interface that its wanted.Reconciler drives. Any goroutine may call its
+// methods.
 type reconciledAgent struct{ *Agent }
 
 // Servers implements wanted.Agent.

@@ -168,18 +168,33 @@ const (
 
 // Child is a process of an agent, as list returns it.
 type Child struct {
-	Program  string // jubaclassifier
-	Type     string // classifier
-	Name     string // of the cluster
-	ID       string // ip_port, as the server registers
-	Port     int
-	PID      int // 0 while there is no process
-	State    State
-	Restarts int       // since the request to start it
-	Started  time.Time // start time of the current or last process
-	Adopted  bool      // started by an agent before this one
-	Error    string    // how the previous process crashed
-	Output   string    // the last lines of that process
+	// Program is the server's program, such as jubaclassifier.
+	Program string
+
+	// Type is the type of its model, such as classifier.
+	Type string
+
+	// Name is the name of its cluster.
+	Name string
+
+	// ID is the identity with which the server registers, as ip_port.
+	ID    string
+	Port  int
+	PID   int // 0 while there is no process
+	State State
+
+	// Restarts counts the restarts since the request to start the server.
+	Restarts int
+
+	// Started is when the current or last process was started.
+	Started time.Time
+
+	// Adopted is set if a previous agent has started the process.
+	Adopted bool
+
+	// Error says how the previous process crashed, and Output has its last lines.
+	Error  string
+	Output string
 }
 
 // listedChild is a Child on the wire, a map of strings to strings.
