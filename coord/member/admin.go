@@ -21,16 +21,23 @@ import (
 
 // Survey contains the Answers of all slots of an ensemble.
 type Survey struct {
-	Answers  map[string]*Answer // by address, without slots that do not answer
-	Asked    []string           // addresses, sorted
-	Ensemble *Ensemble          // nil if none has a majority
+	// Answers has the Answer of each slot by address. Slots that did not answer are missing.
+	Answers map[string]*Answer
 
-	certs    *cert.Folder
-	failures map[string]error // why slots have not answered, by address
+	// Asked lists the addresses of all slots that were asked, in sorted order.
+	Asked []string
+
+	// Ensemble is the state of the ensemble. It is nil if no member reports a majority.
+	Ensemble *Ensemble
+
+	certs *cert.Folder
+
+	// failures has the error of each slot that did not answer, by address.
+	failures map[string]error
 }
 
-// Look asks the slots of a list, and all others that they mention. Before it concludes that there is
-// no majority, it repeats the requests that have timed out, because the machines may only be busy.
+// Look asks the slots in list for their state, and all other slots that their answers mention. Before it concludes that
+// there is no majority, it repeats the requests that have timed out, because the machines may only be busy.
 func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
@@ -51,7 +58,8 @@ func surveyWith(ctx context.Context, client *http.Client, addresses []string) *S
 	return s
 }
 
-// explore adds the answers of some slots, and of those that they mention and that were not asked yet.
+// explore asks the slots at the addresses in asking, and then any new slots that their answers mention. It adds the
+// results to s.
 func (s *Survey) explore(ctx context.Context, client *http.Client, asking []string) {
 	for len(asking) > 0 {
 		answers, failures := askEach(ctx, client, asking)
@@ -75,7 +83,7 @@ func (s *Survey) explore(ctx context.Context, client *http.Client, asking []stri
 	}
 }
 
-// mentionedSlots returns the slots that an Answer mentions.
+// mentionedSlots returns the addresses of the slots that a's record and member know.
 func (a *Answer) mentionedSlots() (addresses []string) {
 	if a.Record != nil {
 		addresses = append(addresses, a.Record.Wanted...)
@@ -111,8 +119,9 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	})
 }
 
-// writeThroughVoter calls f with one voter after the other, until one accepts its calls. Without certificates, that is
-// the one on this machine. It may have missed the survey, as during an election, so voters are asked again.
+// writeThroughVoter calls f with a client of one voter after the other, until one accepts its calls. Without
+// certificates, only a voter on this machine does. That voter may have missed the survey, as during an election, so the
+// survey is repeated a few times.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *changer) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
 	voters := servingVoters(s.Answers, s.Ensemble.ID)
@@ -131,7 +140,8 @@ func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Conte
 	return err
 }
 
-// tryVoters calls f with each of some voters, until one is available and permits it.
+// tryVoters calls f with a client of each of voters, until a call fails neither as unavailable nor as denied. It
+// returns the last result.
 func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *changer) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
@@ -150,7 +160,8 @@ func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx contex
 	return err
 }
 
-// planChange returns the new list of wanted slots, or an error if it is not allowed.
+// planChange returns the list of wanted slots with add and without remove, or an error if the ensemble could not safely
+// follow it.
 func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	e := s.Ensemble
 	if !e.Open {
@@ -235,8 +246,7 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	return nil
 }
 
-// Settled reports whether exactly the wanted slots have voters, and otherwise
-// what is missing.
+// Settled reports whether exactly the wanted slots have voters. If not, missing says what remains to be done.
 func (s *Survey) Settled() (settled bool, missing string) {
 	e := s.Ensemble
 	if e == nil {

@@ -22,24 +22,30 @@ import (
 // one of them. Only a wanted slot gets a member, and only if its process has
 // really sent the request: the member asks the slot's address.
 
-// application is the request of a slot for a member.
+// An application is the request with which a slot asks a voter to add a member for it.
 type application struct {
 	Slot     string `json:"slot"`
 	Ensemble ID     `json:"ensemble"`
-	Token    string `json:"token"` // random; the slot recognizes it
+
+	// Token is a random value by which the slot recognizes its own application when the voter asks it to confirm.
+	Token string `json:"token"`
 }
 
-// admission is the answer.
+// An admission is a voter's answer to an application.
 type admission struct {
-	Member  ID                `json:"member"`
-	Initial map[string]string `json:"initial"` // as in launch
-	Open    bool              `json:"open"`    // whether the ensemble is open
+	Member ID `json:"member"`
+
+	// Initial maps the names of all members to their peer URLs. The new member needs it for its first start.
+	Initial map[string]string `json:"initial"`
+
+	// Open is set if the ensemble already accepts writes.
+	Open bool `json:"open"`
 }
 
 // applicationPath is the HTTP path at which a slot confirms its application.
 const applicationPath = slotPath + "/application"
 
-// confirmLimit is the timeout of the question whether a slot has applied.
+// confirmLimit is how long a voter waits for a slot to confirm its application.
 const confirmLimit = time.Second
 
 // addLimit is the timeout for adding a member, which takes several changes. It is
@@ -50,7 +56,7 @@ const addLimit = 4 * changeLimit
 // maxApplication is the largest size of an application.
 const maxApplication = 4 << 10
 
-// requestAdmission asks the voters of an ensemble for a member, until one adds it.
+// requestAdmission asks one voter of ensemble after the other to add a member for this slot, until one does.
 func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble ID) (*admission, error) {
 	a := application{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
 	h.token.Store(&a.Token)
@@ -93,7 +99,7 @@ func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
-// handleConfirmation answers whether this slot has sent an application.
+// handleConfirmation tells a voter whether the token in r belongs to this slot's pending application.
 func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
 	if token := h.token.Load(); token == nil || *token != r.URL.Query().Get("token") {
 		http.Error(w, "there is no such application", http.StatusNotFound)
@@ -123,7 +129,7 @@ func (a *application) verify(ctx context.Context, slot Slot, client *http.Client
 	return nil
 }
 
-// handleApplication adds a member for the slot that has sent the request.
+// handleApplication serves the HTTP request with which another slot applies for a member.
 func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
 	var a application
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxApplication)).Decode(&a); err != nil {
@@ -139,6 +145,7 @@ func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(admitted) // fails if the client has disconnected
 }
 
+// admitApplicant adds a learner for the slot that a names, if the ensemble wants that slot and the slot confirms a.
 func (f *front) admitApplicant(ctx context.Context, a application) (*admission, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {
@@ -151,6 +158,8 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 	case !e.includes(slot.String()):
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
+
+	// Adding a member removes the slot's earlier one, so a forged or stale application must not get that far.
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
@@ -164,7 +173,10 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 	if err != nil {
 		return nil, err
 	}
-	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly()) // perhaps since e was read
+
+	// Read the key again, because the ensemble may have opened since e was read. The slot's record must then be
+	// permanent from the start.
+	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err
 	}

@@ -32,8 +32,7 @@ const maxAnswer = 1 << 20
 // addresses that no machine has any more would delay every decision.
 const connectLimit = 400 * time.Millisecond
 
-// newClient returns a client for asking slots repeatedly. Its parameters are those
-// of etcd.Dialer.
+// newClient returns an HTTP client for asking slots repeatedly. certs and insecure are passed to etcd.Dialer.
 func newClient(certs *cert.Folder, insecure bool) *http.Client {
 	dial := etcd.Dialer(certs, insecure, connectLimit)
 	return &http.Client{Transport: &http.Transport{
@@ -92,7 +91,7 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 	return answers, failures
 }
 
-// askLog returns the end of a slot's log.
+// askLog returns the end of the write-ahead log of the slot at address.
 func askLog(ctx context.Context, certs *cert.Folder, address string) (position, error) {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
@@ -133,7 +132,7 @@ func askSlot(ctx context.Context, client *http.Client, address, query string) (*
 	return a, nil
 }
 
-// certExpiry returns when the own certificate expires, or zero if there is none.
+// certExpiry returns when the certificate in certs expires, or the zero time if certs is nil.
 func certExpiry(certs *cert.Folder) time.Time {
 	if certs == nil {
 		return time.Time{}
@@ -141,10 +140,10 @@ func certExpiry(certs *cert.Folder) time.Time {
 	return certs.Certificate().NotAfter
 }
 
-// answerHandler returns a handler that serves a slot's Answer. The end of the log
-// is only part of it on request, since that requires reading the log.
+// answerHandler returns a handler that serves the result of answer. It only adds the end of the log in f on request,
+// since that requires reading the whole log.
 func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
-	var reading sync.Mutex // a log takes some megabytes of memory
+	var reading sync.Mutex // one reader at a time, because a log takes megabytes of memory
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a := answer(r.Context())
 		if r.URL.Query().Has("log") {
@@ -165,8 +164,8 @@ func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
 	})
 }
 
-// programName returns the name of the program that was started with these
-// arguments: that of the file, or the command of jubatus.
+// programName returns the name of the program with the command line args: the name of its file, or the subcommand if
+// that is jubatus.
 func programName(args []string) string {
 	if len(args) == 0 {
 		return ""

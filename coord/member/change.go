@@ -27,8 +27,7 @@ type changer struct {
 	*clientv3.Client
 }
 
-// clientConfig returns the configuration of a client of the members in these
-// slots.
+// clientConfig returns the configuration for an etcd client of the members in slots.
 func clientConfig(certs *cert.Folder, slots ...Slot) clientv3.Config {
 	c := clientv3.Config{Logger: zap.NewNop(), DialOptions: etcd.DialOptions(certs, false)}
 	for _, s := range slots {
@@ -46,8 +45,7 @@ func connectTo(certs *cert.Folder, slots ...Slot) (*changer, error) {
 	return &changer{client}, nil
 }
 
-// servingVoters returns the slots of those voters of an ensemble that have a
-// majority.
+// servingVoters returns the slots whose answers show a voter of ensemble that is in contact with a majority.
 func servingVoters(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	for _, address := range sortedKeys(answers) {
 		m := answers[address].Member
@@ -61,7 +59,7 @@ func servingVoters(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	return slots
 }
 
-// commit writes keys if all conditions hold, and reports whether they do.
+// commit executes writes in one transaction if all conditions hold, and reports whether they did.
 func (c *changer) commit(ctx context.Context, conditions []clientv3.Cmp, writes ...clientv3.Op) (bool, error) {
 	resp, err := c.Txn(ctx).If(conditions...).Then(writes...).Commit()
 	if err != nil {
@@ -72,7 +70,8 @@ func (c *changer) commit(ctx context.Context, conditions []clientv3.Cmp, writes 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setWanted replaces the list of wanted slots if it is still the old one.
+// setWanted replaces the list of wanted slots with wanted, and executes writes in the same transaction. It returns
+// errChanged if the list is no longer old.
 func (c *changer) setWanted(ctx context.Context, old, wanted []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(old))
 	if len(old) == 0 {
@@ -101,8 +100,8 @@ func (c *changer) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 	return err
 }
 
-// moveMember changes the address of a member's slot. Other members may do the same at
-// once.
+// moveMember records that the slot of member id has moved from one address to another. It retries if other members
+// change the list of wanted slots at the same time.
 func (c *changer) moveMember(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
 		return err
@@ -146,7 +145,7 @@ func (c *changer) transferLeadership(ctx context.Context, to ID) error {
 	return err
 }
 
-// removeMember removes a member.
+// removeMember removes member id and its confirmation.
 func (c *changer) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
@@ -157,8 +156,8 @@ func (c *changer) removeMember(ctx context.Context, id ID) error {
 	return err
 }
 
-// addMember adds a new member for a slot, and removes all earlier ones of the slot,
-// whose data is lost. The new member must be started with the members returned.
+// addMember adds a learner for slot, and removes the slot's earlier members, whose data is lost. members maps the names
+// of all members to their peer URLs, and the learner must be started with it.
 func (c *changer) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
 	for _, m := range e.Members {
 		if m.Address != slot.String() && m.Peer != slot.peerAddr() {
@@ -186,8 +185,8 @@ func (c *changer) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID,
 	return id, members, nil
 }
 
-// addLearner adds a member and returns all of them. If etcd does not answer in
-// time, the member may have been added all the same.
+// addLearner adds a learner with the URL peer, and returns all members. After an error it checks the list of members,
+// because etcd may have added the learner without answering in time.
 func (c *changer) addLearner(ctx context.Context, peer string) ([]*pb.Member, error) {
 	adding, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()

@@ -11,14 +11,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-// Problem is a problem of an ensemble.
+// Problem is a fault of an ensemble, with advice for the operator.
 type Problem struct {
 	What string `json:"what"`
 	Do   string `json:"do"` // how to repair it
 }
 
-// expirySoon is how long before its end a certificate is a problem. Automatic
-// renewal is earlier.
+// expirySoon is how long before its expiry a certificate is reported as a problem. Automatic renewal happens earlier.
 const expirySoon = 7 * 24 * time.Hour
 
 // Check returns the problems of the ensemble, the worst first.
@@ -58,7 +57,7 @@ func (s *Survey) Check() []Problem {
 	return problems
 }
 
-// describeFailures returns the distinct reasons for which some slots have not answered, in parentheses, or "".
+// describeFailures returns the distinct reasons why the slots in silent have not answered, in parentheses, or "".
 func (s *Survey) describeFailures(silent ...string) string {
 	var reasons []string
 	for _, address := range silent {
@@ -98,7 +97,7 @@ func (s *Survey) checkAlarms() (problems []Problem) {
 	return problems
 }
 
-// checkSlot returns the problem of a wanted slot, or the zero Problem.
+// checkSlot returns the problem of the wanted slot at address w, or the zero Problem.
 func (s *Survey) checkSlot(w string) Problem {
 	a := s.Answers[w]
 	switch {

@@ -22,9 +22,13 @@ import (
 
 // child is the process of a member that this process has started.
 type child struct {
-	cmd      *exec.Cmd
-	secret   string    // see own.go
-	input    io.Closer // closing it stops the member
+	cmd *exec.Cmd
+
+	// secret opens a privileged connection to the member; see own.go.
+	secret string
+	input  io.Closer // closing it stops the member
+
+	// stopping is set once this process has asked the member to stop.
 	stopping atomic.Bool
 	done     chan struct{} // closed when the process has ended
 	err      error         // why it failed; set before done is closed
@@ -75,8 +79,8 @@ func startChild(l launch, lock, listener *os.File, logger *slog.Logger) (*child,
 	return c, nil
 }
 
-// explainExit returns why a member has ended. If it panicked while it verified its
-// data, the data is damaged.
+// explainExit returns the error for a member whose process has ended with the result ended. panicked is the first line
+// of its panic, if any. A panic before the data was verified counts as damage.
 func explainExit(ended error, log *logRelay, panicked string) error {
 	log.mu.Lock()
 	defer log.mu.Unlock()
@@ -108,12 +112,20 @@ func (c *child) stop() {
 // process.
 type logRelay struct {
 	logger *slog.Logger
-	quiet  *atomic.Bool // the member is being stopped, which causes errors of connections
 
-	mu          sync.Mutex
-	partialLine []byte // the beginning of a line
-	lastError   string // error
-	verified    bool   // the member has verified its data
+	// quiet is set while the member is being stopped. Its expected connection errors are then logged at debug level.
+	quiet *atomic.Bool
+
+	mu sync.Mutex
+
+	// partialLine holds the beginning of a line whose end has not arrived yet.
+	partialLine []byte
+
+	// lastError is the message of the member's last error entry.
+	lastError string
+
+	// verified is set once the member has logged that its data is intact.
+	verified bool
 }
 
 // Attributes of log entries that have a meaning for this process.

@@ -49,8 +49,8 @@ func (s *Survey) Chosen() (slots []Slot) {
 	return slots
 }
 
-// setPlacement changes the placement, unless the operator has just changed the wanted
-// slots or removed one that would be new.
+// setPlacement writes p as the placement of e. It returns errChanged if the operator has meanwhile changed the wanted
+// slots, or withdrawn a slot that p would add.
 func (c *changer) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {
@@ -67,7 +67,7 @@ func (c *changer) setPlacement(ctx context.Context, e *Ensemble, p placement) er
 	return err
 }
 
-// checkVoters returns an error for a number of voters that makes no sense.
+// checkVoters returns an error unless n is a supported number of voters: 3, 5 or 7.
 func checkVoters(n int) error {
 	if n%2 == 0 || n < defaultVoters || n > maxVoters {
 		return fmt.Errorf("%d voters: it must be 3, 5 or 7", n)
@@ -75,8 +75,8 @@ func checkVoters(n int) error {
 	return nil
 }
 
-// withdrawalWrites returns what an operator's change writes besides the wanted slots, so
-// that the ensemble does not choose a removed one again.
+// withdrawalWrites returns the writes that mark the slots in removed as withdrawn, and clear that mark for those in
+// added. Without the mark, an ensemble that chooses its members would choose a removed slot again.
 func (e *Ensemble) withdrawalWrites(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil

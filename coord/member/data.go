@@ -27,8 +27,8 @@ import (
 
 // This file reads and changes the data of a member that is not running.
 
-// maxCheckedSize is the size up to which all pages of a database are checked before
-// each start. That takes a few milliseconds for each megabyte.
+// maxCheckedSize is the size up to which all pages of a database are checked before each start. That takes a few
+// milliseconds for each megabyte.
 const maxCheckedSize = 32 << 20
 
 // damageError means that data is permanently unusable.
@@ -44,8 +44,8 @@ func databaseOf(dir string) string { return filepath.Join(dir, "member", "snap",
 // hasLog reports whether a member's data has a write-ahead log.
 func hasLog(dir string) bool { return len(files.Glob(dir, "member/wal/*.wal")) > 0 }
 
-// verifyData returns a *damageError if etcd cannot continue with a member's data. It
-// returns nil if there is none, since the member never started.
+// verifyData returns a *damageError if etcd cannot continue with the data in dir. It returns nil if dir has no log,
+// because the member has then never started.
 func verifyData(dir string) (err error) {
 	if !hasLog(dir) {
 		return nil
@@ -64,12 +64,12 @@ func verifyData(dir string) (err error) {
 	case err == nil, errors.Is(err, fs.ErrPermission):
 		return err
 	case errors.As(err, new(*os.PathError)) && !errors.Is(err, fs.ErrNotExist):
-		return err // of the disk, perhaps a temporary one
+		return err // an I/O error may be temporary, so it does not count as damage
 	}
 	return &damageError{err}
 }
 
-// verifyDatabase checks a database, and that the log contains all of its entries.
+// verifyDatabase checks the database at path, and that it has applied no entry after logged, the last index of the log.
 func verifyDatabase(path string, logged uint64) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -83,7 +83,7 @@ func verifyDatabase(path string, logged uint64) error {
 	return db.View(func(tx *bolt.Tx) error {
 		if info.Size() <= maxCheckedSize {
 			var first error
-			for err := range tx.Check() { // to the end, since a goroutine sends them
+			for err := range tx.Check() { // read all errors, or the goroutine that sends them would block
 				if first == nil {
 					first = err
 				}
@@ -152,9 +152,8 @@ func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.W
 	return w, at, err
 }
 
-// commitAll marks all entries of a log as committed. The last ones may be
-// committed although the member's log does not say so yet. Without this, etcd
-// would drop them when it makes the member the only one.
+// commitAll marks all entries of the log in dir as committed. The ensemble may have committed the last ones without
+// this member knowing it. etcd would drop them when it makes the member the only one.
 func commitAll(dir string) error {
 	w, _, err := openLog(dir, wal.Open)
 	if err != nil {
@@ -172,7 +171,7 @@ func commitAll(dir string) error {
 	return nil
 }
 
-// rewritePeers changes the peer addresses in a member's data.
+// rewritePeers writes the addresses in peers to the database of the stopped member in dir.
 func rewritePeers(dir string, peers map[ID]string) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -204,8 +203,8 @@ func rewritePeers(dir string, peers map[ID]string) (err error) {
 	return skipLog(dir, index, term, state)
 }
 
-// skipLog makes a member ignore the part of its log that its database already
-// contains. Otherwise it would repeat earlier changes of addresses.
+// skipLog makes the member in dir ignore its log up to index, which its database already contains. Otherwise it would
+// replay earlier changes of addresses.
 func skipLog(dir string, index, term uint64, members *raftpb.ConfState) error {
 	w, at, err := openLog(dir, wal.Open)
 	if err != nil {

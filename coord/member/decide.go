@@ -14,31 +14,47 @@ import (
 // writes, only after every wanted slot has a permanent record of it. Until then
 // it may be forgotten and founded again; an open ensemble never is.
 
-// situation is the state on which the process with a slot's lock decides.
+// A situation is all that the host of a slot knows when it decides what to do next.
 type situation struct {
-	self      string   // address of the slot
-	startList []string // that this process was started with, sorted
-	record    *Record  // nil if the slot never joined an ensemble
-	hasData   bool     // whether a member was ever started here
-	damage    string   // why the data cannot be used, or empty
-	answers   map[string]*Answer
+	// self is the address of this slot.
+	self string
 
-	// For the placement of members.
-	voters int      // how many there should be, if this machine offers itself
-	offers []string // slots that machines offer
-	lost   []string // slots that have had no running member for long
+	// startList has the sorted addresses of the slots that this process was started with.
+	startList []string
+
+	// record is nil if the slot has never joined an ensemble.
+	record *Record
+
+	// hasData is set if a member was ever started in the slot.
+	hasData bool
+
+	// damage says why the slot's data cannot be used, or is empty.
+	damage string
+
+	// answers has the Answers of the slots that answered, by address. It only includes this slot while its member runs.
+	answers map[string]*Answer
+
+	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless this machine offers
+	// itself.
+	voters int
+
+	// offers lists the slots that machines offer to the ensemble.
+	offers []string
+
+	// lost lists the slots that have had no running member for longer than Config.ReplaceAfter.
+	lost []string
 }
 
 // action is what to do about a slot.
 type action int
 
 const (
-	actionWait     action = iota // until the situation changes
+	actionWait     action = iota // do nothing until the situation changes
 	actionFound                  // found an ensemble
 	actionJoin                   // join an ensemble as a new member
 	actionRun                    // run the member from its data
 	actionSetAside               // stop the member and move its data aside
-	actionForget                 // the same, and delete the record
+	actionForget                 // stop the member, move its data aside and delete the record
 	actionAbstain                // leave the slot empty, and only be a client
 )
 
@@ -46,16 +62,22 @@ func (a action) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
-// step is an action with what it needs.
+// A step is an action and its arguments.
 type step struct {
 	action
-	ensemble    *Ensemble // to join, or to be a client of, if known
-	reason      string
-	onlyIfAlone bool // forget only if the stopped member is still the only voter
+
+	// ensemble is the ensemble to join or to be a client of. It is nil if none is known.
+	ensemble *Ensemble
+
+	// reason explains the step in the log.
+	reason string
+
+	// onlyIfAlone restricts actionForget to the case that the member, once stopped, is still the only voter.
+	onlyIfAlone bool
 }
 
-// decideStep returns the next step. The first case that applies counts. A slot
-// whose data is unusable gets a new member in several steps.
+// decideStep returns the next step for the slot in s. The first case that applies wins. A slot whose data is unusable
+// gets a new member in several steps.
 func decideStep(s situation) step {
 	r := s.record
 	if r != nil {
@@ -88,14 +110,17 @@ func decideStep(s situation) step {
 		return s.entryStep(e)
 	}
 	reason := s.waitReason()
+
+	// Only a slot without a record may found an ensemble. A slot that has merely lost its data would create a second
+	// one beside the first.
 	if reason == "" && r == nil {
 		return step{action: actionFound}
 	}
 	return step{action: actionWait, reason: reason}
 }
 
-// entryStep returns the step that makes a slot without data part of an ensemble, if
-// the ensemble wants it.
+// entryStep returns the step for a slot without data that has found e: to join if e wants the slot, and otherwise to
+// wait or abstain.
 func (s situation) entryStep(e *Ensemble) step {
 	if len(e.Wanted) == 0 {
 		return step{action: actionWait, reason: "the ensemble is being founded"}
@@ -110,8 +135,7 @@ func (s situation) entryStep(e *Ensemble) step {
 	return step{action: actionJoin, ensemble: e}
 }
 
-// findServing returns an ensemble for which f returns true, of those that serve
-// according to their members.
+// findServing returns the first ensemble in the answers that has a majority and satisfies f, or nil.
 func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
 	for _, address := range sortedKeys(s.answers) {
 		a := s.answers[address]
@@ -129,8 +153,8 @@ func (s situation) successor() *Ensemble {
 	})
 }
 
-// servingEnsemble returns the recorded ensemble if it serves. A slot without a usable
-// record may join any; this prefers one that wants it.
+// servingEnsemble returns the ensemble in the slot's record if it has a majority, or nil. A slot without data or a
+// usable record may join any ensemble, and gets one that wants it if possible.
 func (s situation) servingEnsemble() *Ensemble {
 	if s.record != nil && s.record.Ensemble != 0 {
 		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
@@ -160,9 +184,9 @@ func (s situation) isDispensable() bool {
 	return 2*others > len(voters)
 }
 
-// majorityLost reports whether an ensemble that never opened cannot get a
-// majority any more: all wanted slots in the list answer, none has a permanent
-// record of the ensemble, and none has a member that can lead it.
+// majorityLost reports whether an ensemble that never opened cannot get a majority any more. That is certain if all
+// wanted slots in the start list answer, none has a permanent record of the ensemble, and none has a member that can
+// lead it.
 func (s situation) majorityLost() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canLead(own) {
 		return false
@@ -179,9 +203,9 @@ func (s situation) majorityLost() bool {
 	return true
 }
 
-// canLead reports whether the member in a slot can lead the recorded ensemble:
-// it is a voter, and more than half of the voters may still have their data. As
-// in etcd, the voters are those in the member's own list, which may be old.
+// canLead reports whether the member in the slot that answered a can lead the recorded ensemble: it is a voter, and
+// more than half of the voters may still have their data. As in etcd, the member's own list of voters counts, even if
+// it is outdated.
 func (s situation) canLead(a *Answer) bool {
 	if a.Member == nil {
 		return a.Data // perhaps, once it runs
@@ -200,11 +224,10 @@ func (s situation) canLead(a *Answer) bool {
 	return votes && 2*left > voters
 }
 
-// shouldYield reports whether an ensemble that never opened, and has this slot's
-// member as its only voter, should be forgotten: the operator has corrected the
-// list, or a wanted slot is in another ensemble, which is permanent or has a
-// founder that is earlier in the order. It needs the running member, which has
-// the current list of voters.
+// shouldYield reports whether an ensemble that never opened, and whose only voter is this slot's member, should be
+// forgotten. That is so if the operator has corrected the list of slots, or if a wanted slot belongs to a rival
+// ensemble that is permanent or whose founder sorts first. It reports false unless the member runs, because only the
+// member knows the current voters.
 func (s situation) shouldYield() bool {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves || len(own.Member.Ensemble.Wanted) == 0 {
@@ -224,8 +247,8 @@ func (s situation) shouldYield() bool {
 	})
 }
 
-// waitReason returns why a slot without data can neither found an ensemble nor
-// join its own, or "" if it can found one.
+// waitReason returns why a slot without data can neither found an ensemble nor rejoin its own. It returns "" if the
+// slot may found one.
 func (s situation) waitReason() string {
 	var silent, differ []string
 	for _, address := range s.startList {

@@ -18,7 +18,7 @@ const (
 	dutyRelocate           // write this slot's new address
 	dutyCorrectPeer        // correct a member's peer address
 	dutyMakePermanent      // make this slot's record permanent
-	dutyConfirm            // write that it is permanent
+	dutyConfirm            // tell the ensemble that this slot's record is permanent
 	dutyOpen               // open the ensemble for writes
 	dutyPromote            // make a learner a voter
 	dutyRemove             // remove a member whose slot is not wanted
@@ -32,13 +32,20 @@ func (d duty) String() string {
 // task is a duty and the member that it concerns.
 type task struct {
 	duty
-	member    ID
-	peer      string // the member's peer address, for locate
-	successor ID     // the next leader, if the leader is to remove its own member; may be 0
-	placement        // for choose
+	member ID
+
+	// peer is the member's correct peer address, for dutyCorrectPeer.
+	peer string
+
+	// successor is the voter that should lead before the leader's own member is removed. It is 0 if there is no need or
+	// no candidate.
+	successor ID
+
+	// placement is the new placement, for dutyPlace.
+	placement
 }
 
-// nextTask returns the next task. This slot's member must be running.
+// nextTask returns the next task for the host of the slot in s, whose member must be running.
 func nextTask(s situation) task {
 	m := s.answers[s.self].Member
 	e := &m.Ensemble
@@ -64,6 +71,8 @@ func nextTask(s situation) task {
 	case !m.Leader:
 		return task{}
 	}
+
+	// The remaining duties are the leader's alone, so that two hosts do not change the members at once.
 	if id, peer := s.findWrongPeer(e); id != 0 {
 		return task{duty: dutyCorrectPeer, member: id, peer: peer}
 	}
@@ -83,7 +92,7 @@ func nextTask(s situation) task {
 	return task{duty: dutyPlace, placement: s.nextPlacement(e)}
 }
 
-// removalTask returns the task with which the leader removes a member.
+// removalTask returns the task with which the leader removes m from e.
 func (s situation) removalTask(e *Ensemble, m Member) task {
 	t := task{duty: dutyRemove, member: m.ID}
 	if m.ID != s.answers[s.self].Member.ID {
@@ -99,10 +108,9 @@ func (s situation) removalTask(e *Ensemble, m Member) task {
 	return t
 }
 
-// findWrongPeer returns a member for which another one has a wrong peer address,
-// and the correct address. That happens if a member was started before the
-// other's new address was known. Members that this one cannot reach come first,
-// because they also do not receive corrections of their own data.
+// findWrongPeer returns a member for which any member has a wrong peer address, and the correct address. That happens
+// if a member was started before another's new address was known. Errors in e, this member's view, come first: a member
+// that the leader cannot reach receives no corrections of its own data.
 func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {
@@ -125,8 +133,8 @@ func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	return 0, ""
 }
 
-// isRunning reports whether a member is running in its slot now. etcd would also
-// promote a learner that has lost its data, which would block a single voter.
+// isRunning reports whether m is running in its slot now. etcd's own checks are not enough: it would promote a learner
+// that has lost its data, which would block a single voter.
 func (s situation) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
@@ -165,8 +173,7 @@ func (s situation) isPromotable(e *Ensemble, m Member) bool {
 	return true
 }
 
-// keepsMajority reports whether there is a majority of running voters without
-// one member.
+// keepsMajority reports whether most voters of e would still be running if the member without were removed.
 func (s situation) keepsMajority(e *Ensemble, without ID) bool {
 	all, up := 0, 0
 	for _, v := range e.voters() {

@@ -28,7 +28,7 @@ const (
 // minAdvancedID is the smallest number that etcd.AdvanceIDs writes.
 const minAdvancedID = 1 << 20
 
-// errManualEdit has a code after which etcd's clients do not retry.
+// errManualEdit refuses a manual edit. Its status code keeps etcd's clients from retrying.
 var errManualEdit = status.Error(codes.FailedPrecondition,
 	"nothing was changed: the keys below /jubatus and /.jubatus are read-only, because an edit could destroy a model. "+
 		"Use jubatus model, machine, token, cert or cluster, or jubaconfig")
@@ -53,8 +53,8 @@ func isProtected(key, end []byte) bool {
 	return overlaps([]string{coord.Root + "/", internalKeys}, key, end)
 }
 
-// namesInternalKey reports whether a transaction has a single key below /.jubatus in a condition or an operation.
-// All that Jubatus writes with do: each change of a node involves its directory mark or its parent's counter.
+// namesInternalKey reports whether a condition or an operation of r names a single key below /.jubatus. All
+// transactions of Jubatus do, because each change of a node involves its directory mark or its parent's counter.
 func namesInternalKey(r *pb.TxnRequest) bool {
 	internal := func(key, end []byte) bool { return len(end) == 0 && strings.HasPrefix(string(key), internalKeys) }
 	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {
@@ -66,7 +66,7 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 	})
 }
 
-// setsNumber reports whether a request could be that of Survey.SetVoters or etcd.AdvanceIDs, which use no transaction.
+// setsNumber reports whether r could come from Survey.SetVoters or etcd.AdvanceIDs, which write without a transaction.
 func setsNumber(r *pb.PutRequest) bool {
 	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63) // which leaves room for further ids
 	if err != nil || r.GetLease() != 0 {

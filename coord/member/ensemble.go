@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Ensemble is the state of an ensemble, as one of its members has it.
+// Ensemble is the state of an etcd cluster, as one of its members sees it.
 type Ensemble struct {
 	ID      ID       `json:"id"`
 	Members []Member `json:"members"`
@@ -22,13 +22,17 @@ type Ensemble struct {
 	// Encrypted is set if the members use TLS, and accept no other connections.
 	Encrypted bool `json:"encrypted,omitempty"`
 
-	Wanted    []string      `json:"wanted,omitempty"`    // addresses that are to have a member
-	Confirmed map[ID]string `json:"confirmed,omitempty"` // members with a permanent record, and their slots
-	Ancestors []ID          `json:"ancestors,omitempty"` // the ensemble itself, and those that it replaces
+	// Wanted lists the addresses of the slots that should have a voter.
+	Wanted []string `json:"wanted,omitempty"`
 
-	// Voters is the number of voters that there should be, if the ensemble
-	// chooses the wanted slots itself, of those that machines offer. It is 0 if
-	// only the operator changes them.
+	// Confirmed maps each member whose slot has a permanent record to the address of that slot.
+	Confirmed map[ID]string `json:"confirmed,omitempty"`
+
+	// Ancestors has the id of this ensemble, and the ids of the ensembles that it has replaced.
+	Ancestors []ID `json:"ancestors,omitempty"`
+
+	// Voters is the number of voters that the ensemble aims for, if it chooses its wanted slots itself from the offers
+	// of machines. It is 0 if only the operator changes the wanted slots.
 	Voters int `json:"voters,omitempty"`
 
 	// Learner is the address of a slot that is to have a member, but no voter.
@@ -44,7 +48,7 @@ func (e *Ensemble) member(id ID) *Member {
 	return &e.Members[i]
 }
 
-// membersAt returns the members in a slot. There are two while one replaces another.
+// membersAt returns the members in the slot at address. There are two while one replaces another.
 func (e *Ensemble) membersAt(address string) (members []Member) {
 	for _, m := range e.Members {
 		if m.Address == address {
@@ -89,32 +93,43 @@ func (e *Ensemble) allConfirmed() bool {
 
 // Answer is the state of a slot, as the process with the slot's lock reports it.
 type Answer struct {
-	Address string    `json:"address"`
-	List    []string  `json:"list"` // that the process was started with
-	Record  *Record   `json:"record,omitempty"`
-	Data    bool      `json:"data"`          // whether a member was ever started here
-	Log     *position `json:"log,omitempty"` // the end of the log; only on request
+	Address string `json:"address"`
+
+	// List has the addresses of the slots that the process was started with.
+	List   []string `json:"list"`
+	Record *Record  `json:"record,omitempty"`
+
+	// Data is set if a member was ever started in the slot.
+	Data bool `json:"data"`
+
+	// Log is the end of the write-ahead log. It is only set on request.
+	Log     *position `json:"log,omitempty"`
 	Process Process   `json:"process"`
-	Waits   string    `json:"waits,omitempty"`  // why no member runs
-	Member  *Status   `json:"member,omitempty"` // of the running member
-	Expires time.Time `json:"expires,omitzero"` // when the certificate does, if there is one
+
+	// Waits says why no member runs.
+	Waits string `json:"waits,omitempty"`
+
+	// Member is the status of the running member, or nil.
+	Member *Status `json:"member,omitempty"`
+
+	// Expires is when the process's certificate expires. It is zero without a certificate.
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // neverJoined reports whether the slot never joined an ensemble.
 func (a *Answer) neverJoined() bool { return a.Record == nil && !a.Data }
 
-// runsMember reports whether the slot has answered, and this member is running in it.
+// runsMember reports whether member is running in the slot. a is nil if the slot has not answered.
 func (a *Answer) runsMember(member ID) bool {
 	return a != nil && a.Member != nil && a.Member.ID == member
 }
 
-// belongsTo reports whether the slot belongs to this ensemble.
+// belongsTo reports whether the slot's record names ensemble.
 func (a *Answer) belongsTo(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
 
-// members returns the members of the slot's ensemble as its own member reports
-// them, or as last recorded. The report is not used before the member has
-// copied the ensemble's data, which shows in the wanted slots: until then it
-// contains all members as voters.
+// members returns the members of the slot's ensemble as its own member reports them, or else as last recorded. A
+// member's report is ignored until it lists wanted slots, which shows that it has copied the ensemble's data. Before
+// that, it lists all members as voters.
 func (a *Answer) members() []Member {
 	if a.Member != nil && len(a.Member.Ensemble.Wanted) > 0 {
 		return a.Member.Ensemble.Members
@@ -127,13 +142,20 @@ func (a *Answer) members() []Member {
 
 // Status is the state of a running member.
 type Status struct {
-	ID       ID       `json:"id"`
-	Leader   bool     `json:"leader"`
-	Learner  bool     `json:"learner"`
-	Version  string   `json:"version"` // of etcd
-	Size     int64    `json:"size"`    // of the database file, in bytes
-	InUse    int64    `json:"inUse"`   // of Size
-	Quota    int64    `json:"quota"`   // for InUse
+	ID      ID   `json:"id"`
+	Leader  bool `json:"leader"`
+	Learner bool `json:"learner"`
+
+	// Version is the version of etcd.
+	Version string `json:"version"`
+
+	// Size is the size of the database file in bytes, of which InUse are occupied. Quota is the limit for InUse.
+	Size     int64    `json:"size"`
+	InUse    int64    `json:"inUse"`
+	Quota    int64    `json:"quota"`
 	Ensemble Ensemble `json:"ensemble"`
-	Corrupt  []ID     `json:"corrupt,omitempty"` // members whose data differ from the others'; 0 if it is not known which
+
+	// Corrupt lists the members whose data differ from the others'. The id 0 stands for a member that etcd could not
+	// identify.
+	Corrupt []ID `json:"corrupt,omitempty"`
 }

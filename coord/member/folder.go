@@ -40,8 +40,8 @@ func (f folder) dataDir() string { return f.path("etcd") }
 // shows in a write-ahead log.
 func (f folder) hasData() bool { return hasLog(f.dataDir()) }
 
-// actionSetAside renames the directory of etcd's data and returns its new name. Only
-// the two newest of these are kept.
+// setAside renames the directory of etcd's data and returns its new name, or "" if there is no data. It deletes all but
+// the two newest directories that were set aside.
 func (f folder) setAside(now time.Time) (string, error) {
 	to := f.path("aside-" + now.UTC().Format("20060102T150405.000"))
 	err := os.Rename(f.dataDir(), to)
@@ -105,8 +105,7 @@ func (f folder) openLock() (*lock, error) {
 	return &lock{file}, nil
 }
 
-// asPermissionError makes the error of a read-only file system one of a missing
-// permission.
+// asPermissionError wraps err in fs.ErrPermission if it reports a read-only file system.
 func asPermissionError(err error) error {
 	if errors.Is(err, unix.EROFS) {
 		return fmt.Errorf("%w: %w", fs.ErrPermission, err)
@@ -125,7 +124,8 @@ func (f folder) waitLock(ctx context.Context) (*lock, error) {
 			return nil, err
 		}
 
-		// The folder may have been deleted since the file was opened.
+		// The folder may have been deleted since the file was opened. A lock on a deleted file would exclude no other
+		// process.
 		if l.isCurrent(f) {
 			return l, nil
 		}
@@ -197,9 +197,8 @@ func (l *lock) isCurrent(f folder) bool {
 	return err == nil && os.SameFile(own, there)
 }
 
-// claimFolder creates the folder of a slot of this machine if there is none. If this
-// machine has the folder of a slot whose address it does not have any more,
-// claim renames that instead, and returns its old name. All processes on a
+// claimFolder creates the folder of s in dir if there is none. If dir has the folder of a slot whose address this
+// machine no longer has according to ours, it renames that folder instead, and returns its old name. All processes on a
 // machine may call it at once.
 func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
 	l, err := folder(dir).waitLock(ctx)
@@ -229,8 +228,7 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// findAbandoned returns the newest folder of a slot whose address this machine does
-// not have any more, or "".
+// findAbandoned returns the newest folder in dir of a slot for which ours reports false, or "".
 func findAbandoned(dir string, ours func(Slot) bool) (found folder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {

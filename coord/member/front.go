@@ -32,17 +32,17 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// Keys that only members use, besides those that clients read too.
+// These keys are only used by members. Package coord/etcd has the keys that clients read too.
 const (
 	openKey       = etcd.EnsembleKeys + "open"       // exists once the ensemble is open
-	confirmedKeys = etcd.EnsembleKeys + "confirmed/" // and the member's id: its address
+	confirmedKeys = etcd.EnsembleKeys + "confirmed/" // prefix of a key for each member's id, whose value is its slot's address
 )
 
 // readLimit is the timeout of the linearizable read that shows whether the
 // ensemble serves.
 const readLimit = 700 * time.Millisecond
 
-// keepalivePolicy permits the pings that etcd's own server does. By default, gRPC disconnects clients that send one
+// keepalivePolicy permits pings as often as etcd's own server does. By default, gRPC disconnects clients that send one
 // more often than every five minutes.
 var keepalivePolicy = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
 
@@ -53,15 +53,19 @@ const flowWindow = 1 << 20
 // It replaces etcd's own server, which does not answer until there is a
 // majority. The other slots need the answers before that.
 type front struct {
-	server     *etcdserver.EtcdServer
-	upkeep     *upkeep
-	launch     launch
-	certs      *cert.Folder
-	opened     atomic.Bool
-	writers    writeLimiter
-	stall      *stallDetector
-	grpc       *grpc.Server
-	privileged *grpc.Server // for the process that started this one
+	server *etcdserver.EtcdServer
+	upkeep *upkeep
+	launch launch
+	certs  *cert.Folder
+
+	// opened is set once isOpen has seen the ensemble open, which is permanent.
+	opened  atomic.Bool
+	writers writeLimiter
+	stall   *stallDetector
+	grpc    *grpc.Server
+
+	// privileged serves the process that started this one, without any guard; see own.go.
+	privileged *grpc.Server
 	http       *http.Server
 	listener   net.Listener
 	cancel     context.CancelFunc // ends the goroutines that do not use the port
@@ -111,9 +115,9 @@ func (f *front) stop() {
 	f.wg.Wait()
 }
 
-// guardUnary refuses calls that only this machine may make, manual edits, all calls while the
-// member has no leader, writes while the ensemble is not open, since it may
-// still be forgotten, and writes beyond the limits.
+// guardUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, manual edits,
+// and all but maintenance calls while there is no leader. It refuses writes beyond the limits, and writes before the
+// ensemble is open, since it may then still be forgotten.
 func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
@@ -173,7 +177,8 @@ func (f *front) guardStream(srv any, s grpc.ServerStream, info *grpc.StreamServe
 	return handler(srv, s)
 }
 
-// authorize refuses calls of other machines that are not public.
+// authorize returns an error if a call of method with req is not public, and comes neither from this machine nor from a
+// node with a certificate.
 func (f *front) authorize(ctx context.Context, method string, req any) error {
 	if isPublic(method, req) {
 		return nil
@@ -188,8 +193,8 @@ func (f *front) authorize(ctx context.Context, method string, req any) error {
 	return status.Errorf(codes.PermissionDenied, "%s accepts %s only from its own machine", f.launch.Slot, what)
 }
 
-// checkReady returns an error while there is no leader, or while clients are better off at the leader. etcd's own
-// ReadyNotify can be seconds later.
+// checkReady returns an error while there is no leader, or while this member is a follower whose disk hangs. It does
+// not use etcd's own ReadyNotify, which can be seconds late.
 func (f *front) checkReady() error {
 	switch leader := f.server.Leader(); {
 	case leader == 0:
@@ -246,7 +251,7 @@ func (f *front) buildAnswer(ctx context.Context) Answer {
 	}
 }
 
-// readEnsemble describes the ensemble, from a linearizable read if possible.
+// readEnsemble returns the state of the ensemble, from a linearizable read if possible, and otherwise from local data.
 func (f *front) readEnsemble(ctx context.Context) Ensemble {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
@@ -282,7 +287,7 @@ func (f *front) readEnsemble(ctx context.Context) Ensemble {
 	return e
 }
 
-// parseKeys reads the ensemble's own keys.
+// parseKeys sets the fields of e that the ensemble stores in keys.
 func (e *Ensemble) parseKeys(keys map[string]string) {
 	_, e.Open = keys[openKey]
 	if wanted := keys[etcd.MembersKey]; wanted != "" {
@@ -301,8 +306,8 @@ func (e *Ensemble) parseKeys(keys map[string]string) {
 	}
 }
 
-// addressOf returns the slot of a member: the one that the member has
-// confirmed, or the wanted slot with this peer address.
+// addressOf returns the address of the slot of member id: the address that the member has confirmed, or else that of
+// the slot with the peer address peer.
 func (e *Ensemble) addressOf(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address

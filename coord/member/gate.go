@@ -32,13 +32,15 @@ type gate struct {
 
 	accepted chan net.Conn
 	failed   chan struct{} // closed when Listener does not accept any more
-	err      error         // why; set before failed is closed
-	ctx      context.Context
-	stop     context.CancelFunc
-	wg       sync.WaitGroup
+
+	// err is the error of Listener. It is set before failed is closed.
+	err  error
+	ctx  context.Context
+	stop context.CancelFunc
+	wg   sync.WaitGroup
 }
 
-// newGate returns the listener itself if there are no certificates.
+// newGate wraps l in a gate. If certs is nil, it returns l itself.
 func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
 	if certs == nil {
 		return l
@@ -99,7 +101,8 @@ func (g *gate) run() {
 
 var errRefused = errors.New("only nodes of the cluster may connect")
 
-// screenConn reads the first byte of a connection, and decides whether to accept it.
+// screenConn returns conn ready for use, or an error if it is refused. The first byte shows whether the client uses
+// TLS.
 func (g *gate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(conn, first); err != nil {
@@ -122,8 +125,8 @@ func (g *gate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) 
 	return &nodeConn{Conn: secure, certs: g.certs, opened: time.Now()}, nil
 }
 
-// configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member takes every
-// connection with HTTP/2 for gRPC. Clients of gRPC offer only HTTP/2.
+// configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
+// connection with HTTP/2 as gRPC. Clients of gRPC offer only HTTP/2.
 func (g *gate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if slices.Contains(hello.SupportedProtos, "http/1.1") {
 		return g.certs.ServerHTTP1().GetConfigForClient(hello)
@@ -171,16 +174,18 @@ func (c plainConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// nodeConn is a connection of a node that has shown its certificate. That is
-// visible in the address. The connection fails once the certificate is revoked.
+// nodeConn is a connection from a node that has shown its certificate. Its RemoteAddr is a nodeAddr, by which handlers
+// recognize that. The connection fails once the certificate is revoked.
 type nodeConn struct {
 	*tls.Conn
-	certs        *cert.Folder
-	opened       time.Time
-	lastVerified atomic.Int64 // the time.Duration from opened to the last check of the certificate
+	certs  *cert.Folder
+	opened time.Time
+
+	// lastVerified is when the certificate was last checked, in nanoseconds since opened.
+	lastVerified atomic.Int64
 }
 
-// verify checks the certificate again after a second.
+// verify checks the certificate again, at most once a second, and closes the connection if it is no longer valid.
 func (c *nodeConn) verify() error {
 	now, last := int64(time.Since(c.opened)), c.lastVerified.Load()
 	if now-last < int64(time.Second) || !c.lastVerified.CompareAndSwap(last, now) {

@@ -17,9 +17,8 @@ import (
 // This file decides which of etcd's calls a member without TLS accepts from
 // other machines.
 
-// publicCalls are the calls that clients make, and those that only read. All
-// others could stop the ensemble: they change members, users, alarms or the
-// version.
+// publicCalls lists the calls that clients need, and other calls that only read. The rest could stop the ensemble: they
+// change members, users, alarms or the version.
 var publicCalls = []string{
 	"/etcdserverpb.KV/Range", "/etcdserverpb.KV/RangeStream",
 	"/etcdserverpb.KV/Put", "/etcdserverpb.KV/DeleteRange", "/etcdserverpb.KV/Txn",
@@ -32,8 +31,7 @@ var publicCalls = []string{
 	"/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/List", "/grpc.health.v1.Health/Watch",
 }
 
-// isPublic reports whether other machines may make a call. The request of a
-// stream is nil.
+// isPublic reports whether other machines may call method with req. For a stream, req is nil.
 func isPublic(method string, req any) bool {
 	if alarm, ok := req.(*pb.AlarmRequest); ok && alarm.Action != pb.AlarmRequest_GET {
 		return false
@@ -59,13 +57,13 @@ func writesOwnKeys(req any) bool {
 	return false
 }
 
-// operations returns those of both branches of a transaction.
+// operations returns the operations in both branches of r.
 func operations(r *pb.TxnRequest) []*pb.RequestOp {
 	return slices.Concat(r.GetSuccess(), r.GetFailure())
 }
 
-// overlaps reports whether a key or range, in etcd's notation, contains a key with
-// any of some prefixes.
+// overlaps reports whether the range from key to end, in etcd's notation, contains a key that begins with one of
+// prefixes.
 func overlaps(prefixes []string, key, end []byte) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool {
 		if len(end) == 0 {

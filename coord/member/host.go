@@ -1,42 +1,3 @@
-// Package member runs the etcd ensemble that coordinates a cluster, with members
-// hosted by the cluster's own processes. Clients of the ensemble are in package
-// coord/etcd.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
-// # Slots
-//
-// A list names slots, each with one etcd member. All processes on a machine
-// whose address is in the list try to lock the directory of that slot. The one
-// that gets the lock hosts the member, which runs in a separate process. When
-// that process stops, another takes over, with the same directory and the same
-// identity.
-//
-// All processes use the ensemble over the network, whether they host a member or
-// not.
-//
-// # Ensembles
-//
-// The first slot of the sorted list founds the ensemble, after every other
-// slot has answered that it has never joined one. The others join it as
-// learners and are promoted to voters. The ensemble opens, which means that it
-// accepts writes, after every slot has recorded permanently that it belongs to
-// it. From then on, a majority is enough. As long as one listed slot still has
-// its data, no order of starts and failures can therefore create a second
-// ensemble. A slot that has lost its data joins again as a new member.
-//
-// After that, the ensemble has its own list of wanted slots. The list that a
-// process is started with is only used to find the ensemble. The operator changes
-// the wanted slots or, if machines offer theirs, the ensemble does so itself.
-//
-// All decisions are in decide.go, duty.go and placement.go, as functions of the
-// known state.
-//
-// # Administration
-//
-// Commands that inspect, change and repair an ensemble use a Survey, which Look
-// returns.
 package member
 
 import (
@@ -59,7 +20,8 @@ import (
 
 // Config configures a Host.
 type Config struct {
-	Slots []Slot // from ParseSlots
+	// Slots is the list of slots, as ParseSlots returns it. It is used to find or found the ensemble.
+	Slots []Slot
 
 	// Dir contains one directory for each slot of this machine. The default is
 	// DefaultDir.
@@ -73,18 +35,17 @@ type Config struct {
 	// founds accept only processes with certificates of the same cluster.
 	TLS *cert.Folder
 
-	// Insecure allows this process to found an ensemble without certificates that
-	// other machines can reach. Any of them can then read and change what the
-	// cluster stores. With certificates, it is as in etcd.Dialer.
+	// Insecure allows this process to found an ensemble that other machines can reach, without certificates. Any of
+	// those machines can then read and change what the cluster stores. If TLS is set, Insecure is passed to
+	// etcd.Dialer.
 	Insecure bool
 
-	// Offer offers this machine's slot to the ensemble, until the process ends.
-	// The ensemble then chooses its members itself, of the slots that machines
-	// offer, once one of its own members' machines does. It needs Host.Use.
+	// Offer offers this machine's slot to the ensemble, until the process ends. Once a machine that hosts a member does
+	// so, the ensemble chooses its members itself from the offered slots. Offer has no effect until Host.Use is called.
 	Offer bool
 
-	// Voters is how many voters such an ensemble has at first, as soon as it has
-	// enough machines: 3, which is the default, 5 or 7.
+	// Voters is how many voters an ensemble that chooses its members aims for at first: 3, which is the default, 5 or
+	// 7.
 	Voters int
 
 	// ReplaceAfter is how long a member is down before another machine replaces
@@ -99,27 +60,39 @@ type Config struct {
 	// nil, that is the default logger.
 	Logger *slog.Logger
 
-	defragmentAfter time.Duration                           // defaultDefragmentAfter if zero
-	resolver        func(host string) ([]netip.Addr, error) // the system's if nil
+	// defragmentAfter is how long disk space must be unused before a member defragments. Zero means
+	// defaultDefragmentAfter.
+	defragmentAfter time.Duration
+
+	// resolver replaces the system's resolver of host names, unless it is nil.
+	resolver func(host string) ([]netip.Addr, error)
 }
 
-// Host hosts slots of this machine, or waits as a standby while other processes
-// do. It may have none.
+// Host hosts the slots of this machine, or waits as a standby while other processes do. A machine may have no slot.
 type Host struct {
-	offer  bool
-	client atomic.Pointer[etcd.Client] // of the ensemble; nil until Use
+	offer bool
+
+	// client is a client of the ensemble. It is nil until Use is called.
+	client atomic.Pointer[etcd.Client]
 	logger *slog.Logger
 	ctx    context.Context // ends with Stop
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
-	refused   chan error
-	slotFound chan struct{} // closed when there is a slot
+	// refused is the channel that Refused returns.
+	refused chan error
 
-	mu      sync.Mutex
-	slots   []*slotHost
-	known   []string // slots of the ensemble, as last recorded
-	failure string   // why a slot of this machine has no host, or empty
+	// slotFound is closed when slots gets its first element.
+	slotFound chan struct{}
+
+	mu    sync.Mutex
+	slots []*slotHost
+
+	// known lists the wanted slots of the ensemble, as last recorded on this machine.
+	known []string
+
+	// failure says why a slot of this machine has no host, or is empty.
+	failure string
 }
 
 // hostedSlots returns the slots for which this process contends so far.
@@ -209,8 +182,8 @@ func (h *Host) Waits() string {
 	return strings.Join(reasons, "; ")
 }
 
-// Metrics reports the part that this process has in the ensemble. A process that is
-// only a client reports nothing.
+// Metrics reports whether this process hosts members, and how many the ensemble should have. A process that is only a
+// client reports nothing.
 func (h *Host) Metrics(set metrics.Set) {
 	h.mu.Lock()
 	slots, failed := h.slots, h.failure != ""

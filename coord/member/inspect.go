@@ -14,14 +14,20 @@ import (
 
 // Report describes the member in a slot.
 type Report struct {
-	Slot    Slot
-	Host    Process // zero if the member is an etcd that Jubatus does not host
-	Version string  // of etcd
-	Leader  bool    // whether it leads the ensemble
-	Learner bool    // whether it only copies the data
-	Size    int64   // of the database file, in bytes
-	InUse   int64   // of Size
-	Err     error   // why there is no member
+	Slot Slot
+	Host Process // zero if the member is an etcd that Jubatus does not host
+
+	// Version is the version of etcd.
+	Version string
+	Leader  bool // whether it leads the ensemble
+	Learner bool // whether it only copies the data
+
+	// Size is the size of the database file in bytes, of which InUse are occupied.
+	Size  int64
+	InUse int64
+
+	// Err says why the slot has no running member, or is nil.
+	Err error
 }
 
 // Inspect returns a report on each slot. Each is asked directly, which also

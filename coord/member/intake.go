@@ -17,8 +17,8 @@ import (
 // This file limits what clients write.
 
 const (
-	// A host may write this many bytes at once, and then this many per second. A
-	// large cluster writes some megabytes when all its processes start.
+	// writeBurst is how many bytes a host may write at once, and writeRate how many per second after that. A large
+	// cluster writes some megabytes when all its processes start.
 	writeBurst = 16 << 20
 	writeRate  = 4 << 20
 
@@ -26,19 +26,18 @@ const (
 	// less than the time after which clients try another member.
 	maxWriteDelay = time.Second
 
-	// maxWriters is the number of hosts from which those that do not write are
-	// forgotten.
+	// maxWriters is the number of tracked hosts at which the idle ones are forgotten.
 	maxWriters = 1000
 )
 
-// writeLimiter are the hosts that have written lately. The zero value is ready to use.
+// A writeLimiter limits the rate at which each host writes. The zero value is ready to use.
 type writeLimiter struct {
 	mu    sync.Mutex
 	hosts map[netip.Addr]*rate.Limiter
 }
 
-// wait waits until a host may write some bytes. It returns an error if that would
-// take too long. Small writes do not wait for large ones.
+// wait waits until host may write the given number of bytes. It returns an error if that would take longer than
+// maxWriteDelay. Small writes get a head start, so that they do not wait for large ones.
 func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) error {
 	r := w.limiterFor(host).ReserveN(time.Now(), bytes)
 	delay := r.Delay()

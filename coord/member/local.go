@@ -32,18 +32,20 @@ type localSlot struct {
 
 // machine has the addresses that show which slots are local.
 type machine struct {
-	ownAddrs []netip.Addr            // of this machine's interfaces
-	resolved map[string][]netip.Addr // of the hosts in the list, unless they are unknown
+	// ownAddrs has the addresses of this machine's interfaces.
+	ownAddrs []netip.Addr
+
+	// resolved has the addresses of each host in the list of slots whose name could be resolved.
+	resolved map[string][]netip.Addr
 }
 
 func (m machine) hasAddr(a netip.Addr) bool { return a.IsLoopback() || slices.Contains(m.ownAddrs, a) }
 
-// localSlots returns the slots that belong to this machine: those whose address
-// it has, or only the one that the flag names, or none.
+// localSlots returns the elements of slots that belong to m. If flag is empty, they are the slots whose addresses m
+// has. Otherwise flag names the only one, or is SlotNone.
 //
-// The member of a slot listens on the slot's address only. If the flag names a
-// slot whose address this machine does not have, that is translated by the
-// network, and the member listens on all addresses.
+// The member of a slot listens on the slot's address only. If flag names a slot whose address m does not have, the
+// network is assumed to translate it, and the member listens on all addresses.
 func localSlots(slots []Slot, m machine, flag string) ([]localSlot, error) {
 	switch flag {
 	case "":
@@ -86,8 +88,8 @@ func flaggedSlot(slots []Slot, m machine, flag string) ([]localSlot, error) {
 	return nil, fmt.Errorf("slot %q is not in the cluster list %s", flag, String(slots))
 }
 
-// listenAddr returns the address of this machine that a slot names. It prefers other
-// addresses to loopback, and IPv4 to IPv6.
+// listenAddr returns the address of this machine to which the host of s resolves, and whether there is one. It prefers
+// other addresses to loopback, and IPv4 to IPv6.
 func (m machine) listenAddr(s Slot) (netip.Addr, bool) {
 	var best netip.Addr
 	rank := 0
@@ -106,8 +108,7 @@ func (m machine) listenAddr(s Slot) (netip.Addr, bool) {
 	return best, rank > 0
 }
 
-// remoteHosts returns the hosts of the list that are not this machine, as far as
-// known.
+// remoteHosts returns the hosts of slots that do not resolve to this machine.
 func (m machine) remoteHosts(slots []Slot) []string {
 	var hosts []string
 	for _, s := range slots {
@@ -118,9 +119,8 @@ func (m machine) remoteHosts(slots []Slot) []string {
 	return hosts
 }
 
-// localSlots finds the slots that this machine may host: those of the list, and
-// those that it has hosted for the same ensemble before. It also sets the default
-// of c.Dir.
+// localSlots finds the slots that this machine may host: its slots in c.Slots, and slots that it has hosted for the
+// same ensemble before. It creates their folders, and sets the default of c.Dir.
 func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	if c.SlotFlag == SlotNone {
 		return nil, nil
@@ -186,8 +186,8 @@ func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// recordedSlots returns slots that are not in the list, but that this machine has
-// hosted for the same ensemble: the list is an old one.
+// recordedSlots returns the slots that are missing from c.Slots, but that this machine has hosted for the same
+// ensemble. That happens if a process is started with an outdated list.
 func (c *Config) recordedSlots() (slots []Slot) {
 	entries, _ := os.ReadDir(c.Dir) // if it does not exist, there are no such slots
 	listed := sortedAddresses(c.Slots)

@@ -12,9 +12,8 @@ import (
 // Its old address may belong to another machine now.
 const unknownPeer = "127.0.0.1:1"
 
-// movedPeers returns the current peer addresses of the members of the recorded
-// ensemble, if any has changed. It recognizes members by their ids. If it finds
-// too few for a majority, missing says what to wait for.
+// movedPeers returns the current peer addresses of the members of the recorded ensemble, or nil if none has changed. It
+// recognizes members by their ids. If it finds too few for a majority, missing says what to wait for.
 func movedPeers(s situation) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
@@ -36,7 +35,7 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	for _, m := range members {
 		peers[m.ID] = now[m.ID]
 		if peers[m.ID] == "" && e != nil {
-			peers[m.ID] = m.Peer // which the ensemble has from the member itself
+			peers[m.ID] = m.Peer // the serving ensemble got this address from the member itself
 		}
 		if peers[m.ID] == "" {
 			peers[m.ID] = unknownPeer
@@ -75,7 +74,8 @@ func (s situation) currentPeers() map[ID]string {
 // maxFormer is the largest number of former addresses in a record.
 const maxFormer = 100
 
-// updateRecord returns a record with the current state of the ensemble.
+// updateRecord returns r with the state of the ensemble that m reports. It returns r unchanged if that state may be
+// outdated.
 func updateRecord(r Record, m *Status) Record {
 	e := &m.Ensemble
 	if !e.Serves || len(e.Wanted) == 0 {

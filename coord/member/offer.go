@@ -15,14 +15,14 @@ import (
 // This file offers this machine's slot to the ensemble, and finds others that
 // are offered.
 
-// defaultReplaceAfter is longer than the restart of a machine.
+// defaultReplaceAfter is the default of Config.ReplaceAfter. It is longer than a reboot takes.
 const defaultReplaceAfter = 10 * time.Minute
 
 // offerPause is the time between a failed offer and the next.
 const offerPause = time.Second
 
-// Use gives the host a client of its ensemble, which must be open until Stop is
-// called or end with it. With the client the host makes and reads offers.
+// Use gives the host a client of its ensemble, with which it makes and reads offers. The client must stay open until
+// Stop is called.
 func (h *Host) Use(client *etcd.Client) {
 	h.client.Store(client)
 	if !h.offer {
@@ -66,11 +66,11 @@ func (h *Host) keepOffer(c *etcd.Client, slot string) {
 	}
 }
 
-// lookForMachines adds to a situation what place needs.
+// lookForMachines fills in the lost slots, the offers and the number of voters in s, which nextPlacement needs.
 func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
-		h.downSince = nil // the others may only be down for this machine
+		h.downSince = nil // without a majority, this machine may be the one that is cut off
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()
@@ -98,8 +98,8 @@ func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// downSince returns the slots of the ensemble that have no running member, and since
-// when, given the earlier result.
+// downSince returns, for each slot of e without a running member, since when it has been down. before is the previous
+// result.
 func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.slots() {

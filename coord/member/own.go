@@ -30,9 +30,8 @@ import (
 // newSecret returns a secret. Its first byte distinguishes it from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
-// startsWith returns a matcher for connections that begin with a secret. It
-// reads all of it before it compares, so that the time does not show how much
-// is right.
+// startsWith returns a matcher for connections that begin with secret. It reads the whole length before it compares, so
+// that its timing does not reveal how much of a guess is right.
 func startsWith(secret string) cmux.Matcher {
 	return func(r io.Reader) bool {
 		got := make([]byte, len(secret))
@@ -44,7 +43,7 @@ func startsWith(secret string) cmux.Matcher {
 	}
 }
 
-// secretListener is a listener for connections whose secret is correct.
+// A secretListener accepts connections that startsWith has matched, and skips their secret.
 type secretListener struct {
 	net.Listener
 	length int

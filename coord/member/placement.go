@@ -16,8 +16,7 @@ import (
 // if another machine is available, and otherwise stays wanted. A slot that
 // returns after that is like any other machine, so it changes nothing.
 
-// votersKey is how many voters there should be. Only an ensemble that chooses its
-// members has this key.
+// votersKey stores how many voters there should be. Only an ensemble that chooses its members has this key.
 const votersKey = etcd.EnsembleKeys + "voters"
 
 // Numbers of voters.
@@ -26,28 +25,31 @@ const (
 	maxVoters     = maxSlots - 2 // a list of all members and one more machine is valid
 )
 
-// placement determines which slots of an ensemble have members. It contains the
-// values of the keys.
+// A placement says which slots of an ensemble should have members. Its fields hold the values of the ensemble's keys.
 type placement struct {
-	voters  int    // 0 if only the operator chooses the slots
-	wanted  string // the slots that have or will have voters
-	learner string // the slot that has or will have a learner, or empty
+	// voters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
+	voters int
+
+	// wanted lists the slots that have or will have voters, separated by commas.
+	wanted string
+
+	// learner is the slot that has or will have a learner, or is empty.
+	learner string
 }
 
 func (e *Ensemble) placement() placement {
 	return placement{e.Voters, joinAddresses(e.Wanted), e.Learner}
 }
 
-// addedSlots returns the slots that have no voter yet and are to have a member.
+// addedSlots returns the slots of p that are not yet wanted in e.
 func (p placement) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
 	return slices.DeleteFunc(slots, e.wants)
 }
 
-// nextPlacement returns the placement after the next change, which is the current one if
-// there is nothing to change. A change replaces one slot, removes one, or adds
-// up to two so that their number is odd. The next one follows when the members
-// are as wanted.
+// nextPlacement returns the placement of e after the next change, or the current placement if there is nothing to
+// change. A change replaces one slot, removes one, or adds up to two so that their number is odd. The next change waits
+// until the members match the placement.
 func (s situation) nextPlacement(e *Ensemble) placement {
 	now := e.placement()
 	if e.Voters == 0 {
@@ -106,15 +108,15 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	return now
 }
 
-// needsLearner reports whether no learner is worth waiting for. A slot that is silent and has no member has
-// no data to return with. That is the old slot of a learner whose machine has got a new address.
+// needsLearner reports whether e has no learner that is worth waiting for. A slot that is silent and has no member has
+// no data to return with, like the old slot of a learner whose machine has a new address.
 func (s situation) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lost, e.Learner)
 }
 
-// availableSlots returns the slots that can have another voter: the one that has a
-// learner, and those that are offered, answer, and belong to no other ensemble.
+// availableSlots returns the slots that could get a voter: the learner's slot, and offered slots that answer and belong
+// to no other ensemble.
 func (s situation) availableSlots(e *Ensemble) (slots []string) {
 	if slices.ContainsFunc(e.membersAt(e.Learner), s.isRunning) {
 		slots = append(slots, e.Learner)

@@ -24,7 +24,7 @@ import (
 // panic in one of its goroutines cannot be recovered. This must not cause a
 // server to lose its model.
 
-// processName is the name of such a process in the process list.
+// processName is the name of a member's process in the process list. Main recognizes such a process by it.
 const processName = "jubatus-member"
 
 // Files that the process inherits, besides stdin, stdout and stderr.
@@ -41,30 +41,39 @@ const (
 	// is like a crash and does not damage the data.
 	stopLimit = 3 * time.Second
 
-	// transferLimit is the part of it for the transfer of leadership.
+	// transferLimit is how much of stopLimit the transfer of leadership may take.
 	transferLimit = 500 * time.Millisecond
 )
 
-// launch describes the member to run. It is the first line of stdin.
+// A launch describes the member to run. The member's process reads it from the first line of its standard input.
 type launch struct {
-	Slot    Slot     `json:"slot"`
-	Listen  string   `json:"listen"` // IP address
-	Folder  folder   `json:"folder"`
-	List    []string `json:"list"`
-	Process Process  `json:"process"` // that started this one
-	Secret  string   `json:"secret"`  // see own.go
-	TLS     string   `json:"tls"`     // directory of certificates, or empty
+	Slot Slot `json:"slot"`
 
-	Quota int64         `json:"quota"` // as in Config
-	Calm  time.Duration `json:"calm"`  // see defaultDefragmentAfter
+	// Listen is the IP address on which the member listens.
+	Listen string   `json:"listen"`
+	Folder folder   `json:"folder"`
+	List   []string `json:"list"`
 
-	// For the first start: the members and their peer URLs, and whether the
-	// ensemble is new.
+	// Process is the hosting process, which has started the member's.
+	Process Process `json:"process"`
+
+	// Secret opens a privileged connection to the member; see own.go.
+	Secret string `json:"secret"`
+
+	// TLS is the directory of the certificates, or is empty.
+	TLS string `json:"tls"`
+
+	// Quota and Calm are the values of Config.Quota and Config.defragmentAfter.
+	Quota int64         `json:"quota"`
+	Calm  time.Duration `json:"calm"`
+
+	// Token, Initial and Found are only set for a member's first start. Initial maps the names of all members to their
+	// peer URLs. Found is set for a new ensemble, whose id is derived from Token.
 	Token   string            `json:"token,omitempty"`
 	Initial map[string]string `json:"initial,omitempty"`
 	Found   bool              `json:"found,omitempty"`
 
-	// Peers are addresses that have changed since the last start.
+	// Peers has the members' peer addresses, if any has changed since the last start.
 	Peers map[ID]string `json:"peers,omitempty"`
 }
 

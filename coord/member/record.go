@@ -43,31 +43,47 @@ type Record struct {
 	// Encrypted is set once the members accept connections with TLS only.
 	Encrypted bool `json:"encrypted,omitempty"`
 
-	Ensemble ID     `json:"ensemble"`
-	Member   ID     `json:"member"`  // this slot's member
-	Token    string `json:"token"`   // random, chosen by the founder
-	Founder  string `json:"founder"` // address of the slot that founded the ensemble
-	Address  string `json:"address"` // of this slot, as the ensemble has it
+	Ensemble ID `json:"ensemble"`
+	Member   ID `json:"member"` // this slot's member
 
-	Wanted    []string `json:"wanted,omitempty"`    // addresses of the slots that should have a member
-	Former    []string `json:"former,omitempty"`    // addresses that were wanted before
-	Members   []Member `json:"members,omitempty"`   // as last reported
-	Ancestors []ID     `json:"ancestors,omitempty"` // the ensemble itself, and those that it replaces
+	// Token is a random value that the founder has chosen, and from which the ensemble's id is derived.
+	Token string `json:"token"`
+
+	// Founder is the address of the slot that founded the ensemble.
+	Founder string `json:"founder"`
+
+	// Address is the address under which the ensemble knows this slot.
+	Address string `json:"address"`
+
+	// Wanted lists the addresses of the slots that should have a voter.
+	Wanted []string `json:"wanted,omitempty"`
+
+	// Former lists addresses that were once wanted, so that an outdated list of slots can be recognized.
+	Former []string `json:"former,omitempty"`
+
+	// Members lists the members, as this slot's member last reported them.
+	Members []Member `json:"members,omitempty"`
+
+	// Ancestors has the id of the ensemble, and the ids of the ensembles that it has replaced.
+	Ancestors []ID `json:"ancestors,omitempty"`
 }
 
 // Member is a member of an ensemble.
 type Member struct {
-	ID      ID     `json:"id"`
-	Address string `json:"address"` // of its slot
-	Peer    string `json:"peer"`    // host:port where the other members reach it
+	ID ID `json:"id"`
+
+	// Address is the address of the member's slot.
+	Address string `json:"address"`
+
+	// Peer is the host:port at which the other members reach it.
+	Peer    string `json:"peer"`
 	Learner bool   `json:"learner,omitempty"`
 }
 
 const recordFile = "record"
 
-// readRecord returns the record in a folder, or nil if there is none. For an
-// unreadable one it returns a permanent record, since the slot did join an
-// ensemble.
+// readRecord returns the record in dir, or nil if there is none. If it is unreadable, readRecord returns a permanent
+// record with the error. The slot did join an ensemble, and must not found another.
 func readRecord(dir string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(dir, recordFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -95,5 +111,5 @@ func writeRecord(dir string, r Record) error {
 	return nil
 }
 
-// joinAddresses returns addresses in the form of the command line.
+// joinAddresses joins addresses with commas, as on the command line and in the ensemble's keys.
 func joinAddresses(addresses []string) string { return strings.Join(addresses, ",") }

@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-// Backup writes the ensemble's database to a file. It contains the whole tree,
-// so also configurations and ids.
+// Backup writes the ensemble's database to the file at path. It contains the whole tree, including configurations and
+// ids.
 func (s *Survey) Backup(ctx context.Context, path string) error {
 	if s.Ensemble == nil {
 		return errNoMajority
@@ -108,8 +108,7 @@ func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
 	return resp.Count > 0, nil
 }
 
-// knownEnsembles returns the ids of all ensembles that the Answers and the record in
-// a folder mention.
+// knownEnsembles returns the ids of all ensembles that the Answers and the record in f mention.
 func (s *Survey) knownEnsembles(f folder) (ids []ID) {
 	records := []*Record{}
 	if r, _ := readRecord(string(f)); r != nil {
@@ -167,15 +166,21 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 
 // remains describes the data that a slot still has.
 type remains struct {
-	slot    Slot
-	isLocal bool     // on this machine
-	logEnd  position // of the log
-	record  *Record
-	members []Member // according to the data
+	slot Slot
+
+	// isLocal is set if the slot is on this machine.
+	isLocal bool
+
+	// logEnd is the end of the slot's write-ahead log.
+	logEnd position
+	record *Record
+
+	// members lists the ensemble's members according to the slot's data.
+	members []Member
 }
 
-// collectRemains returns the data that slots still have, by address. It reads that of
-// local slots itself, since no process may be hosting them.
+// collectRemains returns the data that slots still have, by address. It reads the folders of local in dir itself, since
+// no process may be hosting them.
 func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSlot) (map[string]remains, error) {
 	left := make(map[string]remains)
 	for address, a := range s.Answers {
@@ -212,8 +217,7 @@ func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSl
 	return left, nil
 }
 
-// isReplaced reports whether the data belongs to an ensemble that was replaced by
-// another one, and another slot has data of that.
+// isReplaced reports whether a slot in left has data of an ensemble that has replaced the ensemble of r.
 func (r remains) isReplaced(left map[string]remains) bool {
 	for _, other := range left {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
@@ -223,7 +227,7 @@ func (r remains) isReplaced(left map[string]remains) bool {
 	return false
 }
 
-// hasMajority reports whether most voters of the ensemble still have their data.
+// hasMajority reports whether most voters of r's ensemble still have their data in left.
 func (r remains) hasMajority(left map[string]remains) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
@@ -240,8 +244,8 @@ func (r remains) hasMajority(left map[string]remains) bool {
 	return 2*have > voters
 }
 
-// chooseSurvivor returns the slot with the latest data, or an error if the ensemble
-// cannot or must not be recovered on this machine.
+// chooseSurvivor returns the element of left with the latest log, or an error if the ensemble cannot or must not be
+// recovered on this machine. destroyed lists the slots that the operator has declared lost.
 func (s *Survey) chooseSurvivor(left map[string]remains, destroyed []string) (best remains, err error) {
 	if s.Ensemble != nil {
 		return best, errors.New("the ensemble has a majority; a lost slot heals by itself, or: jubatus cluster replace")
@@ -252,6 +256,8 @@ func (s *Survey) chooseSurvivor(left map[string]remains, destroyed []string) (be
 			silent = append(silent, address)
 		}
 	}
+
+	// A silent slot may hold acknowledged writes that all others lack. Recovering without it would lose them.
 	if len(silent) > 0 {
 		return best, fmt.Errorf("no answer from %s; start a process there, or, if the disk is lost for good: --destroyed %s",
 			joinAddresses(silent), shell.Quote(joinAddresses(slices.Concat(destroyed, silent))))

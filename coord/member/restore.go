@@ -31,22 +31,23 @@ import (
 // of those that it replaces, and continues with ids and revisions that are
 // larger than theirs.
 
-// revisionsAhead is more than the number of changes that can have been made
-// after a backup.
+// revisionsAhead is added to the revision of a restored database, so that clients never see revisions go back. It
+// exceeds the number of changes that can have been made after a backup.
 const revisionsAhead = 1 << 20
 
 // replacementDir is the directory of new data that the process with the slot's
 // lock will install.
 const replacementDir = "replacement"
 
-// oldData is old data: that of a member, or a database file.
+// oldData is what a new ensemble is built from: either a member's directory and id, or a database file.
 type oldData struct {
-	memberDir string // directory
+	memberDir string
 	member    ID
 	database  string
 }
 
-// rebuildEnsemble prepares the first member of a new ensemble for a slot.
+// rebuildEnsemble prepares in f the first member of a new ensemble, with the keys of from. The host of slot installs it
+// later. ancestors lists the ensembles that the new one replaces.
 func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
 	defer func() {
 		if err != nil {
@@ -103,13 +104,15 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wan
 	if err := errors.Join(files.Give(fresh, string(f)), os.RemoveAll(f.path(replacementDir))); err != nil {
 		return err
 	}
+
+	// The host watches for replacementDir, so the data only gets that name once it is complete.
 	if err := os.Rename(fresh, f.path(replacementDir)); err != nil {
 		return err
 	}
 	return files.SyncDir(string(f))
 }
 
-// WriteDatabase writes a database with these keys and values, from which Restore can continue.
+// WriteDatabase writes a database with the keys and values in keys to path. Restore accepts it as a backup.
 func WriteDatabase(ctx context.Context, path string, keys map[string]string) (err error) {
 	dir, err := os.MkdirTemp("", "jubatus-database")
 	if err != nil {
@@ -127,7 +130,7 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	})
 }
 
-// newFoundingRecord returns the record of an ensemble that a slot founds.
+// newFoundingRecord returns the record of a new ensemble whose only member is in slot.
 func newFoundingRecord(slot Slot, wanted []string, encrypted bool) (Record, error) {
 	var random [16]byte
 	_, _ = crand.Read(random[:]) // never fails
@@ -154,14 +157,15 @@ func (r *Record) initialCluster(slot Slot) string {
 // restoreDatabase makes a member's directory from a database.
 func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
-		SnapshotPath: database, SkipHashCheck: true, // which a copied database lacks; its pages are checked
+		SnapshotPath: database, SkipHashCheck: true, // a copied database has no hash; its pages are checked instead
 		Name: slot.String(), OutputDataDir: dir, PeerURLs: []string{peerURL(slot.peerAddr(), r.Encrypted)},
 		InitialCluster: r.initialCluster(slot), InitialClusterToken: r.Token,
 		RevisionBump: revisionsAhead, MarkCompacted: true,
 	})
 }
 
-// editDatabase starts a member without ports, changes its keys and saves its database.
+// editDatabase starts a member without ports from dir, calls change with a client of it, and saves its database to the
+// file to. force makes it the only member of its ensemble.
 func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, to string, change func(*clientv3.Client) error) (err error) {
 	config := embed.NewConfig()
 	config.Name, config.Dir, config.ForceNewCluster = slot.String(), dir, force
@@ -198,8 +202,8 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// forgetFloors lets servers begin with any model: those that had the changes known at the time of
-// the backup may be lost.
+// forgetFloors clears the floors of all clusters, so that servers may begin with any model. The servers that had the
+// changes which a floor in the backup demands may be lost.
 func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
@@ -216,9 +220,8 @@ func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	return nil
 }
 
-// resetEnsembleKeys replaces the old ensemble's description of itself. It also ends
-// all sessions, which deletes the nodes of processes that have ended since the
-// backup. Running processes open new sessions and register again.
+// resetEnsembleKeys replaces the old ensemble's description of itself with r. It also ends all sessions, which deletes
+// the nodes of processes that have ended since the backup. Running processes open new sessions and register again.
 func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error {
 	sessions, err := c.Leases(ctx)
 	if err != nil {

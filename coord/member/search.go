@@ -26,7 +26,7 @@ const (
 	unhostedPath = "/.jubatus/unhosted"
 )
 
-// hostingError is why this process cannot host a slot of its machine.
+// A hostingError says why this process cannot host a slot of its machine.
 type hostingError struct {
 	slot Slot
 	err  error
@@ -36,8 +36,8 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// contendForSlots begins to contend for the slots of this machine. The error is an *obstacle if one of them
-// has a directory that this process cannot write.
+// contendForSlots begins to contend for each slot of this machine for which the host does not contend yet. The error is
+// a *hostingError if this process cannot write a slot's directory.
 func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
@@ -56,7 +56,7 @@ func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	return err
 }
 
-// contendFor begins to contend for a slot.
+// contendFor starts a goroutine that waits for the lock of l, and then hosts it.
 func (h *Host) contendFor(config Config, l localSlot) error {
 	s := &slotHost{
 		Slot: l.Slot, listenAddr: l.listen, startList: sortedAddresses(config.Slots),
@@ -88,7 +88,8 @@ func (h *Host) contendFor(config Config, l localSlot) error {
 	return nil
 }
 
-// searchForSlots repeats adopt until it has succeeded with at least one slot. err is its first result.
+// searchForSlots repeats contendForSlots until it has succeeded with at least one slot. err is the result of the first
+// attempt. Meanwhile, it publishes any failure below unhostedPath.
 func (h *Host) searchForSlots(config Config, err error) {
 	config.Logger = slog.New(slog.DiscardHandler) // the first attempt has logged the names that are unknown
 	var presence *coord.Presence
@@ -120,8 +121,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}
 }
 
-// recordFailure records and returns why a slot of this machine has no host after a search, or "". It is
-// no problem if the process of another user hosts it.
+// recordFailure records and returns why a slot of this machine has no host after a search that ended with err, or "". A
+// slot that another user's process hosts is no failure.
 func (h *Host) recordFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {

@@ -12,7 +12,8 @@ import (
 
 // This file carries out the tasks of a slot's process while its member runs.
 
-// tendEnsemble updates the slot's record, and then carries out the next task.
+// tendEnsemble updates the slot's record, or else carries out the next task. progress reports whether there may be more
+// to do at once.
 func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
@@ -23,7 +24,7 @@ func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool
 		h.failures, h.loggedFailure = 0, ""
 	}
 	written := s.record
-	if s.record == nil || s.record.Ensemble != m.Ensemble.ID { // lost, unreadable, or never written
+	if s.record == nil || s.record.Ensemble != m.Ensemble.ID { // the record was lost, is unreadable, or was never written
 		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self) // the slot may have moved meanwhile
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}

@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// keepRevisions is the length of the history that watches can read. Longer
-	// delays make them start again, which loses nothing.
+	// keepRevisions is the length of the history that watches can read. A watch that falls further behind starts again,
+	// which loses nothing.
 	keepRevisions = 1000
 
-	// segmentSize is how much of the write-ahead log is allocated at a time, and
-	// segments is how many are kept.
+	// segmentSize is how much of the write-ahead log is allocated at a time, and keptSegments is how many segments are
+	// kept.
 	segmentSize  = 16 << 20
 	keptSegments = 2
 
@@ -48,7 +48,7 @@ func etcdConfig(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config
 		c.ClusterState = embed.ClusterStateFlagExisting
 	}
 	c.ListenClientUrls = nil // served by front
-	c.ListenPeerUrls = nil   // by peerPort
+	c.ListenPeerUrls = nil   // served by peerPort
 	c.PeerTLSInfo = peerTLS(certs)
 	scheme, peer, _ := strings.Cut(l.Initial[c.Name], "://")
 	c.AdvertiseClientUrls = []url.URL{{Scheme: scheme, Host: l.Slot.Addr()}}
@@ -64,14 +64,17 @@ func etcdConfig(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config
 
 	c.AutoCompactionMode = embed.CompactorModeRevision
 	c.AutoCompactionRetention = strconv.Itoa(keepRevisions)
-	c.QuotaBackendBytes = -1 // see upkeep.go; etcd's quota includes what is deleted, and stays in force until an operator ends it
+
+	// upkeep enforces the quota instead. etcd's own counts deleted data, and its alarm stays in force until an operator
+	// ends it.
+	c.QuotaBackendBytes = -1
 	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntries, logEntries
 	c.MaxWalFiles = keptSegments
 	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond // writes wait for a batch, which may be large
 	// The leader compares the members' data, and stops all writes if they differ. The check at a
 	// member's start stays off: it would wait for every member that does not answer.
 	c.CorruptCheckTime = corruptCheckPeriod
-	_ = c.ServerFeatureGate.(featuregate.MutableFeatureGate).Set(string(features.CompactHashCheck) + "=true") // which exists
+	_ = c.ServerFeatureGate.(featuregate.MutableFeatureGate).Set(string(features.CompactHashCheck) + "=true") // cannot fail: the feature exists
 
 	c.EnableGRPCGateway = false
 	c.EnablePprof = false

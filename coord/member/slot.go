@@ -36,53 +36,93 @@ const (
 	// minFree is the disk space that a member needs to be started.
 	minFree = 2 * segmentSize
 
-	// maxFailures is how often a member may fail before its data is moved
-	// aside, if the other members have that, too.
+	// maxFailures is how often a member may fail before its data is moved aside, provided that the ensemble has a
+	// majority without it.
 	maxFailures = 3
 )
 
-// slotHost hosts one slot: it holds the slot's lock, asks the other slots for
-// their state, and carries out what decide and next return.
+// slotHost hosts one slot: it holds the slot's lock, asks the other slots for their state, and carries out what
+// decideStep and nextTask return.
 type slotHost struct {
 	Slot
 	listenAddr netip.Addr
-	startList  []string // that this process was started with, sorted
-	folder     folder
-	process    Process
-	logger     *slog.Logger
 
-	certs           *cert.Folder
-	quota           int64         // as in Config
-	defragmentAfter time.Duration // as in Config
-	insecure        bool          // as in Config
-	refused         chan<- error  // receives one if it should found an ensemble, but must not
+	// startList has the sorted addresses of the slots that this process was started with.
+	startList []string
+	folder    folder
+	process   Process
+	logger    *slog.Logger
 
-	lock          *lock
-	clientSocket  *os.File     // the socket for clients, which the member inherits
-	web           *http.Server // answers on it while no member runs
-	gate          net.Listener // accepts the connections for web
-	webServers    sync.WaitGroup
-	client        *http.Client
-	child         *child    // the member, or nil
-	failures      int       // of the member, since it last worked
-	loggedFailure string    // the last failure that was logged
-	lastSnapshot  time.Time // when the database was last copied
-	damage        string    // why the data cannot be used, or empty
+	certs *cert.Folder
 
-	// For the placement of members.
-	voters         int                          // how many there should be, if this machine offers itself
-	replaceAfter   time.Duration                // how long a slot is down before it is replaced
-	ensembleClient *atomic.Pointer[etcd.Client] // a client of the ensemble, once there is one
-	downSince      map[string]time.Time         // slots without a running member, and since when
-	seenSlots      []string                     // slots of the ensemble, as last seen without being part of it
-	restUntil      time.Time                    // until then, only questions of other slots matter
+	// quota, defragmentAfter and insecure are copied from Config.
+	quota           int64
+	defragmentAfter time.Duration
+	insecure        bool
 
-	hosting atomic.Bool            // the member runs
-	asked   atomic.Bool            // another slot has asked since the last decision
-	token   atomic.Pointer[string] // of the slot's request for a member, or nil
+	// refused receives an error if the slot should found an ensemble, but must not.
+	refused chan<- error
 
-	mu         sync.Mutex
-	waitReason string // why no member runs
+	lock *lock
+
+	// clientSocket listens on the slot's port for clients. The member inherits it.
+	clientSocket *os.File
+
+	// web answers on clientSocket while no member runs.
+	web *http.Server
+
+	// gate accepts the connections for web.
+	gate       net.Listener
+	webServers sync.WaitGroup
+	client     *http.Client
+
+	// child is the process of the running member, or nil.
+	child *child
+
+	// failures counts the member's failures since it last worked.
+	failures int
+
+	// loggedFailure is the last failure that was logged. Its repetitions are logged at debug level.
+	loggedFailure string
+
+	// lastSnapshot is when the database was last copied.
+	lastSnapshot time.Time
+
+	// damage says why the slot's data cannot be used, or is empty.
+	damage string
+
+	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless this machine offers
+	// itself.
+	voters int
+
+	// replaceAfter is how long a slot must be down before it is replaced.
+	replaceAfter time.Duration
+
+	// ensembleClient points to the client that Host.Use sets.
+	ensembleClient *atomic.Pointer[etcd.Client]
+
+	// downSince has the time since which each slot without a running member has been down.
+	downSince map[string]time.Time
+
+	// seenSlots lists the slots of the last ensemble that this slot has found without being part of it.
+	seenSlots []string
+
+	// restUntil is the time before which the host only decides again if another slot has asked it.
+	restUntil time.Time
+
+	// hosting is set while the member runs.
+	hosting atomic.Bool
+
+	// asked is set if another slot has asked for this slot's state since the last decision.
+	asked atomic.Bool
+
+	// token is the token of the slot's pending application, or nil.
+	token atomic.Pointer[string]
+
+	mu sync.Mutex
+
+	// waitReason says why no member runs.
+	waitReason string
 }
 
 // run contends for the slot and hosts it, until the context ends.
@@ -117,7 +157,7 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, h.lock.file.Close()) }()
 	if r, _ := readRecord(string(h.folder)); r != nil && r.Encrypted && h.certs == nil {
-		return errUnencrypted // since this process was started
+		return errUnencrypted // the ensemble was encrypted after this process had started
 	}
 	if h.clientSocket, err = listen(ctx, h.listenAddr, h.Port); err != nil {
 		return err
@@ -210,8 +250,8 @@ func (h *slotHost) answerWithoutMember() error {
 	return nil
 }
 
-// stopAnswering returns when this process accepts no more connections. Passing the socket to a member makes it
-// blocking, and nothing could interrupt an Accept that began then.
+// stopAnswering closes this process's listener, and returns once it accepts no more connections. It must precede the
+// start of a member: passing the socket on makes it blocking, and nothing could interrupt an Accept that began then.
 func (h *slotHost) stopAnswering() {
 	h.gate.Close() // web would close it only if its Serve has begun
 	h.web.Close()
@@ -243,7 +283,7 @@ func (h *slotHost) installReplacement() (bool, error) {
 	return done, err
 }
 
-// observeSituation collects what decide needs.
+// observeSituation reads the slot's own state, and asks all other slots that it knows for theirs.
 func (h *slotHost) observeSituation(ctx context.Context) situation {
 	s := situation{self: h.String(), startList: h.startList, hasData: h.child != nil || h.folder.hasData(), damage: h.damage}
 	var err error
@@ -258,7 +298,9 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 		}
 	}
 	own := map[string]*Answer{}
-	if h.child != nil { // first, so that the others' answers are newer than its member list
+
+	// Ask this slot's member first, so that the others' answers are newer than its list of members.
+	if h.child != nil {
 		own = askAll(ctx, h.client, []string{s.self})
 		if a := own[s.self]; a != nil && a.Member != nil {
 			others = append(others, a.Member.Ensemble.slots()...)
@@ -280,8 +322,8 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	return s
 }
 
-// takeStep carries out the next step. progress reports whether there may be another
-// one at once.
+// takeStep carries out the step that decideStep returns for s. progress reports whether another step may follow at
+// once.
 func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, err error) {
 	next := decideStep(s)
 	if next.action != actionRun || h.child == nil {
@@ -320,6 +362,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 		return true, err
 	case actionForget:
 		h.stopMember()
+
+		// Another member may have become a voter since the decision. Only the stopped member's data settles that.
 		if next.onlyIfAlone {
 			if alone, err := votesAlone(h.folder.dataDir(), s.record.Member); !alone || err != nil {
 				return false, err // the member is started again
@@ -330,7 +374,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	case actionAbstain:
 		h.restUntil = time.Now().Add(restPeriod + rand.N(restPeriod))
 	case actionWait:
-		// The refusal comes only when all machines answer, and a daemon has left its terminal by then.
+		// Mention the refusal early: the real one only comes when all machines answer, and a daemon has left its
+		// terminal by then.
 		if s.record == nil && !h.mayFound() {
 			next.reason += "; " + ErrInsecure.Error()
 		}

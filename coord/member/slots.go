@@ -19,7 +19,7 @@ const (
 
 // Slot is a place for one etcd member of the ensemble, identified by its address.
 type Slot struct {
-	Host     string // as in the list: a name or an IP address
+	Host     string // a name or an IP address, as written in the list
 	Port     int    // for clients
 	PeerPort int    // for the other members
 }
@@ -182,7 +182,8 @@ func checkPorts(slots []Slot) error {
 	return nil
 }
 
-// spreadPorts returns slots on the same hosts whose ports do not overlap.
+// spreadPorts returns slots with the same hosts and with ports that do not overlap, as a suggestion in an error
+// message.
 func spreadPorts(slots []Slot) []Slot {
 	next := make(map[string]int)
 	var out []Slot
@@ -197,7 +198,7 @@ func spreadPorts(slots []Slot) []Slot {
 	return out
 }
 
-// canonicalHost returns one name for all those of the loopback address.
+// canonicalHost returns 127.0.0.1 if host is another name of the loopback address, and otherwise host.
 func canonicalHost(host string) string {
 	if host == "localhost" || host == "::1" {
 		return "127.0.0.1"
@@ -239,8 +240,7 @@ func Advice(slots []Slot) string {
 	return ""
 }
 
-// sortedAddresses returns the addresses of slots in the order that decides which of
-// them founds the ensemble.
+// sortedAddresses returns the addresses of slots in their canonical order. The first slot founds the ensemble.
 func sortedAddresses(slots []Slot) []string {
 	texts := make([]string, len(slots))
 	for i, s := range slices.SortedFunc(slices.Values(slots), compareSlots) {
@@ -253,7 +253,7 @@ func compareSlots(a, b Slot) int {
 	return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.PeerPort, b.PeerPort))
 }
 
-// sortAddresses sorts addresses as the function addresses does.
+// sortAddresses returns the addresses in texts in the order of sortedAddresses. It drops invalid ones.
 func sortAddresses(texts []string) []string {
 	slots := make([]Slot, 0, len(texts))
 	for _, text := range texts {

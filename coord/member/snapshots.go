@@ -17,7 +17,7 @@ const (
 	snapshotDir = "snapshots"
 
 	snapshotPeriod     = 12 * time.Hour
-	firstSnapshotDelay = 10 * time.Minute // after a member's start, if there is no copy
+	firstSnapshotDelay = 10 * time.Minute // from a member's start to its first snapshot
 	snapshotCount      = 4
 )
 
@@ -29,8 +29,8 @@ func snapshotDue(now, newest, started time.Time) bool {
 	return now.Sub(newest) >= snapshotPeriod
 }
 
-// listSnapshots returns the copies in dir, the oldest first, and the time of the last one. Those from the future count as
-// the oldest, because they were made before the clock was corrected.
+// listSnapshots returns the snapshots in dir, the oldest first, and the time of the newest. Snapshots dated in the
+// future count as the oldest, because they were made before the clock was corrected.
 func listSnapshots(dir string, now time.Time) (copies []string, newest time.Time) {
 	var future, past []string
 	for _, path := range files.Glob(dir, "*.db") {
@@ -47,8 +47,8 @@ func listSnapshots(dir string, now time.Time) (copies []string, newest time.Time
 	return append(future, past...), newest
 }
 
-// countSurplus returns how many copies to delete, given their sizes, the oldest first. The
-// others use at most limit bytes, but the last one always stays.
+// countSurplus returns how many of the oldest snapshots to delete, given their sizes from oldest to newest. At most
+// snapshotCount remain, with at most limit bytes, but the newest always stays.
 func countSurplus(sizes []int64, limit int64) int {
 	kept := 0
 	for i, size := range slices.Backward(sizes) {
@@ -69,7 +69,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	}
 	dir := h.folder.path(snapshotDir)
 	copies, newest := listSnapshots(dir, now)
-	if !newest.IsZero() { // perhaps of an earlier process
+	if !newest.IsZero() { // an earlier process may have made it
 		h.lastSnapshot = wallclock.Anchor(newest, now)
 		if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 			return nil
@@ -78,7 +78,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("copy the database: %w", err)
 	}
-	h.lastSnapshot = now // even if it fails, since it is only repeated in the next period
+	h.lastSnapshot = now // set even if the copy fails, which is then only retried in the next period
 	path := filepath.Join(dir, now.UTC().Format("20060102T150405.000")+".db")
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

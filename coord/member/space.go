@@ -19,24 +19,29 @@ const (
 	// smallWrite is the largest write that may use the last part of the quota.
 	smallWrite = 4 << 10
 
-	// logEntries is the number of entries after which etcd drops those before
-	// them, and also the largest number that a restart reads.
+	// logEntries is the number of log entries after which etcd takes a snapshot and drops older entries. It is also the
+	// largest number that a restart reads.
 	logEntries = 1000
 
-	// logBytes is the size of the entries after which they are dropped earlier.
+	// logBytes is the total size of entries at which the log is padded, so that etcd drops them before their number
+	// would cause that.
 	logBytes = 32 << 20
 )
 
-// usage is how a member uses its database.
+// usage describes how full a member's database is, in bytes.
 type usage struct {
-	quota           int64
-	size            int64 // of the file
-	inUse           int64 // of size
-	afterCompaction int64 // inUse after the last compaction
+	quota int64
+
+	// size is the size of the database file, of which inUse is occupied.
+	size  int64
+	inUse int64
+
+	// afterCompaction is the value of inUse after the last compaction.
+	afterCompaction int64
 }
 
-// accepts reports whether there is room for a write of this size. When the quota
-// is used up, there still is for small ones, such as locks and registrations.
+// accepts reports whether there is room for a write of the given size. Small writes, such as locks and registrations,
+// may exceed the quota by an eighth.
 func (u usage) accepts(write int) bool {
 	room := u.quota - u.inUse
 	if write <= smallWrite {
@@ -45,8 +50,9 @@ func (u usage) accepts(write int) bool {
 	return int64(write) <= room
 }
 
-// needsCompaction reports whether to delete old revisions now, because many are likely or,
-// after a while, possible. etcd itself always keeps the last keepRevisions.
+// needsCompaction reports whether to delete old revisions now, because the data has grown much since the last
+// compaction. afterWhile is set for the occasional check that needs no growth. etcd's own compaction always keeps the
+// last keepRevisions.
 func (u usage) needsCompaction(afterWhile bool) bool {
 	return u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8 || afterWhile && u.inUse >= u.quota/8
 }
@@ -55,9 +61,9 @@ func (u usage) needsCompaction(afterWhile bool) bool {
 // defragmented.
 func (u usage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
-// paddingEntries returns how many empty entries to add to the log. etcd drops entries by
-// their number, whatever their size, and keeps the last ones in memory, too. So
-// when few entries have many bytes, others must follow.
+// paddingEntries returns how many empty entries to add to a log that has grown by entries with a total size of bytes.
+// etcd drops entries by their number, whatever their size, and keeps the last ones in memory too. So a few large
+// entries must be pushed out by empty ones.
 func paddingEntries(entries uint64, bytes int64) int {
 	if bytes < logBytes || entries > 2*logEntries {
 		return 0

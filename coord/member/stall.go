@@ -12,19 +12,21 @@ import (
 // client would keep its session there, and its watches would never fire. So such a member refuses its clients, which
 // then use another one.
 
-// probeLimit is how long a probe of the disk may take.
+// probeLimit is how long a probe may take before the disk counts as hung.
 const probeLimit = 3 * time.Second
 
-// stallDetector finds out whether a member's disk hangs. A read that fails does not show that, because reads also fail on all
-// members of a busy ensemble.
+// A stallDetector finds out whether a member's disk hangs. A failed read does not prove that, because reads also fail
+// on all members of a busy ensemble.
 type stallDetector struct {
-	suspected  chan struct{}
-	probeBegan atomic.Pointer[time.Time] // of the probe in progress, or nil
+	suspected chan struct{}
+
+	// probeBegan is when the probe in progress began, or nil.
+	probeBegan atomic.Pointer[time.Time]
 }
 
 func newStall() *stallDetector { return &stallDetector{suspected: make(chan struct{}, 1)} }
 
-// requestProbe asks for a probe.
+// requestProbe makes run probe the disk. It does not block.
 func (s *stallDetector) requestProbe() {
 	select {
 	case s.suspected <- struct{}{}:

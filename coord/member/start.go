@@ -69,6 +69,8 @@ func (h *slotHost) foundEnsemble() error {
 	if err != nil {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
+
+	// Write the record first. After a crash, the slot must not count as one that never joined an ensemble.
 	if err := writeRecord(string(h.folder), r); err != nil {
 		return err
 	}

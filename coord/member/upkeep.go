@@ -28,14 +28,16 @@ const (
 	// others do not do the same.
 	defragmentingKey = etcd.EnsembleKeys + "defragmenting"
 
-	// defragmentLimit is how long others wait for a member that stops meanwhile.
+	// defragmentLimit is how long defragmentingKey outlives a member that stops while it defragments.
 	defragmentLimit = time.Minute
 )
 
 // upkeep frees disk space while a member runs.
 type upkeep struct {
-	server          *etcdserver.EtcdServer
-	client          *clientv3.Client // of the server, without a connection
+	server *etcdserver.EtcdServer
+
+	// client calls server directly, without a connection.
+	client          *clientv3.Client
 	quota           int64
 	defragmentAfter time.Duration
 	logger          *slog.Logger
@@ -43,18 +45,32 @@ type upkeep struct {
 	stop            context.CancelFunc
 	wg              sync.WaitGroup
 
-	written atomic.Int64 // bytes, since the entry first
+	// written counts the bytes that clients have written since the log entry firstIndex.
+	written atomic.Int64
 
-	// Only run uses these.
+	// firstIndex is the log entry from which written counts. Only run uses it and the next three fields.
 	firstIndex uint64
-	lastSweep  time.Time // when run has last looked for old revisions after a while
-	lastDense  time.Time // when most of the database file was last in use
-	lastCommit time.Time // when run has last committed a transaction
 
-	compacting        sync.Mutex
-	compactedRevision int64        // the revision of the last compaction
-	pausedUntil       time.Time    // there is no other one until then
-	afterCompaction   atomic.Int64 // as in usage
+	// lastSweep is when run last made its occasional check for old revisions.
+	lastSweep time.Time
+
+	// lastDense is when the database file was last found not to be sparse.
+	lastDense time.Time
+
+	// lastCommit is when run last forced a commit.
+	lastCommit time.Time
+
+	// compacting is held during a compaction, and protects the next two fields.
+	compacting sync.Mutex
+
+	// compactedRevision is the revision of the last compaction.
+	compactedRevision int64
+
+	// pausedUntil is the time before which no further compaction starts.
+	pausedUntil time.Time
+
+	// afterCompaction is how many bytes were in use after the last compaction.
+	afterCompaction atomic.Int64
 }
 
 func newUpkeep(server *etcdserver.EtcdServer, l launch, logger *slog.Logger) *upkeep {
@@ -108,7 +124,7 @@ func (u *upkeep) run() {
 	}
 }
 
-// freeSpace does what is necessary now.
+// freeSpace pads the log, compacts and defragments, as far as each is due.
 func (u *upkeep) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
 	if n := paddingEntries(index-u.firstIndex, u.written.Load()); n > 0 {
@@ -129,7 +145,7 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 		if err := u.endAlarms(ctx); err != nil {
 			return err
 		}
-		// Before writes have to wait for that.
+		// Compact ahead of need, so that writes do not have to wait for it.
 		if err := u.compactUnless(ctx, func(s usage) bool { return !s.needsCompaction(afterWhile) }, false); err != nil {
 			return err
 		}
@@ -178,11 +194,12 @@ func (u *upkeep) padLog(ctx context.Context, n int) {
 	wg.Wait()
 }
 
-// compactUnless deletes all old revisions in all members, unless enough space is
-// free or there are none. It waits a moment until enough is free in this one.
+// compactUnless deletes the old revisions in all members, unless enough reports true for the current usage. It then
+// waits briefly for the space to become free in this member.
 //
-// If a write still has no room, further compactions pause. A precautionary one must not cause that pause:
-// concurrent writes can keep it from its goal, and would then be refused although only old revisions fill the quota.
+// If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
+// that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
+// the quota.
 func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
@@ -199,7 +216,7 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, for
 	_, err := u.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
 	pauses := 1
 	if errors.Is(err, rpctypes.ErrCompacted) {
-		pauses, err = 20, nil // by another member; this one may still be deleting them
+		pauses, err = 20, nil // another member has compacted, and this one may still be deleting
 	}
 	if err != nil {
 		return err
