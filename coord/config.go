@@ -39,9 +39,8 @@ func storeConfig(ctx context.Context, c Coordinator, path string, text []byte) e
 	return err
 }
 
-// AddConfig stores a cluster's config if there is none, and returns the stored
-// one, which is text or an earlier config. Servers that are started with a config
-// file use it. If several do at once, all get the same config.
+// AddConfig stores text as a cluster's config if there is none, and returns the stored config, which is text or an
+// earlier one. Servers that are started with a config file call it. If several do so at once, all get the same config.
 func AddConfig(ctx context.Context, c Coordinator, typ, name string, text []byte) ([]byte, error) {
 	path := ConfigPath(typ, name)
 	_, err := c.Create(ctx, path, text, Persistent)
@@ -64,9 +63,8 @@ func ReadConfig(ctx context.Context, c Coordinator, typ, name string) ([]byte, e
 	return node.Data, nil
 }
 
-// DeleteConfig deletes a cluster's config, and with it what models of the cluster must
-// contain: one with the same name can begin with an empty model. It fails while a server of
-// the cluster runs.
+// DeleteConfig deletes a cluster's config and its floor (see FloorPath), so that a new cluster with the same name can
+// begin with an empty model. It fails while a server of the cluster runs.
 func DeleteConfig(ctx context.Context, c Coordinator, typ, name string) error {
 	return withConfigLock(ctx, c, typ, name, func() error {
 		path := ConfigPath(typ, name)
@@ -135,14 +133,15 @@ func withConfigLock(ctx context.Context, c Coordinator, typ, name string, f func
 		return errors.New("any user is using config?")
 	}
 	defer func() {
-		// Even if the caller's context has ended, since others wait for this
-		// lock.
+		// Unlock even if the caller's context has ended, since other processes wait for this lock.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
 		if unlocking := lock.Unlock(ctx); err == nil {
 			err = unlocking
 		}
 	}()
+
+	// List the servers only while holding the lock. Otherwise one could start between this check and f.
 	servers, err := c.Children(ctx, NodesPath(typ, name))
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", NodesPath(typ, name), err)

@@ -1,15 +1,3 @@
-// Package coord coordinates the processes of a cluster. It provides a small
-// tree of named nodes, like ZooKeeper's, and what is built on it: membership
-// (Presence and View), the hash ring, locks, the configuration store and
-// global ids.
-//
-// The service that stores the tree is behind the interface Coordinator.
-// Packages coord/etcd and coord/zookeeper implement it; everything else here
-// works with any implementation. Running an ensemble of etcd members is left to
-// package coord/member.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package coord
 
 import (
@@ -40,9 +28,13 @@ const (
 
 // Node is what a coordinator stores at a path.
 type Node struct {
-	Data    []byte
-	Version int64  // how often the data was set since the node was created
-	Owner   string // the session that created an ephemeral node; empty if persistent
+	Data []byte
+
+	// Version counts how often the data was set since the node was created.
+	Version int64
+
+	// Owner is the ID of the session that created an ephemeral node. It is empty for a persistent node.
+	Owner string
 }
 
 // Child is a node with its name in its parent directory.
@@ -85,9 +77,8 @@ type Coordinator interface {
 	// missing node has none.
 	Children(ctx context.Context, path string) ([]string, error)
 
-	// List returns a node's children with their data, sorted by name. Children
-	// for which known, if not nil, reports true may be returned with their name
-	// only: some services need a request for each child's data.
+	// List returns the children of path with their data, sorted by name. If known is not nil and reports true for a
+	// name, that child may come without its data: some services need a request for each child's data.
 	List(ctx context.Context, path string, known func(name string) bool) ([]Child, error)
 
 	// Watch returns a channel that receives when the node at the path may have
@@ -120,10 +111,11 @@ type Coordinator interface {
 	Close() error
 }
 
-// Session is a client's connection to the service as a whole: it survives a
-// reconnect, and its ephemeral nodes exist for as long as it does.
+// Session is a client's session with the coordination service. It survives a reconnect, and its ephemeral nodes exist
+// for as long as it does.
 type Session struct {
-	ID string // empty if there is none
+	// ID is empty while the client has no session.
+	ID string
 	// Valid is false while the service has not confirmed the session for so
 	// long that it may have expired. The process may then still answer calls, but
 	// must not rely on a lock.

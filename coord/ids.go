@@ -10,8 +10,8 @@ import (
 // idData is the data of the id generator's node. Only its version matters.
 var idData = []byte("dummy\x00")
 
-// ID returns a random text that identifies a cluster, also among those with the same name in other
-// coordination services. Prepare must have been called.
+// ID returns a random text that identifies a cluster, and creates it on the first call. It differs even between
+// clusters with the same name in different coordination services. Prepare must have been called.
 func ID(ctx context.Context, c Coordinator, typ, name string) (string, error) {
 	path := IDPath(typ, name)
 	_, err := c.Create(ctx, path, []byte(rand.Text()), Persistent)

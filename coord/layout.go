@@ -48,7 +48,7 @@ func NodePath(typ, name string, id Identity) string {
 	return NodesPath(typ, name) + "/" + id.String()
 }
 
-// isServerNode reports whether the path of an ephemeral node is a NodePath.
+// isServerNode reports whether path, the path of an ephemeral node, is a NodePath.
 func isServerNode(path string) bool { return strings.HasSuffix(parent(path), "/nodes") }
 
 // ActivesPath returns the directory of the servers whose model is current.
@@ -67,8 +67,8 @@ func RingPath(typ, name string) string { return ClusterPath(typ, name) + "/cht" 
 // holds.
 func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "/master_lock" }
 
-// FloorPath returns the path of the node that says what models of the cluster must contain, if
-// its servers have state directories.
+// FloorPath returns the path of the node with a cluster's floor: the changes that a model must contain before a server
+// may begin with it. Only clusters whose servers have state directories use it.
 func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
 // IsFloor reports whether a path is the FloorPath of any cluster.
@@ -88,13 +88,13 @@ func IDGeneratorPath(typ, name string) string { return ClusterPath(typ, name) + 
 // IsIDGenerator reports whether a path is the IDGeneratorPath of any cluster.
 func IsIDGenerator(path string) bool { return isOfCluster(path, "/id_generator") }
 
-// isOfCluster reports whether a path is that of a ClusterPath with a suffix.
+// isOfCluster reports whether path is the ClusterPath of any cluster, followed by suffix.
 func isOfCluster(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
-// logTitle returns what log lines call an ephemeral node, as in "actor created:
-// PATH". Nodes of the ring have no title, and are not logged.
+// logTitle returns what log lines call the ephemeral node at path, as in "actor created: PATH". Nodes of the ring have
+// no title, and are not logged.
 func logTitle(path string) string {
 	dir := parent(path)
 	switch {
@@ -122,12 +122,11 @@ func ValidName(name string) bool {
 	})
 }
 
-// errPrepare begins every error of Prepare, which scripts look for.
+// errPrepare is the beginning of every error of Prepare. Scripts look for this text.
 const errPrepare = "Failed to prepare lock_service"
 
-// Prepare creates the directories that all programs expect: the fixed ones, those
-// of the service type and, unless the name is empty, those of the cluster. It
-// leaves existing ones as they are.
+// Prepare creates the directories that all programs expect: the fixed directories, the directories of the service type
+// typ and, unless name is empty, the directories of that cluster. It leaves existing ones as they are.
 func Prepare(ctx context.Context, c Coordinator, typ, name string) error {
 	paths := []string{Root, Supervisors, Proxies, Actors, Configs, TypePath(typ), ConfigTypePath(typ)}
 	if name != "" {

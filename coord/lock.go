@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// The names of a lock's nodes begin with one of these. Both have the same
-// length, so the number that follows is always at the same place.
+// The name of a lock's node begins with one of these prefixes. Both have the same length, so the number that follows is
+// always at the same place.
 const (
 	writePrefix = "wlock_"
 	readPrefix  = "rlock_"
@@ -20,21 +20,16 @@ const (
 // NoLimit makes Lock and RLock wait until their context ends.
 const NoLimit time.Duration = math.MaxInt64
 
-// deleteTimeout bounds how long an attempt that has failed tries to delete its
-// node.
+// deleteTimeout is how long a failed attempt to lock may take to delete its node.
 const deleteTimeout = time.Second
 
-// Lock is a lock on a directory of the tree, for one writer or many readers.
-// Each process that wants the lock creates one sequential node, and has the lock
-// when no node with a smaller number excludes it. Until then it watches the
-// nearest of these: waiting writes nothing, and the lock is granted in the order
-// of arrival. The nodes have the names that the original uses, so that both
-// implementations exclude each other.
+// Lock is a distributed lock on a directory of the tree, for one writer or many readers. Each process that wants the
+// lock creates one sequential node, and holds the lock when no node with a smaller number excludes it. Until then it
+// watches the nearest node that does, so waiting writes nothing, and the lock is granted in the order of arrival. The
+// nodes have the names that the original uses, so that both implementations exclude each other.
 //
-// A process must not have two Locks for one directory and coordinator: after a
-// failure a Lock deletes all nodes of its session in the directory. Its methods
-// may be called concurrently; while one of them waits for the lock, the others
-// wait for it.
+// A process must not have two Locks for one directory and coordinator: after a failure, a Lock deletes all nodes of its
+// session in the directory. Methods may be called concurrently, but all except Held wait for each other.
 type Lock struct {
 	// Waiting, if not nil, is called when Lock or RLock begins to wait for
 	// other processes. It must be set before the lock is used.
@@ -46,11 +41,18 @@ type Lock struct {
 	c   Coordinator
 	dir string
 
-	sem            chan struct{} // held during an attempt
-	mu             sync.Mutex
-	node           string // the node that holds the lock, or empty
-	session        string // the session that the node belongs to
-	mayHaveOrphans bool   // a failed call may have left a node; guarded by sem
+	// sem serializes the calls that send requests. Unlike a mutex, waiting for it can be canceled.
+	sem chan struct{}
+	mu  sync.Mutex
+
+	// node is the path of the node that holds the lock, or is empty.
+	node string
+
+	// session is the ID of the session to which node belongs.
+	session string
+
+	// mayHaveOrphans is set if a failed call may have left a node behind. It is guarded by sem.
+	mayHaveOrphans bool
 }
 
 // NewLock returns the lock on a directory, not held. The directory must exist
@@ -67,9 +69,8 @@ func (l *Lock) TryLock(ctx context.Context) (bool, error) { return l.lock(ctx, w
 // waits for that, and reports whether this Lock now holds it.
 func (l *Lock) TryRLock(ctx context.Context) (bool, error) { return l.lock(ctx, readPrefix, 0) }
 
-// Lock gets the lock for writing, after all processes that asked for it earlier.
-// It returns false if that takes longer than the limit, and an error if the
-// context ends.
+// Lock gets the lock for writing, after all processes that asked for it earlier. It returns false if that takes longer
+// than limit, and an error if ctx ends.
 func (l *Lock) Lock(ctx context.Context, limit time.Duration) (bool, error) {
 	return l.lock(ctx, writePrefix, limit)
 }
@@ -129,7 +130,7 @@ func (l *Lock) Clean(ctx context.Context) error {
 	return nil
 }
 
-// beginCall waits for other calls of this Lock, until leave is called.
+// beginCall waits until no other call of l is in progress. After success, the caller must call endCall.
 func (l *Lock) beginCall(ctx context.Context) error {
 	select {
 	case l.sem <- struct{}{}:
@@ -141,7 +142,7 @@ func (l *Lock) beginCall(ctx context.Context) error {
 
 func (l *Lock) endCall() { <-l.sem }
 
-// lock gets the lock with a node whose name has this prefix.
+// lock gets the lock with a node whose name begins with prefix, and waits for at most limit.
 func (l *Lock) lock(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
 	if err := l.beginCall(ctx); err != nil {
 		return false, err
@@ -181,6 +182,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	if err := l.deleteOrphans(ctx, session.ID); err != nil {
 		return false, err
 	}
+
+	// A try first checks whether it can succeed, so that it writes nothing otherwise. "~" sorts after every number.
 	if limit <= 0 {
 		names, err := l.c.Children(ctx, l.dir)
 		if before, _ := predecessor(prefix+"~", names); err != nil || before != "" {
@@ -207,7 +210,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 // errDeleted ends an attempt whose node was deleted by another process.
 var errDeleted = errors.New("the node of this attempt was deleted")
 
-// awaitTurn waits until no other node excludes the one called own.
+// awaitTurn waits until no other node excludes the node named own, which was created in session. It reports false after
+// limit.
 func (l *Lock) awaitTurn(ctx context.Context, own, session string, limit time.Duration) (bool, error) {
 	timeout, waiting := time.After(limit), false
 	for {
@@ -263,8 +267,8 @@ func (l *Lock) waitDeleted(ctx context.Context, path, session string, timeout <-
 	}
 }
 
-// abandonNode deletes the node of an attempt that has failed, even if the reason is
-// that its context has ended.
+// abandonNode deletes the node of a failed attempt, even if ctx has ended. Otherwise the node would exclude other
+// processes until session ends.
 func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer cancel()
@@ -276,7 +280,7 @@ func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	default:
 		// The node belongs to the new session if that began before the node was created.
 		l.mayHaveOrphans = true
-		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // orphans stays set, so the next call tries again
+		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // the next call tries again
 	}
 }
 
@@ -302,10 +306,9 @@ func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
 	return nil
 }
 
-// predecessor returns the node that the one called own has to wait for: of the
-// lock's nodes that exclude it and have a smaller number, the one with the
-// largest number, or "" if there is none. A writer is excluded by all nodes, a
-// reader by those of writers. present reports whether own is one of the nodes.
+// predecessor returns the node in names that the node own has to wait for, or "": the nearest one with a smaller number
+// that excludes it. A writer is excluded by all nodes, and a reader only by writers. present reports whether own is in
+// names.
 func predecessor(own string, names []string) (before string, present bool) {
 	number, _ := sequenceNumber(own)
 	nearest := ""

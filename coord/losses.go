@@ -18,10 +18,12 @@ const lossMemory = 10 * time.Minute
 // active servers, and only later that of all servers.
 type Losses struct {
 	c                      Coordinator
-	activesPath, nodesPath string // paths
+	activesPath, nodesPath string
 	stop                   func()
 
-	mu   sync.Mutex
+	mu sync.Mutex
+
+	// lost has the time at which each server was found to be lost.
 	lost map[Identity]time.Time
 }
 
@@ -35,8 +37,8 @@ func FollowLosses(c Coordinator, typ, name string) *Losses {
 // Close stops following the cluster.
 func (l *Losses) Close() { l.stop() }
 
-// List returns when each server was lost. Those that have registered again are
-// missing.
+// List returns when each server was lost. It omits servers that have registered again, or were lost more than ten
+// minutes ago.
 func (l *Losses) List() map[Identity]time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,8 +57,8 @@ func (l *Losses) run(ctx context.Context) {
 			nodes, err = FetchNodes(ctx, l.c, l.nodesPath)
 		}
 		if err == nil {
-			// If the own session has changed, all others may have lost theirs, too, and
-			// register again.
+			// If this process's session has changed, there was probably an outage. The servers may have lost their
+			// sessions too, and will register again, so they do not count as lost.
 			if id := l.c.Session().ID; id == session {
 				l.record(lostBetween(before, now, nodes), nodes)
 			} else {
@@ -70,8 +72,7 @@ func (l *Losses) run(ctx context.Context) {
 	}
 }
 
-// lostBetween returns the servers that are no longer active and not registered
-// either.
+// lostBetween returns the servers that were active before, and are neither active now nor registered in nodes.
 func lostBetween(before, now, nodes []Identity) []Identity {
 	return slices.DeleteFunc(slices.Clone(before), func(id Identity) bool {
 		return slices.Contains(now, id) || slices.Contains(nodes, id)

@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// Members returns all processes of a cluster: its servers, the proxies of its type,
-// and all gateways and agents. After the first call for a cluster it does not wait. Without a name
-// or a type, there are no servers or no proxies.
+// Members returns all processes of c: its servers, the proxies of its type, and all gateways and agents. Servers are
+// omitted if c has no name, and proxies if it has no type. Only the first call for a cluster waits for the coordination
+// service.
 func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Process, error) {
 	type directory struct{ kind, path string }
 	directories := []directory{{activity.Agent, Supervisors}}
@@ -41,8 +41,8 @@ func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Proc
 	return members, nil
 }
 
-// Clusters returns the clusters of a service type, or of all types if it is empty:
-// first those that have servers, each group in the order of their names.
+// Clusters returns the clusters of the service type typ, or of all types if typ is empty. Clusters with servers come
+// first. Both groups are sorted by type and name.
 func (v *View) Clusters(ctx context.Context, typ string) ([]activity.Cluster, error) {
 	types := []string{typ}
 	if typ == "" {

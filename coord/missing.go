@@ -5,27 +5,28 @@ import "sync"
 // maxMissing is how many missing directories are cached.
 const maxMissing = 1024
 
-// missingCache is a cache of directories that do not exist. It is cleared when
-// something changes in the parent of one of them. The zero missing is empty and
-// ready for use.
+// A missingCache remembers directories that do not exist. It is cleared whenever the parent of any of them changes. The
+// zero value is ready to use.
 type missingCache struct {
-	mu      sync.RWMutex
-	dirs    map[string]bool
-	parents map[string]bool // which are watched
+	mu   sync.RWMutex
+	dirs map[string]bool
+
+	// parents has the parent directories that are being watched.
+	parents map[string]bool
+
+	// changes counts the calls of forget.
 	changes int
 }
 
-// has reports whether a directory is known to be missing, and returns the number
-// of changes so far.
+// has reports whether dir is known to be missing. changes must be passed to a later call of add.
 func (m *missingCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.dirs[dir], m.changes
 }
 
-// add records that a directory was missing when there had been this number of
-// changes, unless there are more by now. It reports whether the caller must begin
-// to watch the parent, and call forget at every change.
+// add records that dir is missing, unless the cache was cleared since has returned changes: dir may have been created
+// meanwhile. It reports whether the caller must begin to watch the parent of dir, and call forget at every change.
 func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -42,8 +42,11 @@ type Presence struct {
 	nodes []*ownNode // in the order added
 	locks []*Lock
 
-	sessions    []string // all that this process has had; used by run only
-	lastFailure string   // the last one logged; used by run only
+	// sessions lists all sessions that this process has had. Only run uses it.
+	sessions []string
+
+	// lastFailure is the failure that was last logged. Only run uses it.
+	lastFailure string
 }
 
 // ownNode is a node that a Presence keeps in the tree or still has to delete.
@@ -51,18 +54,30 @@ type ownNode struct {
 	path string
 
 	// Guarded by Presence.mu.
-	data    []byte
-	wanted  bool
-	settled chan struct{} // closed when the node exists as wanted, or is deleted
-	failed  chan error    // receives a failure that is not logged; may be nil
+	data []byte
 
-	// Used by run only.
-	createdIn     string    // the session in which it was last created, or empty
-	triedIn       string    // the session in which it may have been created, or empty
-	occupiedSince time.Time // when another process's node was found at the path
+	// wanted is true if the node should exist, and false if it should be deleted.
+	wanted bool
+
+	// settled is closed when the tree agrees with wanted, or when wanted changes.
+	settled chan struct{}
+
+	// failed, if not nil, receives a failure to create the node, which is then not logged.
+	failed chan error
+
+	// createdIn is the session in which the node was last created, or is empty. Only run uses it and the next three
+	// fields.
+	createdIn string
+
+	// triedIn is the session in which the node may have been created, or is empty.
+	triedIn string
+
+	// occupiedSince is when another process's node was first found at the path.
+	occupiedSince time.Time
 	unwatch       context.CancelFunc
 
-	changed atomic.Bool // since it was last read
+	// changed is set if the node may have changed since it was last read.
+	changed atomic.Bool
 }
 
 // NewPresence returns a presence without nodes, which must be closed.
@@ -113,8 +128,7 @@ func (p *Presence) Has(path string) bool {
 	return n != nil && n.wanted && wait.Closed(n.settled)
 }
 
-// Add is like Keep, but waits until the node exists. If that fails, the node is
-// not kept.
+// Add is like Keep, but waits until the node exists. If it returns an error, the node is not kept.
 func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 	failed := make(chan error, 1)
 	err := p.awaitSettled(ctx, p.startKeeping(path, data, failed), failed)
@@ -134,8 +148,8 @@ func (p *Presence) Remove(ctx context.Context, path string) error {
 	return nil
 }
 
-// KeepReadLock keeps a lock that the caller holds for reading: after the loss
-// of a session, it locks it again. The caller unlocks it after Close.
+// KeepReadLock makes p get l for reading again after the loss of a session. The caller must already hold l, and unlocks
+// it after Close.
 func (p *Presence) KeepReadLock(l *Lock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -147,9 +161,8 @@ func (p *Presence) KeepReadLock(l *Lock) {
 // it stops the server. All others are created again. The channel need not be read.
 func (p *Presence) Deleted() <-chan string { return p.deleted }
 
-// Close deletes all nodes, in reverse order, until the context ends. The end of
-// the session deletes the others. To delete all nodes at the same moment, call
-// it with a context that has ended, and then close the coordinator.
+// Close deletes all nodes, in reverse order, until ctx ends. Any nodes that remain vanish with the session. To delete
+// all nodes at the same moment, call Close with a context that has ended, and then close the coordinator.
 func (p *Presence) Close(ctx context.Context) {
 	p.stop()
 	p.wg.Wait()
@@ -167,7 +180,8 @@ func (p *Presence) Close(ctx context.Context) {
 	}
 }
 
-// startKeeping starts to keep a node. failed, if not nil, receives the first failure.
+// startKeeping adds the node at path to the wanted nodes, and returns a channel as Keep does. failed, if not nil,
+// receives the first failure.
 func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -179,7 +193,8 @@ func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-c
 	return p.setWanted(n, true)
 }
 
-// setWanted changes whether a node is wanted. The caller holds the lock.
+// setWanted changes whether n should exist, and returns the channel that is closed once the tree agrees. The caller
+// holds p.mu.
 func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
 	if n.wanted == wanted {
 		return n.settled
@@ -189,7 +204,7 @@ func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
 	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
 	if wanted {
 		p.nodes = append(p.nodes, n)
-	} else { // first, so that a node that cannot be created does not delay it
+	} else { // deletions go first, so that a node that cannot be created does not delay them
 		p.nodes = slices.Insert(p.nodes, 0, n)
 	}
 	p.notify()
@@ -211,7 +226,8 @@ func (p *Presence) find(path string) *ownNode {
 	return p.nodes[i]
 }
 
-// awaitSettled waits until a node is settled.
+// awaitSettled waits until settled is closed. It returns an error if failed receives one, or if ctx or the presence
+// ends first.
 func (p *Presence) awaitSettled(ctx context.Context, settled <-chan struct{}, failed <-chan error) error {
 	select {
 	case <-settled:

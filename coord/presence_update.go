@@ -31,8 +31,8 @@ func (p *Presence) run() {
 	}
 }
 
-// updateTree deletes and creates nodes, in order, until that fails for one, and then
-// gets lost locks again. It reports whether the tree is complete.
+// updateTree deletes and creates nodes in order, and then gets lost locks again. It stops at the first failure, so that
+// no node appears before an earlier one. It reports false if it must be retried.
 func (p *Presence) updateTree() bool {
 	session := p.c.Session()
 	if session.ID == "" || !session.Valid {
@@ -88,12 +88,12 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 	return nil
 }
 
-// markSettled records that a node exists, or is deleted.
+// markSettled records whether n now exists, and wakes the callers that wait for that.
 func (p *Presence) markSettled(n *ownNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n.wanted != exists {
-		return // that has changed since; there will be another attempt
+		return // wanted has changed meanwhile, so there will be another attempt
 	}
 	n.failed = nil
 	closeOnce(n.settled)
@@ -128,6 +128,7 @@ func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) e
 
 // createNode creates a node in the current session.
 func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, session Session) error {
+	// Record the attempt first: the node may be created even if the answer is lost, and must then be deleted.
 	n.triedIn = session.ID
 	for created := false; !created; {
 		_, err := p.c.Create(ctx, n.path, data, Ephemeral)
@@ -161,9 +162,8 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 // process still has it, whose session may not have expired yet.
 var errOccupied = errors.New("there is a node of an earlier process")
 
-// resolveExisting reports whether a node that exists already belongs to the
-// current session. If it belongs to one that must have expired, it deletes the
-// node.
+// resolveExisting reports whether the node that already exists at n's path belongs to session. If the node belongs to a
+// session that must have expired, it deletes the node.
 func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Session) (ours bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
@@ -189,8 +189,8 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 	return false, p.c.Delete(ctx, n.path)
 }
 
-// needsRestore reports whether a node that was created must be restored, because another
-// process has deleted or replaced it. It sends a deletion to the channel of Deleted.
+// needsRestore reports whether n must be created again, because another process has deleted or replaced it. It also
+// sends the path of a deleted node to the channel of Deleted.
 func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
@@ -201,7 +201,8 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	case err != nil && !errors.Is(err, ErrNoNode):
 		return false, err
 	}
-	// It was deleted with its session, or by another process.
+	// The node was deleted by another process, or with its session. Only the former may stop a server, so the service
+	// must confirm that the session still exists.
 	if err := p.c.CheckSession(ctx); err != nil {
 		return false, err
 	}
@@ -221,7 +222,7 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	return restore, nil
 }
 
-// watchNode marks a node as changed whenever it may have, once it has been created.
+// watchNode starts a watch that sets n.changed whenever the node may have changed. It does nothing if n has one.
 func (p *Presence) watchNode(n *ownNode) {
 	if n.unwatch != nil {
 		return

@@ -52,9 +52,8 @@ func NewRing(entries map[string]Identity) *Ring {
 // Len returns the number of entries.
 func (r *Ring) Len() int { return len(r.hashes) }
 
-// Successors appends to dst the first n different servers on the ring for a key,
-// starting at the first entry at or after the key's MD5, and returns the result.
-// There are fewer than n if the ring has fewer servers.
+// Successors appends to dst the first n distinct servers on the ring for key, starting at the first entry at or after
+// the key's MD5, and returns the result. It appends fewer than n if the ring has fewer servers.
 func (r *Ring) Successors(dst []Identity, key []byte, n int) []Identity {
 	first := len(dst)
 	start := r.firstIndex(key)

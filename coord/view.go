@@ -15,9 +15,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// FetchNodes returns the processes that are registered in a directory now,
-// sorted by name as bytes. Other nodes are left out. A missing directory has
-// none. To ask repeatedly, use a View.
+// FetchNodes returns the processes that are registered in the directory path now, sorted bytewise by name. It skips
+// nodes whose names are no identities. A missing directory has none. To ask repeatedly, use a View.
 func FetchNodes(ctx context.Context, c Coordinator, path string) ([]Identity, error) {
 	names, err := c.Children(ctx, path)
 	if err != nil {
@@ -36,8 +35,8 @@ func parseIdentities(names []string) []Identity {
 	return ids
 }
 
-// fetchRing reads the entries of a ring. Those already known need not be read
-// again, since their data never changes.
+// fetchRing reads the entries of the ring at path. It does not read the entries in known again, since their data never
+// changes.
 func fetchRing(ctx context.Context, c Coordinator, path string, known map[string]Identity) (map[string]Identity, error) {
 	nodes, err := c.List(ctx, path, func(name string) bool {
 		_, ok := known[name]
@@ -57,11 +56,9 @@ func fetchRing(ctx context.Context, c Coordinator, path string, known map[string
 	return entries, nil
 }
 
-// View is a cache of the processes in directories and on hash rings, which
-// watches keep up to date. While the service is unavailable, it returns the
-// last known state. After an outage, in which processes may have lost their
-// sessions, it still returns all of them until they had the time to register
-// again. Its methods may be called concurrently.
+// View is a cache of the processes in directories and on hash rings, which watches keep up to date. While the service
+// is unavailable, it returns the last known state. Processes may lose their sessions in an outage, so after one, it
+// keeps returning them until they have had time to register again. Its methods may be called concurrently.
 type View struct {
 	c    Coordinator
 	log  *slog.Logger
@@ -74,19 +71,27 @@ type View struct {
 	closed  bool
 
 	missing missingCache
-	empty   *snapshot // of a directory that is missing
 
-	sessionMu  sync.Mutex
-	session    Session   // as last seen
-	graceUntil time.Time // nodes that are not in the tree are kept until then
+	// empty is the snapshot for any directory that is missing.
+	empty *snapshot
+
+	sessionMu sync.Mutex
+
+	// session is the session as updateGrace last saw it.
+	session Session
+
+	// graceUntil is the time until which nodes stay in the view although they have left the tree.
+	graceUntil time.Time
 }
 
 // entry is the cached state of one directory.
 type entry struct {
-	path           string
-	isRing         bool
-	state          atomic.Pointer[snapshot]
-	readWhileEmpty atomic.Bool // whether it was read while empty, since the last call of obsolete
+	path   string
+	isRing bool
+	state  atomic.Pointer[snapshot]
+
+	// readWhileEmpty is set if the entry was read while empty since the last call of isObsolete.
+	readWhileEmpty atomic.Bool
 }
 
 // obsoletePeriod is how often a view checks whether an empty directory still needs its watch.
@@ -94,11 +99,16 @@ const obsoletePeriod = 5 * time.Second
 
 // snapshot is the content of a directory at one time. It is immutable.
 type snapshot struct {
-	names  []string            // of the nodes, unless it is a ring
-	nodes  []Identity          // with those names
-	hashes map[string]Identity // of the entries, if it is a ring
+	// names has the names of the directory's nodes, and nodes has the identities among them. Both are empty for a ring.
+	names []string
+	nodes []Identity
+
+	// hashes maps the entries of a ring to their servers. It and ring are only set for a ring.
+	hashes map[string]Identity
 	ring   *Ring
-	stale  bool // it has nodes that are not in the tree now
+
+	// stale is set if the snapshot has nodes that are no longer in the tree.
+	stale bool
 }
 
 func (s *snapshot) isEmpty() bool { return len(s.names) == 0 && len(s.hashes) == 0 }
@@ -169,7 +179,9 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 	if known {
 		return v.empty, nil
 	}
-	if _, limited := ctx.Deadline(); !limited { // the caller may expect an entry that has been dropped
+
+	// The caller may have set no deadline because it expects a cached entry, which may have been dropped.
+	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
@@ -214,7 +226,7 @@ func (v *View) watchForMissing(dir string) {
 	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forget) })
 }
 
-// fetch reads a directory. It uses what an old snapshot has of a ring.
+// fetch reads the directory at path. If ring is set, it reuses the entries that old already has.
 func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot) (*snapshot, error) {
 	s := &snapshot{}
 	var err error
@@ -263,7 +275,8 @@ func (v *View) followEntry(e *entry) {
 	}
 }
 
-// isObsolete reports whether an empty entry is no longer read, and its parent has been deleted, as that of a deleted model is.
+// isObsolete reports whether the empty entry e is no longer read and its parent directory is gone, as after the
+// deletion of a model.
 func (v *View) isObsolete(e *entry) bool {
 	if e.readWhileEmpty.Swap(false) {
 		return false
@@ -280,8 +293,8 @@ func (v *View) dropEntry(e *entry) {
 	delete(v.entries, e.path)
 }
 
-// refreshEntry reads an entry again. It returns the delay after which that must be
-// repeated even if nothing changes, or 0.
+// refreshEntry reads the directory of e again. It returns the delay after which that must be repeated even if nothing
+// changes, or 0.
 func (v *View) refreshEntry(e *entry) time.Duration {
 	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
 	defer cancel()
@@ -293,7 +306,7 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 		}
 		return retryPause
 	}
-	// Only now, since the service may have been unavailable while it was read.
+	// Check the session after the read, since an outage may have begun during it.
 	grace := v.updateGrace(v.c.Session())
 	if grace > 0 {
 		s = s.merge(old)
@@ -305,7 +318,7 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 	return 0
 }
 
-// merge returns a snapshot that also has the nodes of an old one.
+// merge returns a snapshot with the nodes of both s and old.
 func (s *snapshot) merge(old *snapshot) *snapshot {
 	if s.ring != nil {
 		hashes := maps.Clone(old.hashes)
@@ -324,10 +337,9 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 	return &snapshot{names: names, nodes: parseIdentities(names), stale: true}
 }
 
-// updateGrace returns the rest of the period in which nodes that are missing in the
-// tree are kept. It begins when the session of this process is lost or not
-// valid, and again when it recovers: the service was then probably unavailable to
-// all processes, and they register again.
+// updateGrace records now as the current session, and returns what remains of the grace period, in which nodes that
+// have left the tree stay in the view. The period begins when this process's session is lost or not valid, and again
+// when it recovers. The service was then probably unavailable to all processes, which need time to register again.
 func (v *View) updateGrace(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()
