@@ -20,37 +20,51 @@ const (
 	// tlsHandshakeByte is the first byte of a connection with TLS. No RPC message and no HTTP
 	// request begins with it.
 	tlsHandshakeByte = 0x16
-	// handshakeTime is how long a client has for it.
+	// handshakeTime is how long a client may take for the TLS handshake.
 	handshakeTime = 10 * time.Second
-	// anonymousIdleTimeout and anonymousMaxFrame limit connections without a role.
+	// anonymousIdleTimeout and anonymousMaxFrame limit connections without a role, and connections above the server's
+	// limits.
 	anonymousIdleTimeout = 10 * time.Second
 	anonymousMaxFrame    = 64 << 10
 	// maxWrongTokens is how many wrong tokens a connection may present.
 	maxWrongTokens = 3
-	// accessCheckPeriod is how often the server looks for callers who have lost their role.
+	// accessCheckPeriod is how often the server looks for callers whose certificate or token is no longer valid.
 	accessCheckPeriod = time.Second
 )
 
 // methodAuthenticate is the method with which a caller presents a token.
 const methodAuthenticate = "authenticate"
 
-// methodMix needs the role admin, but machines call it for each version and backup. Their calls are not audited.
+// methodMix is the method that starts a MIX. It needs the role admin, but machines call it for each version and backup,
+// so their calls are not audited.
 const methodMix = "do_mix"
 
-// callerState is who uses a connection.
+// callerState is what a server knows about the caller on a connection.
 type callerState struct {
-	role        role.Role
-	encrypted   bool
-	rejected    bool          // reads no more
-	wrongTokens int           // wrong tokens
-	idleTimeout time.Duration // see Options.IdleTimeout
-	token       token.Token   // zero: none; guarded by s.mu
-	certName    string        // in its certificate; guarded by s.mu
-	certExpiry  time.Time     // of a client's certificate, or zero; guarded by s.mu
+	role      role.Role
+	encrypted bool
+
+	// rejected is set once the connection reads no more requests.
+	rejected bool
+
+	// wrongTokens counts the invalid tokens that the caller has presented.
+	wrongTokens int
+
+	// idleTimeout is Options.IdleTimeout, or less for a caller without a role.
+	idleTimeout time.Duration
+
+	// token is the token that gives the caller its role, or zero. Server.mu guards it and the next two fields.
+	token token.Token
+
+	// certName is the name in the caller's certificate.
+	certName string
+
+	// certExpiry is when the certificate of a client expires, or zero.
+	certExpiry time.Time
 }
 
-// Certs returns the certificates of the server, which also apply to calls of other
-// processes of its cluster, or nil.
+// Certs returns the certificates of the server, or nil. The process also uses them to call other processes of its
+// cluster.
 func (s *Server) Certs() *cert.Folder {
 	if s.opt.Access == nil {
 		return nil
@@ -76,7 +90,7 @@ func (s *Server) assignRole(m *method) {
 	}
 }
 
-// identifyCaller determines the role of a new connection. as is who calls if it is local.
+// identifyCaller determines the role of a new connection. as is the caller of a local connection, and nil for others.
 func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
@@ -89,7 +103,7 @@ func (c *conn) identifyCaller(as *cert.Caller) {
 	}
 }
 
-// setCaller sets who calls, and the limits that depend on the role.
+// setCaller records caller, and sets the limits that depend on its role.
 func (c *conn) setCaller(caller cert.Caller) {
 	c.req.Caller = caller
 	c.role = role.Parse(caller.Role)
@@ -108,8 +122,8 @@ func (c *conn) setLimits() {
 	c.in.limit = c.in.max
 }
 
-// acceptTLS exchanges certificates with a client that has begun to, and waits for bytes.
-// more is false when there will be none.
+// acceptTLS completes the TLS handshake that the client has begun, and waits for the first decrypted bytes. more is
+// false if there will be none.
 func (c *conn) acceptTLS() (more bool, err error) {
 	a := c.s.opt.Access
 	t := sock.NewTLS(c.nc, c.in.buf[c.in.r:c.in.w], c.s.opt.RawSyscalls, a.Certs.ServerHTTP1())
@@ -139,8 +153,9 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	return c.read()
 }
 
-// clientExpiry returns when the certificate of a client expires, or zero. A machine renews its certificate, but keeps its
-// connections, and closing these would fail the calls that it is making.
+// clientExpiry returns when the connection of caller must end because its certificate expires. It returns zero for
+// nodes: a machine renews its certificate but keeps its connections, and closing these would fail the calls that it is
+// making.
 func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	if caller.Role == cert.Node || len(state.PeerCertificates) == 0 {
 		return time.Time{}
@@ -148,9 +163,9 @@ func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	return state.PeerCertificates[0].NotAfter
 }
 
-// changeCaller changes the role of an open connection.
+// changeCaller replaces the caller of an open connection.
 func (c *conn) changeCaller(caller cert.Caller) {
-	c.async.waitUntilIdle() // other goroutines read the caller
+	c.async.waitUntilIdle() // calls in flight read the caller on other goroutines
 	c.setCaller(caller)
 	c.setReadDeadline()
 }
@@ -160,7 +175,8 @@ func (c *conn) mayCall(m *method) bool {
 	return c.role.Includes(m.role) || c.role == role.Query && m.query
 }
 
-// redactor returns what must be applied to the result of the current request, or nil.
+// redactor returns the function that must filter the result of the current call of m, or nil if the caller may see all
+// of it.
 func (c *conn) redactor(m *method) access.Redactor {
 	if c.role != role.Query || !m.query {
 		return nil
@@ -183,8 +199,8 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// permitOrDeny returns a method that the caller's role does not include, if the caller may
-// call it after all, and otherwise a method that returns the reason as an error.
+// permitOrDeny is called if the caller's role does not include m. If the caller's address belongs to a member of the
+// cluster, it grants the role node and returns m. Otherwise it returns a method that fails.
 func (c *conn) permitOrDeny(m *method) *method {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
@@ -194,7 +210,7 @@ func (c *conn) permitOrDeny(m *method) *method {
 	return c.deniedMethod(m, m.role)
 }
 
-// deniedMethod returns a method that fails because the caller lacks a role.
+// deniedMethod returns a stand-in for m that fails because the caller lacks the role need.
 func (c *conn) deniedMethod(m *method, need role.Role) *method {
 	c.rejected = c.role == role.None
 	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.local)
@@ -206,16 +222,20 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// accessTerms is what access control needs when a call ends. Its request may be gone by then.
+// accessTerms is what access control needs when a call ends. It is copied because the request may be gone by then.
 type accessTerms struct {
-	redact access.Redactor // may be nil
+	// redact filters the result, unless it is nil.
+	redact access.Redactor
 
-	audited   bool
-	model     string
-	forwarded bool // by a proxy
+	// audited is set if the call must be written to the audit file, with the name of its model.
+	audited bool
+	model   string
+
+	// forwarded is set if the call came through a proxy.
+	forwarded bool
 }
 
-// termsFor returns those of the current request, or nil if it is neither audited nor redacted.
+// termsFor returns the terms of the current call of m, or nil if it is neither audited nor redacted.
 func (c *conn) termsFor(m *method) *accessTerms {
 	if redact := c.redactor(m); redact != nil {
 		return &accessTerms{redact: redact}
@@ -232,7 +252,7 @@ func (c *conn) termsFor(m *method) *accessTerms {
 	return t
 }
 
-// auditCall writes a call to the audit file if its terms, which may be nil, require that.
+// auditCall writes a call of m that ended with err to the audit file, if t requires that. t may be nil.
 func (c *conn) auditCall(m *method, t *accessTerms, err error) {
 	if t == nil || !t.audited {
 		return
@@ -280,8 +300,8 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	return mpack.AppendBool(out, true), nil
 }
 
-// applyToken returns the caller with the role of a token, if that is valid and higher. A token for some
-// models is never combined with other rights: the last one replaces them.
+// applyToken returns caller with the role of the token secret if that role is higher, the token itself, and whether it
+// is valid. A token that is limited to some models is never combined with other rights: the last token replaces them.
 func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
@@ -324,7 +344,7 @@ func (s *Server) closeInvalid() {
 	}
 }
 
-// lostAccess reports whether the certificate or token of a connection is no longer valid. s.mu is locked.
+// lostAccess reports whether the certificate or token of c is no longer valid. The caller holds Server.mu.
 func (c *conn) lostAccess(certs *cert.Folder) bool {
 	revoked := c.certName != "" && certs.Revoked(c.certName)
 	expired := !c.certExpiry.IsZero() && time.Now().After(c.certExpiry)
@@ -332,8 +352,8 @@ func (c *conn) lostAccess(certs *cert.Folder) bool {
 	return revoked || expired || tokenEnded
 }
 
-// Caller returns who makes an HTTP request with a context and a token, which may be
-// empty. The error is for wrong tokens.
+// Caller returns the caller of the HTTP request whose context is ctx. secret is the request's token, and may be empty.
+// A wrong token causes ErrToken.
 func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error) {
 	c, _ := ctx.Value(connKey{}).(*conn)
 	if c == nil || s.opt.Access == nil {
@@ -350,14 +370,14 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 	return caller, nil
 }
 
-// Permit returns an error, and records it, if the caller of an HTTP request may not have
-// what it asks for.
+// Permit returns an error, and records the refusal, if the caller of an HTTP request lacks the role need. what names
+// the request in the error and the log.
 func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, need role.Role) error {
 	if role.Parse(caller.Role).Includes(need) {
 		return nil
 	}
 
-	// Such a caller is refused before the method is known, which may need any role.
+	// A caller without a role is refused before its method is known, so the error must not name a role.
 	if role.Parse(caller.Role) == role.None {
 		need = role.None
 	}

@@ -18,12 +18,17 @@ const (
 	maxHold = 30 * time.Second
 )
 
-// admission is how an asynchronous call has passed the server's gate. It is zero unless the call is a query.
+// An admission records how an asynchronous call has passed the server's overload gate. It is zero unless the call is a
+// query.
 type admission struct {
-	query      bool
-	model      uint64 // the hash of its name
-	ticket     *overload.Ticket
-	clientGone bool // the client had closed the connection, or only its sending side
+	query bool
+
+	// model is the hash of the name of the queried model.
+	model  uint64
+	ticket *overload.Ticket
+
+	// clientGone is set if the client had closed the connection, or only its sending side.
+	clientGone bool
 }
 
 // admitQuery waits until the call in c.req may be forwarded.
@@ -43,8 +48,9 @@ func (c *conn) admitQuery(m *method) admission {
 	return a
 }
 
-// awaitTicket reports whether a query gets its turn. Otherwise it is forwarded out of turn, because a client that seems
-// to have left may still wait for its replies. If it does not, the proxy soon cancels the query.
+// awaitTicket waits until t is admitted, and reports whether that happened. If not, the query is still forwarded, out
+// of turn, because a client that seems to have left may be waiting for its replies. If it has really left, the proxy
+// soon cancels the query.
 func (c *conn) awaitTicket(t *overload.Ticket) bool {
 	c.batch.Flush()
 	for range maxHold / holdCheck {

@@ -9,9 +9,9 @@ import (
 // This file lets a gateway tell a client that a slow query needs no hedge. The signal is the first byte of the reply,
 // which is the same for all results. It thus needs no new message, and also proves that the call's own connection works.
 
-// Announce sends the first byte of the reply ahead of the rest. It does nothing if that has been sent, or while an
-// earlier call of the connection is unanswered, or unless the caller's host has just called a method of HandleProbe.
-// It must not be called during or after Send or Fail.
+// Announce sends the first byte of the reply ahead of the rest, which shows the client that its call is in progress. It
+// only does so once, if all earlier calls of the connection are answered, and if the caller's host has recently called
+// a method of HandleProbe. It must not be called during or after Send or Fail.
 func (r *Reply) Announce(b *Batch) {
 	a := r.a
 	if a.c.local || !a.c.s.probers.has(a.c.nc.RemoteAddr()) {
@@ -30,7 +30,8 @@ func (r *Reply) Announce(b *Batch) {
 	}
 }
 
-// Announced reports whether the connection has a single call, for which the server has called Reply.Announce.
+// Announced reports whether exactly one call is in flight, and the server has sent the first byte of its reply with
+// Reply.Announce.
 func (c *Client) Announced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -38,14 +39,15 @@ func (c *Client) Announced() bool {
 }
 
 const (
-	// proberMemory is how long a probe counts. Clients send four a second while a call waits.
+	// proberMemory is how long a host is remembered after its last probe. Clients send four probes a second while a
+	// call waits.
 	proberMemory = 2 * time.Second
 	// maxProbers bounds the hosts that are remembered.
 	maxProbers = 4096
 )
 
-// probers are the hosts that have recently sent a probe, as all clients do that hedge. Other clients gain nothing from
-// an announcement, and a simple one may expect a short reply to arrive in one piece.
+// probers is the set of hosts that have recently sent a probe, as all hedging clients do. Other clients gain nothing
+// from an announcement, and a simple one may expect a short reply to arrive in one piece.
 type probers struct {
 	mu   sync.Mutex
 	last map[string]time.Time
@@ -54,7 +56,7 @@ type probers struct {
 func (p *probers) add(client net.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last == nil || len(p.last) == maxProbers { // those that still wait send another probe
+	if p.last == nil || len(p.last) == maxProbers { // hosts that still wait will send another probe
 		p.last = map[string]time.Time{}
 	}
 	p.last[proberHost(client)] = time.Now()

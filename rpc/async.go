@@ -11,59 +11,85 @@ const (
 	// maxInFlight is how many asynchronous calls of a connection may be
 	// unanswered; then the connection is not read further.
 	maxInFlight = 256
-	// largeParams is the size of params from which on a call only starts when
-	// none is in flight, so that those of maxInFlight calls do not add up.
+	// largeParams is the size of params above which a call only starts when no other is in flight. Otherwise
+	// maxInFlight large requests could occupy memory at once.
 	largeParams = 256 << 10
 )
 
 // Reply sends the reply to an asynchronous call. Send or Fail must be called
 // exactly once, on any goroutine; after that, the Reply must not be used.
 type Reply struct {
-	a         *replyQueue
-	m         *method
-	next      *Reply // in request order
-	id        uint32
-	start     time.Duration // when the request was read, by the server's clock
-	notify    bool
-	ready     bool
-	sentAhead int    // bytes at its beginning that were written ahead of the rest
-	buf       []byte // the reply, if it was ready before earlier ones
+	a *replyQueue
+	m *method
 
-	terms     *accessTerms // nil for most calls
+	// next is the following reply in request order, or in the free list.
+	next   *Reply
+	id     uint32
+	start  time.Duration // when the request was read, by the server's clock
+	notify bool
+
+	// ready is set if buf holds the finished reply, which waits for earlier ones.
+	ready bool
+
+	// sentAhead counts the reply's first bytes that were written before its result was known.
+	sentAhead int
+	buf       []byte
+
+	// terms is nil unless the call is audited or redacted.
+	terms     *accessTerms
 	admission admission
 }
 
-// Send replies with a result, one MessagePack object, which it does not
-// retain; empty means nil. It never waits for the client.
+// Send replies with result, one MessagePack object, and does not retain it. An empty result means nil. Send never waits
+// for the client.
 func (r *Reply) Send(b *Batch, result []byte) { r.a.finish(r, b, result, nil) }
 
-// Fail replies with an error, as that of a Handler does.
+// Fail replies with err, which is encoded like the error of a Handler.
 func (r *Reply) Fail(b *Batch, err error) { r.a.finish(r, b, nil, err) }
 
-// replyQueue are a connection's asynchronous calls in flight, and those of their
-// replies that have not been written. While there are any, only the methods of
-// replies write to the connection, and not the connection's goroutine.
+// A replyQueue holds a connection's asynchronous calls in flight, and their replies that have not been written. While
+// it is not empty, only its methods write to the connection, and the connection's goroutine does not.
 type replyQueue struct {
-	c          *conn
-	inFlight   atomic.Int32
-	callerLeft atomic.Bool // the caller of Server.Execute has disconnected
+	c        *conn
+	inFlight atomic.Int32
 
-	mu           sync.Mutex
-	head, tail   *Reply // in flight, in request order
-	free         *Reply
-	out, spare   []byte // replies in order, not yet written, and a buffer for more
-	writing      bool   // by any goroutine
-	closed       bool   // replies are dropped
-	earlyBytes   int    // memory of replies that were ready before earlier ones
-	writingBytes int    // memory of the buffer that is being written
-	countedBytes int    // of all buffers, in Options.Memory
+	// callerLeft is set if the caller of Server.Execute has disconnected.
+	callerLeft atomic.Bool
 
-	waiting bool           // the connection's goroutine waits for a change
-	wake    chan struct{}  // wakes it
-	writers sync.WaitGroup // goroutines that write to clients that are slow to read
+	mu sync.Mutex
+
+	// head and tail are the ends of the list of calls in flight, in request order.
+	head, tail *Reply
+	free       *Reply
+
+	// out holds the finished replies that have not been written. spare is an empty buffer that replaces it during a
+	// write.
+	out, spare []byte
+
+	// writing is set while any goroutine writes to the connection.
+	writing bool
+
+	// closed is set once further replies are dropped.
+	closed bool
+
+	// earlyBytes is the memory of replies that were ready before earlier ones.
+	earlyBytes int
+
+	// writingBytes is the memory of the buffer that is being written.
+	writingBytes int
+
+	// countedBytes is how much of Options.Memory all buffers occupy.
+	countedBytes int
+
+	// waiting is set while the connection's goroutine waits for a value from wake.
+	waiting bool
+	wake    chan struct{}
+
+	// writers counts the goroutines that write to a client that is slow to read.
+	writers sync.WaitGroup
 }
 
-// isBusy reports whether calls are in flight. That is false for nil.
+// isBusy reports whether calls are in flight. a may be nil.
 func (a *replyQueue) isBusy() bool { return a != nil && a.inFlight.Load() > 0 }
 
 // startAsync starts the call in c.req.
@@ -75,6 +101,8 @@ func (c *conn) startAsync(m *method) {
 		c.async = a
 		c.s.mu.Unlock()
 	}
+
+	// Write the replies to earlier synchronous calls first, so that this call's reply cannot overtake them.
 	if len(c.out) > 0 {
 		c.flush()
 	}
@@ -114,8 +142,8 @@ func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 	return nil
 }
 
-// isUnanswered reports whether r is still to be sent. It must only be called on
-// the connection's goroutine: another call could use r again.
+// isUnanswered reports whether r is still to be sent. Only the connection's goroutine may call it, because that
+// goroutine reuses r for later calls.
 func (r *Reply) isUnanswered() bool {
 	r.a.mu.Lock()
 	defer r.a.mu.Unlock()
@@ -127,7 +155,7 @@ func (r *Reply) isUnanswered() bool {
 	return false
 }
 
-// add appends the reply to a request to those in flight.
+// add appends a call of m to the calls in flight, and returns its Reply.
 func (a *replyQueue) add(m *method, req *Request) *Reply {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -149,7 +177,8 @@ func (a *replyQueue) add(m *method, req *Request) *Reply {
 	return r
 }
 
-// finish queues a reply for writing, and later ones that were ready before it.
+// finish completes r with result or err. If r is the oldest call, it queues the reply for writing, with any later
+// replies that were ready before it. Otherwise the reply waits, so that the client receives replies in request order.
 func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
 	c.s.leaveGate(r.admission, r.Abandoned())
@@ -219,7 +248,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	}
 }
 
-// append appends a reply's message.
+// append appends to out the response message with result or err.
 func (r *Reply) append(out, result []byte, err error) []byte {
 	if r.notify {
 		return out
@@ -252,7 +281,7 @@ func (a *replyQueue) flushNow() {
 	}
 }
 
-// write writes buf and all that follows.
+// write writes buf, and then any replies that were queued meanwhile. It may block.
 func (a *replyQueue) write(buf []byte) {
 	for {
 		_, err := a.c.w.Write(buf)
@@ -266,7 +295,7 @@ func (a *replyQueue) write(buf []byte) {
 	}
 }
 
-// beginWrite takes a.out to write it, and unlocks.
+// beginWrite takes a.out for writing. The caller holds a.mu, which beginWrite releases.
 func (a *replyQueue) beginWrite() (buf []byte) {
 	buf = a.out
 	a.out, a.spare = a.spare[:0], nil
@@ -295,7 +324,7 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 	a.signalChange()
 }
 
-// countMemory counts the memory of all buffers. It is called with the lock.
+// countMemory updates Options.Memory with the size of all buffers. The caller holds a.mu.
 func (a *replyQueue) countMemory() {
 	size := 0
 	if !a.closed {
@@ -316,8 +345,8 @@ func (a *replyQueue) signalChange() {
 	}
 }
 
-// waitUntil makes the connection's goroutine wait until ok, which is called
-// with the lock. It returns false if the connection ends first.
+// waitUntil blocks the connection's goroutine until ok, which is called with a.mu held, reports true. It returns false
+// if the connection ends first.
 func (a *replyQueue) waitUntil(ok func() bool) bool { return a.waitUnless(nil, ok) }
 
 // waitUnless is like waitUntil, but also returns false when canceled, which may be nil, is closed.
@@ -328,6 +357,8 @@ func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 		if a.closed {
 			return false
 		}
+
+		// Flush the batch before waiting. It may hold the forwarded requests whose replies this waits for.
 		if len(a.c.batch.ready) > 0 {
 			a.mu.Unlock()
 			a.c.batch.Flush()
@@ -376,8 +407,8 @@ func (a *replyQueue) takeReplies(canceled <-chan struct{}) (out []byte, ok bool)
 	return out, true
 }
 
-// close ends asynchronous calls, after those in flight have been answered
-// unless the connection is broken.
+// close waits until the calls in flight have been answered, unless the connection is broken, and then drops all further
+// replies.
 func (a *replyQueue) close() {
 	if a.c.ctx.Err() == nil {
 		a.waitUntilIdle()

@@ -12,11 +12,9 @@ type attached struct {
 	release func()
 }
 
-// Attach makes the result of a call end with body, which follows what the handler
-// appends to out and is sent without being copied. It must not change until release is
-// called: once, when it has been sent or is not needed because the call has failed or
-// the connection has ended. A handler may call Attach once. An AsyncHandler cannot use
-// it.
+// Attach makes the result of a call end with body, which follows what the handler appends to out and is sent without
+// being copied. body must not change until release is called. That happens once, when body has been sent, the call has
+// failed or the connection has ended. A Handler may call Attach once, and an AsyncHandler must not call it.
 func (r *Request) Attach(body []byte, release func()) {
 	r.attached = &attached{body, release}
 }
@@ -38,8 +36,8 @@ func (r *Request) MaxResult() int {
 	return r.conn.s.opt.Memory.MaxReply()
 }
 
-// reserveResult counts the memory of a result, for which c.out has grown or which has an attached
-// part. It returns an error if there is none. Other nodes get their results anyway.
+// reserveResult charges the memory budget for a result that has made out grow, or that has an attached body. It returns
+// an error if the budget is exhausted, unless m is a method for other nodes.
 func (c *conn) reserveResult(m *method, out []byte) error {
 	memory, node := c.s.opt.Memory, m.role == role.Node
 	if !node {
@@ -58,7 +56,7 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 		}
 	}
 	c.countOut(max(cap(out), cap(c.out)))
-	// Few replies are collected if that takes memory which others need.
+	// If memory is scarce, flush early instead of collecting replies.
 	c.flushAt = busyBuffer
 	if memory.Full() {
 		c.flushAt = minBuffer
@@ -66,7 +64,7 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 	return nil
 }
 
-// countOut counts the present capacity of c.out.
+// countOut charges the memory budget for a capacity of size bytes in c.out, in place of its previous capacity.
 func (c *conn) countOut(size int) {
 	size = max(minBuffer, size)
 	c.memory.Add(size - c.outSize)

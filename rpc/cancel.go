@@ -12,15 +12,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file lets a proxy cancel single queries. It cannot close their connection as other clients do, because that
-// also has the calls of other callers. A server reads a connection in order, so the cancellation takes another one.
+// This file lets a proxy cancel single queries. It cannot close their connection as other clients do, because the
+// connection also carries the calls of other callers. A server reads each connection in order, so a cancellation must
+// use another connection to overtake its call.
 
-// methodCancel has two arguments: the port of another connection from the caller's host, and ids of its calls.
-// Servers that lack the method execute these calls.
+// methodCancel cancels calls. Its arguments are the port of another connection from the caller's host, and the ids of
+// calls on that connection. Servers that lack the method simply execute the calls.
 const methodCancel = "__cancel__"
 
 const (
-	// maxCanceled is the number of ids that a server keeps for a connection. It executes the calls with further ones.
+	// maxCanceled is the number of canceled ids that a server keeps for a connection. It ignores further cancellations.
 	maxCanceled = 1 << 14
 	// cancelTimeout is how long a proxy waits for the reply to a cancellation.
 	cancelTimeout = 10 * time.Second
@@ -29,10 +30,10 @@ const (
 // errCanceled ends a canceled call.
 var errCanceled = errors.New("the call was canceled")
 
-// Cancel asks servers to end the calls in flight for which unwanted returns true. Each still gets its response, which
-// may be an error. It is meant for queries: a server with Options.Access ignores it for other methods, but one
-// without cannot distinguish them. The arguments of unwanted and its restrictions are those of InFlight. The requests
-// take the connections of another pool, and Cancel does not wait for them.
+// Cancel asks servers to end the calls in flight for which unwanted returns true. Each call still gets its response,
+// which may be an error. Cancel is meant for queries: a server with Options.Access ignores it for other methods, but
+// one without cannot distinguish them. unwanted is called like the argument of InFlight. The cancellations are sent
+// over the pool through, and Cancel does not wait for them.
 func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
 		params := c.cancelParams(unwanted)
@@ -80,7 +81,8 @@ type discardResponse struct{}
 
 func (discardResponse) HandleResponse(*Batch, int, []byte, error) {}
 
-// isCancellation reports whether the current request is one, from a caller that may affect the calls of others.
+// isCancellation reports whether the current request calls methodCancel, and comes from a caller that may affect the
+// calls of others.
 func (c *conn) isCancellation() bool {
 	return string(c.req.Method) == methodCancel && c.role.Includes(role.Admin)
 }
@@ -111,7 +113,7 @@ func parseCancellation(params []byte) (port int, ids []uint32, err error) {
 	return port, ids, d.Err()
 }
 
-// findSibling returns the connection from a port of a peer's host, or nil.
+// findSibling returns the connection that comes from port on the host of peer, or nil.
 func (s *Server) findSibling(peer net.Addr, port int) *conn {
 	host, ok := peer.(*net.TCPAddr)
 	if !ok {
@@ -129,14 +131,17 @@ func (s *Server) findSibling(peer net.Addr, port int) *conn {
 	return nil
 }
 
-// cancellations are the ids of a connection's canceled calls. Any goroutine may add some.
+// cancellations is the set of ids of a connection's canceled calls. Any goroutine may add to it.
 type cancellations struct {
-	nonEmpty atomic.Bool // whether there are ids, so that other calls need no lock
+	// nonEmpty is set if ids has elements. It spares most calls the lock.
+	nonEmpty atomic.Bool
 	mu       sync.Mutex
-	ids      []uint32 // in the order of the calls
+
+	// ids is sorted in the order in which the calls were made.
+	ids []uint32
 }
 
-// compareIDs orders ids by when a Client has issued them. They wrap around, and relayed ones all have the highest bit.
+// compareIDs orders two call ids by when a Client issued them. It allows for wraparound, and ignores relayBit.
 func compareIDs(a, b uint32) int { return int(int32((a - b) << 1)) }
 
 func (x *cancellations) add(ids []uint32) {
@@ -148,7 +153,8 @@ func (x *cancellations) add(ids []uint32) {
 	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
-// has reports whether the current call is canceled. It forgets earlier calls, whose ids will be used again.
+// has reports whether the call with the id current is canceled. It forgets the ids of earlier calls, which will be used
+// again.
 func (x *cancellations) has(current uint32) bool {
 	if !x.nonEmpty.Load() {
 		return false

@@ -20,8 +20,8 @@ type ClientOptions struct {
 	// RawSyscalls is Options.RawSyscalls, for the calls that such a server
 	// makes. It must not be set in other programs.
 	RawSyscalls bool
-	// Memory limits the buffers for responses together with others; nil means no limit.
-	// Calls whose response finds no memory fail.
+	// Memory is the budget for the buffers of responses, which other clients and servers may share; nil means no limit.
+	// A call fails if there is no memory for its response.
 	Memory *budget.Budget
 	// Dial replaces the network; nil means TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
@@ -128,9 +128,8 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 		return nil, err
 	}
 	more := c.sendTime()
-	// A caller that is alone is going to wait anyway and writes the request
-	// itself, if it is so small that this does not block. Otherwise the writer
-	// combines the requests of several callers.
+	// A lone caller is going to wait anyway, so it writes the request itself if that is too small to block. Otherwise
+	// the writer goroutine combines the requests of several callers.
 	if c.state == stateOpen && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
@@ -170,8 +169,8 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	return nil, &CallError{Kind: kind, Addr: c.addr}
 }
 
-// wait waits until the call has ended, and then returns nil, or has taken too long. While a
-// large response is arriving, it has more time.
+// wait returns nil when the call has ended, or the kind of error if ctx or the timeout ends first. The timeout is
+// extended while a large response is arriving.
 func (p *Pending) wait(ctx context.Context) (kind error) {
 	for used := time.Duration(0); ; {
 		select {
@@ -190,7 +189,7 @@ func (p *Pending) wait(ctx context.Context) (kind error) {
 	}
 }
 
-// pendingHandler is a Pending as the ResponseHandler of its call.
+// pendingHandler is a Pending in its role as the ResponseHandler of its call.
 type pendingHandler Pending
 
 // HandleResponse implements ResponseHandler.
@@ -203,12 +202,17 @@ func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err erro
 // Call is a request that Start sends. It must not be changed until its
 // ResponseHandler has been called, and can then be used again.
 type Call struct {
-	id       uint32
-	end      uint64 // of its bytes, counted like Client.queued
+	id uint32
+
+	// end is the value of Client.queued after the request was queued. The request has been sent once Client.written
+	// reaches it.
+	end      uint64
 	deadline time.Time
 	handler  ResponseHandler
 	index    int
-	canceled bool // by Pool.Cancel
+
+	// canceled is set once Pool.Cancel has chosen the call.
+	canceled bool
 }
 
 // ResponseHandler receives the response to a call, exactly once, on any

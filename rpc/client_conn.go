@@ -29,36 +29,73 @@ const (
 type Client struct {
 	addr string
 	opt  ClientOptions
-	pool *Pool     // that it belongs to, or nil
-	free sync.Pool // of *Pending
 
-	mu          sync.Mutex
-	state       clientState
-	nc          net.Conn   // nil until connected
-	err         *CallError // why it is closed
-	retired     bool       // closes with its last call
-	nextID      uint32
-	pending     map[uint32]*Call
-	outstanding int // responses to come, including those of calls that timed out
+	// pool is the Pool to which the Client belongs, or nil.
+	pool *Pool
+
+	// free holds unused *Pending values.
+	free sync.Pool
+
+	mu    sync.Mutex
+	state clientState
+	nc    net.Conn // nil until connected
+
+	// err says why the Client is closed.
+	err *CallError
+
+	// retired is set if the Client accepts no new calls, and closes after its last one.
+	retired bool
+	nextID  uint32
+	pending map[uint32]*Call
+
+	// outstanding counts the responses still to come, including those to calls that have timed out.
+	outstanding int
 	lastUsed    time.Time
-	lastTaken   time.Time // from the pool, for a call
+
+	// lastTaken is when the pool last handed out the Client for a call.
+	lastTaken time.Time
 
 	w             *sock.Writer
 	writeDeadline writeDeadline
-	ahead         [][]byte // requests with a body, in parts, and what was queued before them
-	out, spare    []byte   // later requests not yet written, and a buffer for more
-	writing       bool     // by any goroutine
-	sending       int      // bytes of what it writes
-	writingAhead  bool     // what is being written, or was last, is from ahead
-	blocked       bool     // the connection accepts no more; the writer waits for it
-	queued        uint64   // bytes of all requests so far
-	written       uint64   // of them, passed to the connection
-	writingBytes  int      // memory of the buffer that is being written
-	countedBytes  int      // of it, out and spare, in Options.Memory
 
-	expiry   *time.Timer  // fails calls whose deadline has passed; nil until one has any
-	expireAt time.Time    // when expiry fires; zero if it does not
-	arrived  atomic.Int64 // bytes of a response that is not complete
+	// ahead holds what must be written before out: large bodies, which are not copied, and the bytes that precede each.
+	ahead [][]byte
+
+	// out holds the requests that have not been written. spare is an empty buffer that replaces it during a write.
+	out, spare []byte
+
+	// writing is set while any goroutine writes to the connection.
+	writing bool
+
+	// sending is the length of the write in progress.
+	sending int
+
+	// writingAhead is set if the current or last write came from ahead. Such a buffer may be a caller's, and is never
+	// reused.
+	writingAhead bool
+
+	// blocked is set if the last write was incomplete. The writer goroutine then sends the rest.
+	blocked bool
+
+	// queued counts the bytes of all requests so far, and written counts how many of them were passed to the
+	// connection.
+	queued  uint64
+	written uint64
+
+	// writingBytes is the memory of the buffer that is being written.
+	writingBytes int
+
+	// countedBytes is how much of ClientOptions.Memory that buffer, out and spare occupy.
+	countedBytes int
+
+	// expiry fails the calls whose deadline has passed. It is nil until a call has a deadline.
+	expiry *time.Timer
+
+	// expireAt is when expiry fires, or zero if it is not set.
+	expireAt time.Time
+
+	// arrived counts the bytes received so far of an incomplete response.
+	arrived atomic.Int64
 
 	wake       chan struct{}      // wakes the writer
 	connected  chan struct{}      // closed when connected, or when that failed
@@ -75,7 +112,7 @@ const (
 	stateClosed
 )
 
-// newClient returns a Client of a pool, or of none.
+// newClient returns a Client that connects to addr in the background. pool may be nil.
 func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 	if opt.ConnectTimeout <= 0 {
 		opt.ConnectTimeout = 10 * time.Second
@@ -132,8 +169,8 @@ func (c *Client) retire() {
 	}
 }
 
-// markInUse reports whether calls can be made, and keeps the Client from expiring
-// before the next one. expire is that of PoolOptions.
+// markInUse reports whether c can take a call, and if so keeps it from expiring before that call. expire is
+// PoolOptions.Expire.
 func (c *Client) markInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -148,14 +185,14 @@ func (c *Client) markInUse(expire time.Duration) bool {
 	return c.state != stateClosed && !c.retired
 }
 
-// idleSince returns since when the Client has had no calls, if it has none.
+// idleSince returns when c was last used, and whether it has no calls in flight.
 func (c *Client) idleSince() (time.Time, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lastUsed, len(c.pending) == 0
 }
 
-// enqueue queues a request, whose params end with body. It is called with the lock.
+// enqueue registers ca and queues its request, whose arguments are params followed by body. The caller holds c.mu.
 func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	if c.state == stateClosed || c.retired {
 		err := &CallError{Kind: ErrClosed, Addr: c.addr, notSent: true}
@@ -208,8 +245,8 @@ func (c *Client) sendTime() time.Duration { return TransferTime(int(c.queued-c.w
 // wakeWriter makes the writer look at c.out.
 func (c *Client) wakeWriter() { wait.Wake(c.wake) }
 
-// beginWrite takes the next bytes to write, and unlocks. It must only be called in
-// state open while no goroutine is writing.
+// beginWrite takes the next bytes to write. The caller holds c.mu, which beginWrite releases. The connection must be
+// open, and no other goroutine may be writing.
 func (c *Client) beginWrite() (buf []byte) {
 	if c.writingAhead = len(c.ahead) > 0; c.writingAhead {
 		buf = c.ahead[0]
@@ -226,7 +263,8 @@ func (c *Client) beginWrite() (buf []byte) {
 	return buf
 }
 
-// endWrite locks after n bytes of buf have been written.
+// endWrite records that n bytes of buf have been written, with the result err. It acquires c.mu, and returns with it
+// held.
 func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.mu.Lock()
 	c.written -= uint64(len(buf) - n)
@@ -248,7 +286,7 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.countMemory()
 }
 
-// countMemory counts the memory of requests. It is called with the lock.
+// countMemory updates ClientOptions.Memory with the size of the buffers for requests. The caller holds c.mu.
 func (c *Client) countMemory() {
 	size := 0
 	if c.state != stateClosed {
@@ -275,8 +313,7 @@ func (c *Client) flushNow() {
 	}
 }
 
-// expireBy makes sure that expiry fires at a call's deadline, or earlier. It is
-// called with the lock.
+// expireBy makes sure that c.expiry fires at deadline, or earlier. The caller holds c.mu.
 func (c *Client) expireBy(deadline time.Time) {
 	switch {
 	case c.expiry == nil:
@@ -289,9 +326,8 @@ func (c *Client) expireBy(deadline time.Time) {
 	c.expireAt = deadline
 }
 
-// expireCalls fails the calls whose deadline has passed. As all calls of a proxy
-// have the same timeout, most are answered before this runs: a call does not
-// cost a timer. While a large response is arriving, all calls have more time.
+// expireCalls fails the calls whose deadline has passed. One timer serves all calls: a proxy's calls have the same
+// timeout, and most are answered before it fires. While a large response is arriving, all calls have more time.
 func (c *Client) expireCalls() {
 	c.mu.Lock()
 	if c.state == stateClosed {
@@ -359,7 +395,8 @@ func (c *Client) connect(ctx context.Context) bool {
 	return true
 }
 
-// writeLoop writes what other goroutines leave to it, until the connection ends.
+// writeLoop is the writer goroutine. It writes the requests that callers could not write themselves, until the
+// connection ends.
 func (c *Client) writeLoop() {
 	for {
 		c.mu.Lock()
@@ -394,8 +431,7 @@ func (c *Client) forgetCall(ca *Call) bool {
 	return true
 }
 
-// shutdown closes the Client and fails its calls. Only the first call of it has
-// an effect.
+// shutdown closes the Client and fails its calls with a CallError of kind and cause. Repeated calls have no effect.
 func (c *Client) shutdown(kind, cause error) {
 	c.mu.Lock()
 	if c.state == stateClosed {

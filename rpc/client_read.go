@@ -65,8 +65,8 @@ func (c *Client) readLoop() {
 	}
 }
 
-// takeCall returns the call with this id, which has a response, or nil if it timed out. last
-// means that the Client must then be closed.
+// takeCall removes and returns the call to which a response with id belongs, or nil if it has timed out. last reports
+// whether the Client is retired and must now be closed.
 func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,7 +77,7 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	return ca, c.retired && len(c.pending) == 0
 }
 
-// refuseResponse fails the call whose response is arriving, and skips the rest of it.
+// refuseResponse fails the call whose response is arriving with reason, and skips the rest of that response.
 func (c *Client) refuseResponse(in *input, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {

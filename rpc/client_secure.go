@@ -35,7 +35,7 @@ func (c *Client) secureConn(ctx context.Context, nc net.Conn) (net.Conn, error) 
 	return nc, nil
 }
 
-// presentToken calls authenticate on a connection that has no other calls yet.
+// presentToken calls the method authenticate with secret on nc, which has no other calls yet.
 func presentToken(nc net.Conn, secret string) error {
 	request := mpack.AppendRaw([]byte{0x94, typeRequest, 0}, methodAuthenticate)
 	if _, err := nc.Write(mpack.AppendRaw(append(request, 0x91), secret)); err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// slowCall is how long a call takes before which finished replies are
-	// written, judging by the method's last call.
+	// slowCall is the duration above which a method counts as slow. Finished replies are written before the next call
+	// of a slow method, so that they do not wait for it.
 	slowCall = time.Millisecond
 	// writeTimeout is the least time for which a client that does not read may
 	// block replies before the connection is closed.
@@ -26,9 +26,9 @@ const (
 	// drainTime is how long a connection continues to read when the server
 	// stops.
 	drainTime = 500 * time.Millisecond
-	// quietTime is how long it then waits for requests that are on their way.
+	// quietTime is how long a connection of a stopping server waits for requests that are on their way.
 	quietTime = 50 * time.Millisecond
-	// lingerTime and lingerBytes bound what is read after garbage.
+	// lingerTime and lingerBytes bound what is read and discarded before a rejected connection is closed.
 	lingerTime  = time.Second
 	lingerBytes = 1 << 20
 )
@@ -46,49 +46,70 @@ type conn struct {
 	in     *input
 	req    Request
 
-	out []byte // replies not yet written
-	// uncommitted is set if Options.Commit must be called before they are.
+	// out holds the replies that have not been written.
+	out []byte
+	// uncommitted is set if Options.Commit must be called before out is written.
 	uncommitted bool
 	broken      atomic.Bool
 	deadline    writeDeadline
 
-	requests, unknown, failed, received uint64 // not yet added to the server's
+	// These counts have not been added to the server's yet. flush does that.
+	requests, unknown, failed, received uint64
 	latencies                           latencyBatch
-	executing                           atomic.Bool // requests that it has read
 
-	memory  *budget.Account // has in.buf and out, as far as they exceed minBuffer
-	outSize int             // of out, as counted in memory
-	flushAt int             // size of out
-	excess  error           // why it is not served
+	// executing is set while the connection works through the requests that it has read.
+	executing atomic.Bool
 
-	// clock is when the connection's goroutine last read the server's clock:
-	// when it had read bytes, or a call had ended.
+	// memory accounts for in.buf and out, as far as they exceed minBuffer.
+	memory *budget.Account
+
+	// outSize is the capacity of out that memory has been charged for.
+	outSize int
+
+	// flushAt is the length of out at which it is written.
+	flushAt int
+
+	// excess is the error for a connection above the limits, and nil for one that is served.
+	excess error
+
+	// clock caches the server's clock. The connection's goroutine updates it after each read and each call.
 	clock time.Duration
-	// messageBegan is when an incomplete message began to arrive, and readUntil when reading
-	// is interrupted, by the server's clock.
+	// messageBegan is when an incomplete message began to arrive, and readUntil is the read deadline, both by the
+	// server's clock.
 	messageBegan, readUntil time.Duration
 	// idleAt is when the connection counts as idle, by the server's clock.
 	idleAt atomic.Int64
-	// idleGrace is how much longer it stays open.
+	// idleGrace is how long the connection stays open after idleAt.
 	idleGrace time.Duration
 	// drainUntil is when the connection stops reading after the server has
 	// stopped; 0 before that.
 	drainUntil time.Duration
-	pipelines  bool        // whether the client has ever sent several requests at once
-	refusing   bool        // whether further requests get Options.Stopping
-	async      *replyQueue // nil until the first asynchronous call; written with s.mu
-	batch      Batch
-	turn       turn
-	canceled   cancellations
 
-	local  bool      // made by Server.Dial or Server.Execute
-	direct bool      // made by Server.Execute, which takes asynchronous replies itself
-	http   *httpConn // nil unless it speaks HTTP; guarded by s.mu
+	// pipelines is set once the client has sent several requests at once.
+	pipelines bool
+
+	// refusing is set once further requests are answered with Options.Stopping.
+	refusing bool
+
+	// async is nil until the first asynchronous call. It is written with Server.mu held.
+	async    *replyQueue
+	batch    Batch
+	turn     turn
+	canceled cancellations
+
+	// local is set if Server.Dial or Server.Execute has made the connection.
+	local bool
+
+	// direct is set if Server.Execute has made it, which collects asynchronous replies itself.
+	direct bool
+
+	// http is nil unless the connection speaks HTTP. Server.mu guards it.
+	http *httpConn
 	callerState
 }
 
-// newConn returns a connection. as is as for Server.start, and excess the reason why it is not
-// served, or nil.
+// newConn returns the server's state for nc. as is the caller of a local connection, or nil. excess is the error for a
+// connection above the limits, or nil.
 func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess error) *conn {
 	c := &conn{
 		s: s, nc: nc, local: as != nil, excess: excess, outSize: minBuffer, flushAt: busyBuffer,
@@ -205,7 +226,7 @@ func (c *conn) executeAll() (executed bool, err error) {
 			}
 			continue
 		case msg == nil:
-			c.req.Method, c.req.Params = nil, nil // they would keep a large buffer
+			c.req.Method, c.req.Params = nil, nil // these slices would keep a large buffer alive
 			return executed, err
 		case !executed:
 			executed = true
@@ -243,6 +264,8 @@ func (c *conn) dispatch() {
 		c.startAsync(m)
 		return
 	}
+
+	// Wait for the asynchronous calls in flight, so that this call's reply cannot overtake theirs.
 	if c.async != nil {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()
@@ -299,7 +322,7 @@ func (c *conn) execute(m *method) {
 		c.auditCall(m, c.termsFor(m), err)
 	}
 	switch {
-	case errors.Is(err, errCanceled): // no failure, because a proxy also cancels the loser of a hedge
+	case errors.Is(err, errCanceled): // not a failure: a proxy also cancels the loser of a hedge
 		c.req.detach()
 		c.out = appendError(c.out[:head], err)
 	case err != nil:
@@ -376,6 +399,8 @@ func (c *conn) flush() {
 		c.latencies.publish()
 		c.requests, c.unknown, c.failed, c.received = 0, 0, 0, 0
 	}
+
+	// Commit before writing, so that no client sees an acknowledgment of a change that a crash could lose.
 	if c.uncommitted {
 		c.commit()
 	}
@@ -408,8 +433,8 @@ func (c *conn) commit() {
 	}
 }
 
-// replaceReplies returns the same number of replies with an error. It is not ok if the last one
-// is incomplete: the rest is attached.
+// replaceReplies returns a reply with err for each message in replies. ok is false if the last message is incomplete,
+// because the rest of it is attached.
 func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 	for r := mpack.NewReader(replies); r.Len() > 0; {
 		var id uint32
@@ -423,8 +448,8 @@ func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 	return failed, true
 }
 
-// countBytes counts bytes of requests and replies. Those of local connections are
-// counted as HTTP.
+// countBytes adds received and sent to the server's statistics. It skips local connections, whose bytes are counted as
+// HTTP traffic.
 func (c *conn) countBytes(received, sent uint64) {
 	if !c.local {
 		c.s.stats.received.Add(received)

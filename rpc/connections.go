@@ -17,25 +17,27 @@ import (
 const (
 	// DefaultConnections is the maximum number of connections unless configured otherwise.
 	DefaultConnections = 10_000
-	// maxExcess is how many connections above the limits may wait for the error that says
-	// so.
+	// maxExcess is how many connections above the limits may stay open to receive an error. Further ones are closed at
+	// once.
 	maxExcess = 100
-	// excessPeriod is how often they are logged for each address.
+	// excessPeriod is the least time between two log lines about one address that exceeds a limit.
 	excessPeriod = time.Minute
 )
 
-// connections are the open connections of a server, by address. It is guarded by s.mu.
+// connections counts the open connections of a server. Server.mu guards it.
 type connections struct {
 	served, excess int
-	from           map[netip.Addr]int // of served
+
+	// from counts the served connections by their address.
+	from map[netip.Addr]int
 }
 
 // ErrConnections is the error for a connection above the limits. Its text begins the texts
 // of all such errors.
 var ErrConnections error = outcome.TooManyConnections
 
-// checkConnectionLimits returns an error unless there may be one more connection when a number of them are
-// open, and a number from the same address.
+// checkConnectionLimits returns an error unless the server may accept one more connection. all is the number of open
+// connections, and same is how many of them come from the new one's address.
 func checkConnectionLimits(limit, all, same int) error {
 	switch half := (limit + 1) / 2; {
 	case all >= limit:
@@ -54,8 +56,8 @@ func (s *Server) maxConnections() int {
 	return DefaultConnections
 }
 
-// addConnection counts a connection, and returns why it is not served, if so. It is called with the
-// lock. ok is false if the connection must be closed at once.
+// addConnection counts a new connection from the address from. excess is the error for a connection above the limits,
+// and ok is false if it must be closed at once. The caller holds s.mu.
 func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	addr := access.Addr(from)
 	if excess = checkConnectionLimits(s.maxConnections(), s.open.served, s.open.from[addr]); excess == nil {

@@ -13,9 +13,10 @@ var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
 func (r *Reply) Abandoned() bool { return r.a.callerLeft.Load() || r.a.c.ctx.Err() != nil }
 
-// awaitDeparture sends a few probes to a client that has calls in flight, but sends no more requests. It may have left,
-// or closed only its sending side to wait for the replies. TCP shows the difference only by failing the second write
-// after the close, which then ends the connection. So the probes are the first bytes of the next reply.
+// awaitDeparture finds out whether a client that has calls in flight, but has ended its requests, is gone. It may have
+// closed only its sending side, and still wait for the replies. TCP shows the difference only by failing the second
+// write after a close, which then ends the connection. So awaitDeparture writes the first bytes of the next reply, one
+// at a time, as probes.
 func (a *replyQueue) awaitDeparture() {
 	for _, pause := range probePauses {
 		ctx, cancel := context.WithTimeout(context.Background(), pause)

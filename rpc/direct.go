@@ -14,11 +14,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// maxDirect is the size of the largest params for Execute. With larger ones, a connection does not
-// matter, and applies the limits on requests.
+// maxDirect is the size of the largest params for Execute. Larger calls use a connection, whose cost is then
+// negligible, and which enforces the limits on requests.
 const maxDirect = largeBuffer
 
-// Executes reports whether Execute can make a call with params of a size. Otherwise it needs Dial.
+// Executes reports whether Execute can call method with params of size bytes. Otherwise the call needs Dial.
 func (s *Server) Executes(method string, size int) bool {
 	m := (*s.methods.Load())[method]
 	return m != nil && uint64(size) <= min(maxDirect, s.maxFrame()/2)
@@ -59,9 +59,9 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	return parseReply(nc.reply)
 }
 
-// shareWrites lets other goroutines that can run now go first, before a call's forwarded requests are written.
-// Handlers among them add their requests to the same connections, and the first to continue writes all of them.
-// It waits for no timer and no network, and a lone call does not yield at all.
+// shareWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can then
+// add their requests to the same connections, and one write sends them all. It waits for no timer and no network, and a
+// lone call does not yield at all.
 func (s *Server) shareWrites(b *Batch) {
 	if len(b.ready) > 0 && s.executing.Load() > 1 {
 		runtime.Gosched()
@@ -93,7 +93,7 @@ type directConn struct {
 	conn  conn
 }
 
-// directConnFor returns the directConn of an HTTP connection's previous call, or a new one. web may be nil.
+// directConnFor returns the directConn that the previous call on web has left, or a new one. web may be nil.
 func (s *Server) directConnFor(web *httpConn) *directConn {
 	if web != nil {
 		if d := web.direct.Swap(nil); d != nil {
@@ -108,7 +108,8 @@ func (s *Server) directConnFor(web *httpConn) *directConn {
 	return d
 }
 
-// begin returns the connection for a call. It has only the memory of earlier calls, not their state.
+// begin resets c for a call from the address from, and returns its conn. The conn reuses the buffers of earlier calls,
+// but not their state.
 func (c *directConn) begin(ctx context.Context, from net.Addr) *conn {
 	c.ctx, c.from = ctx, from
 	old := &c.conn
@@ -129,7 +130,7 @@ func (c *directConn) collectReply() bool {
 	return ok
 }
 
-// abandon ends c when the call in flight, whose client has disconnected, has been answered.
+// abandon waits for the reply to a call whose client has disconnected, discards it, and ends c.
 func (c *directConn) abandon() {
 	c.conn.async.callerLeft.Store(true)
 	c.conn.async.takeReplies(nil)
@@ -137,7 +138,7 @@ func (c *directConn) abandon() {
 	c.release(nil)
 }
 
-// release keeps c for the next call of an HTTP connection, which may be nil, or else ends it.
+// release keeps c for the next call on web. It ends c instead if web is nil or already keeps another.
 func (c *directConn) release(web *httpConn) {
 	c.conn.memory.Close()
 	c.ctx, c.reply, c.conn.req = nil, nil, Request{}

@@ -3,8 +3,13 @@
 // does not decode params and results: both are MessagePack bytes, which package
 // mpack reads and writes.
 //
-// Other programs need only this package's errors, which rpc/client returns. The rest is an
-// implementation detail of Jubatus.
+// Other programs need only this package's errors, which rpc/client returns. The rest is an implementation detail of
+// Jubatus.
+//
+// A [Server] passes each [Request] to a [Handler] or an [AsyncHandler]. A [Client] is one connection to a server, and a
+// [Pool] keeps clients of many servers. The hardest part is pipelining: the replies on a connection must keep the order
+// of its requests, although asynchronous calls finish in any order and on any goroutine. A queue for each connection
+// (async.go) holds back a finished reply until all earlier ones are ready.
 //
 // # Server
 //

@@ -89,7 +89,7 @@ func (e *RemoteError) Is(target error) bool {
 		n == codeArgument && target == ErrArgument)
 }
 
-// objectText returns the text of a string object and a textual form of any other.
+// objectText returns the content of object if it is a MessagePack string, and otherwise a textual form of it.
 func objectText(object []byte) string {
 	r := mpack.NewReader(object)
 	if s, err := r.Raw(); err == nil {
@@ -150,7 +150,7 @@ func NotSent(err error) bool {
 	return errors.As(err, &e) && e.notSent
 }
 
-// connectionError returns the kind of the error that ended a connection.
+// connectionError returns the CallError.Kind for err, the error that ended a connection.
 func connectionError(err error) (kind error) {
 	var errno syscall.Errno
 	switch {
@@ -165,7 +165,7 @@ func connectionError(err error) (kind error) {
 	}
 }
 
-// contextError returns the kind of error of a call whose context ended.
+// contextError returns the CallError.Kind for a call whose context ctx has ended.
 func contextError(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return ErrTimeout

@@ -19,7 +19,7 @@ var errGarbage = errors.New("not a MessagePack-RPC message")
 // nilObject replaces params and results that are missing in a message.
 var nilObject = []byte{0xc0}
 
-// codeClass describes the data after a code byte.
+// A codeClass says what kind of data follows a MessagePack code byte.
 type codeClass uint8
 
 const (
@@ -30,6 +30,7 @@ const (
 	classMap                    // a count, encoded likewise, then the keys and values
 )
 
+// codeInfo describes a code byte: its class, and the number n of bytes of data or length after it.
 type codeInfo struct {
 	class codeClass
 	n     uint8
@@ -64,8 +65,7 @@ var codes = func() (t [256]codeInfo) {
 	return t
 }()
 
-// fixedLengths contains the length of objects whose code determines it, and 0 for
-// others.
+// fixedLengths has, for each code byte, the length of its object if the code alone determines it, and otherwise 0.
 var fixedLengths = func() (t [256]uint8) {
 	for i, c := range codes {
 		switch {
@@ -82,12 +82,23 @@ var fixedLengths = func() (t [256]uint8) {
 // the first elements of the message start. It examines every byte only once,
 // but does not store any: scan receives all bytes of the message so far.
 type scanner struct {
-	left  [mpack.MaxDepth + 1]uint64 // objects still to come in each open container
-	depth int                        // open containers
-	pos   int                        // bytes scanned
-	skip  uint64                     // bytes of a raw still to come
-	elem  [5]int                     // where the first elements of the message begin
-	n     int                        // elements of the message begun
+	// left counts the objects still to come in each open container.
+	left [mpack.MaxDepth + 1]uint64
+
+	// depth is the number of open containers.
+	depth int
+
+	// pos is the number of bytes scanned so far.
+	pos int
+
+	// skip is the number of bytes still to come of the current string or binary.
+	skip uint64
+
+	// elem has the offsets of the message's first elements.
+	elem [5]int
+
+	// n counts the elements of the message that have begun.
+	n int
 }
 
 // reset prepares s for the next message.
@@ -206,8 +217,8 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 	return false, nil
 }
 
-// minSize returns how long the message is at least, since every object takes a byte. The
-// elements before the third do not count: a proxy may make the id longer.
+// minSize returns a lower bound of the message's length, given that every missing object takes a byte. The first two
+// elements do not count, because a proxy may make the id longer.
 func (s *scanner) minSize() uint64 {
 	n := uint64(s.pos) + s.skip
 	for _, left := range s.left[:s.depth+1] {
@@ -219,15 +230,16 @@ func (s *scanner) minSize() uint64 {
 	return n
 }
 
-// dropScanned makes s continue without the bytes that it has scanned. The elements of the
-// message are lost.
+// dropScanned makes s continue without the bytes that it has scanned, and returns their number. The message's elements
+// can then no longer be read.
 func (s *scanner) dropScanned() (n int) {
 	n, s.pos = s.pos, 0
 	return n
 }
 
-// shortPairLength returns the length of a pair of a short raw and another one or a double, as in a datum. It is 0
-// for other objects, and near the end. Without a table, each position depends on only two loads.
+// shortPairLength returns the length of the object at the start of b if it is a pair as in a datum: a short string, and
+// another short string or a double. It returns 0 for other objects, and near the end of b. It uses no table, so that
+// each position depends on only two loads.
 func shortPairLength(b []byte) int {
 	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
 		return 0
@@ -296,7 +308,7 @@ func (s *scanner) parseRequest(b []byte, r *Request) (ok bool) {
 	return true
 }
 
-// parsePartialRequest is like request for a message of which only the beginning has arrived. ok is
+// parsePartialRequest is like parseRequest for a message of which only the beginning has arrived. ok is
 // false unless that includes the whole method.
 func (s *scanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
@@ -312,7 +324,7 @@ func (s *scanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
 	return ok
 }
 
-// readUint32 reads an element that must be a 32-bit integer, or 0 if it is missing.
+// readUint32 reads the element b, which must be a 32-bit integer. A missing element counts as 0.
 func readUint32(b []byte) (uint32, bool) {
 	switch {
 	case b == nil:

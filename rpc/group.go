@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// threads are the calls of a server that execute.
+// threads limits how many short and how many long calls a server executes at once.
 type threads struct{ short, long threadGroup }
 
-// newThreads returns the threads for a number of short calls, and for so few long ones
-// that they leave processors to these.
+// newThreads returns threads that admit short calls up to the number short. Long calls get only half of processors, so
+// that they cannot starve the short ones.
 func newThreads(short, processors int) *threads {
 	t := &threads{}
 	t.short.free, t.long.free = short, max(1, processors/2)
@@ -21,14 +21,17 @@ func newThreads(short, processors int) *threads {
 type threadGroup struct {
 	size int
 
-	mu      sync.Mutex
-	free    int    // 0 or less while calls wait
-	serial  uint64 // of the last call that began to execute
+	mu sync.Mutex
+
+	// free is how many more calls may execute. It is 0 or less while calls wait.
+	free int
+
+	// serial is the serial number of the last call that began to execute.
+	serial  uint64
 	waiting fairQueue
 }
 
-// tryEnter makes a call execute if that is possible at once, and returns its serial number,
-// otherwise 0.
+// tryEnter admits a call if a thread is free, and returns its serial number. Otherwise it returns 0.
 func (g *threadGroup) tryEnter() (serial uint64) {
 	g.mu.Lock()
 	if g.free > 0 {
@@ -40,7 +43,7 @@ func (g *threadGroup) tryEnter() (serial uint64) {
 	return serial
 }
 
-// leave ends the execution of a call, or its turn, and wakes the next one.
+// leave frees the thread of a call, and passes it to the next waiting call.
 func (g *threadGroup) leave() {
 	g.mu.Lock()
 	if g.free++; g.free > 0 {
@@ -53,14 +56,14 @@ func (g *threadGroup) leave() {
 	g.mu.Unlock()
 }
 
-// forceEnter makes a call execute immediately, even if there are too many already.
+// forceEnter admits a call at once, even beyond the limit.
 func (g *threadGroup) forceEnter() {
 	g.mu.Lock()
 	g.free--
 	g.mu.Unlock()
 }
 
-// enqueue makes a call execute as soon as possible, and then sends to wake.
+// enqueue admits a call of client as soon as a thread is free, and then sends to wake.
 func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -73,7 +76,7 @@ func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.waiting.push(client, wake)
 }
 
-// cancel undoes queue.
+// cancel undoes enqueue. If the call has been admitted meanwhile, it frees its thread.
 func (g *threadGroup) cancel(client any, wake chan struct{}) {
 	g.mu.Lock()
 	waited := g.waiting.remove(client, wake)
@@ -84,14 +87,13 @@ func (g *threadGroup) cancel(client any, wake chan struct{}) {
 	}
 }
 
-// hasWaiters reports whether calls wait.
+// hasWaiters reports whether any call waits for a thread.
 func (g *threadGroup) hasWaiters() bool {
 	_, waiting := g.load()
 	return waiting > 0
 }
 
-// isAlone reports whether no call has begun to execute after the one with a serial number,
-// although that was possible.
+// isAlone reports whether a thread is free, and no call has begun to execute since the call with serial.
 func (g *threadGroup) isAlone(serial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -112,7 +114,7 @@ func (g *threadGroup) load() (running, waiting int) {
 	return g.size - g.free, g.waiting.n
 }
 
-// fairQueue contains calls that wait. Clients take turns, however many calls each has.
+// A fairQueue holds waiting calls. It serves their clients round-robin, however many calls each has.
 type fairQueue struct {
 	n     int
 	next  []any // clients with waiting calls, in the order of their turns

@@ -35,7 +35,7 @@ func bucketOf(d time.Duration) int {
 	return octave*4 + int(us>>octave)
 }
 
-// upperBound returns the upper bound of a bucket, which is the lower one of the next.
+// upperBound returns the upper bound of bucket, which is the lower bound of the next.
 func upperBound(bucket int) time.Duration {
 	next := bucket + 1
 	if next < 8 {
@@ -67,8 +67,7 @@ func (h *Histogram) Add(other *Histogram) {
 	h.Sum += other.Sum
 }
 
-// Since returns the durations that were recorded after an earlier state of the
-// same histogram.
+// Since returns the durations that were recorded after earlier, a previous copy of h.
 func (h *Histogram) Since(earlier *Histogram) Histogram {
 	d := *h
 	for i, n := range earlier.Buckets {
@@ -105,8 +104,8 @@ func (h *Histogram) Below(exponent int) (n uint64) {
 	return n
 }
 
-// atomicHistogram is a Histogram that goroutines may write concurrently. The sum is in
-// the cache line of the buckets of short calls, and nothing that is only read is.
+// An atomicHistogram is a Histogram that goroutines may write concurrently. Its sum shares a cache line with the
+// buckets of short calls, and the padding keeps read-only fields out of that line.
 type atomicHistogram struct {
 	_       cpu.CacheLinePad
 	sum     atomic.Int64

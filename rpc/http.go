@@ -27,9 +27,9 @@ func (s *Server) HandleHTTP(h *http.Server) {
 	s.http = &httpPort{server: h, conns: make(chan *httpConn), closed: make(chan struct{})}
 }
 
-// Dial connects to the server in memory, for its HTTP handlers. Requests have
-// from as their Remote, and the role of the caller. The server does not close the
-// connection when it is idle, and Shutdown waits for the HTTP request to end first.
+// Dial connects to the server in memory, for its HTTP handlers. The arguments become the Remote and the Caller of the
+// connection's requests. The server does not close the connection when it is idle, and Shutdown waits for the HTTP
+// request to end first.
 func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
 	near, far := net.Pipe()
 	if !s.startConn(&localConn{Conn: far, from: from}, &as) {
@@ -84,14 +84,17 @@ type httpConn struct {
 	net.Conn
 	conn  *conn
 	stats *counters
-	first []byte       // bytes read already
+
+	// first holds the bytes that were read before the connection was recognized as HTTP.
+	first []byte
 	state atomic.Int32 // an http.ConnState
 	ended chan struct{}
 
-	direct atomic.Pointer[directConn] // kept between calls by Execute
+	// direct keeps the connection of Server.Execute between calls, for reuse.
+	direct atomic.Pointer[directConn]
 }
 
-// httpConnOf returns the connection of the HTTP request with a context, or nil for other contexts.
+// httpConnOf returns the connection of the HTTP request whose context is ctx, or nil for other contexts.
 func httpConnOf(ctx context.Context) *httpConn {
 	if c, ok := ctx.Value(connKey{}).(*conn); ok {
 		return c.http // set before the HTTP server gets the connection

@@ -1,8 +1,8 @@
 package rpc
 
-// InFlight calls f for each call that Start has sent over a connection of the pool and that
-// has no response yet, in any order. The arguments are those of Start. The call does not end
-// before f returns. f must neither wait nor use the pool.
+// InFlight calls f for each call that Client.Start has sent over a connection of the pool and that has no response yet,
+// in any order. f gets the handler and index that were passed to Start. The call does not end before f returns. f must
+// neither block nor use the pool.
 func (p *Pool) InFlight(f func(h ResponseHandler, index int)) {
 	for _, c := range p.clients() {
 		c.mu.Lock()

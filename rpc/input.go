@@ -12,10 +12,17 @@ import (
 // Sizes of buffers. They start small, since most connections are idle, grow with
 // what arrives, and shrink again after large messages.
 const (
-	minBuffer   = 4 << 10  // of an idle connection
-	busyBuffer  = 64 << 10 // up to which full reads make a buffer grow; also when output is flushed
-	largeBuffer = 1 << 20  // larger buffers are released immediately
-	smallReads  = 64       // reads without a message above busyBuffer after which larger buffers are released
+	// minBuffer is the size of an idle connection's buffer.
+	minBuffer = 4 << 10
+
+	// busyBuffer is the size up to which a buffer grows whenever a read fills it. Output is flushed at this size.
+	busyBuffer = 64 << 10
+
+	// largeBuffer is the size above which a buffer is released as soon as it is empty.
+	largeBuffer = 1 << 20
+
+	// smallReads is the number of reads without a large message after which a buffer above busyBuffer is released.
+	smallReads = 64
 )
 
 const (
@@ -29,23 +36,39 @@ const (
 // input is the receiving side of a connection: it splits what arrives into
 // messages.
 type input struct {
-	s              scanner
-	buf            []byte
-	r, w           int  // buf[r:w] is received and not consumed
-	returned       bool // s describes the message returned last
-	full           bool // the last read filled a buffer smaller than busyBuffer
-	smallReadCount int  // such reads so far
+	s    scanner
+	buf  []byte
+	r, w int // buf[r:w] is received and not consumed
 
-	eager  bool // whether a raw gets up to largeBuffer before it has arrived
-	fitted bool // whether the buffer was made for such a raw
+	// returned is set while s describes the message that next returned last.
+	returned bool
 
-	max      uint64 // size of a message
-	limit    uint64 // of the present one
-	skipping bool   // the present message is not returned
-	skipped  int    // bytes of it
+	// full is set if the last read filled a buffer smaller than busyBuffer.
+	full bool
+
+	// smallReadCount counts the reads since the last message above busyBuffer.
+	smallReadCount int
+
+	// eager allows buf to grow to the declared size of a string, up to largeBuffer, before the string has arrived.
+	eager bool
+
+	// fitted is set if buf was allocated that way.
+	fitted bool
+
+	// max is the size limit for messages.
+	max uint64
+
+	// limit is the size limit for the present message, which may be higher than max.
+	limit uint64
+
+	// skipping is set while the present message is being discarded, and skipped counts its bytes so far.
+	skipping bool
+	skipped  int
 
 	memory *budget.Account
-	ctx    context.Context // ends waiting for memory
+
+	// ctx cancels a wait for memory.
+	ctx context.Context
 }
 
 func newInput(max uint64) *input {
@@ -191,11 +214,12 @@ func (in *input) resize(size int) error {
 	return nil
 }
 
-// budgetedSize returns how much of a buffer counts against the budget.
+// budgetedSize returns how many bytes a buffer of size bytes counts against the memory budget. The first minBuffer
+// bytes are free.
 func budgetedSize(size int) int { return max(0, size-minBuffer) }
 
-// keep returns part of the message returned last, which is then not overwritten
-// by what arrives.
+// keep returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. It copies a
+// small part, and gives up the buffer for a large one.
 func (in *input) keep(part []byte) []byte {
 	if len(part) <= largeBuffer && (!in.fitted || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)

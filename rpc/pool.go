@@ -13,9 +13,9 @@ import (
 type PoolOptions struct {
 	// Client configures the connections.
 	Client ClientOptions
-	// Expire is how long a connection without calls is kept; less than half a second means a second.
-	// Idle connections are closed once per second. A shorter time is also checked before each call, and
-	// counts from the start of the previous call, so that it does not depend on the network's latency.
+	// Expire is how long a connection without calls is kept. A value below half a second means one second. Idle
+	// connections are closed once per second. A value below one second is also checked before each call, and counts
+	// from the start of the previous call, so that it does not depend on the network's latency.
 	Expire time.Duration
 	// Size limits the number of servers to which there are connections; calls
 	// to others fail with ErrTooManySessions. 0 means no limit.
@@ -29,12 +29,20 @@ type PoolOptions struct {
 type Pool struct {
 	opt  PoolOptions
 	stop chan struct{}
-	used chan struct{}  // wakes the janitor when there is a new connection
-	wg   sync.WaitGroup // the janitor and every client
 
-	mu     sync.Mutex
-	hosts  map[string][]*Client // by address; nil for missing connections
-	all    map[*Client]struct{} // including those dropped but not ended
+	// used wakes expireIdle when there is a new connection.
+	used chan struct{}
+
+	// wg counts expireIdle and every client.
+	wg sync.WaitGroup
+
+	mu sync.Mutex
+
+	// hosts has the connections to each address. An element is nil where a connection is missing.
+	hosts map[string][]*Client
+
+	// all has every client that has not ended, even if it was dropped from hosts.
+	all    map[*Client]struct{}
 	closed bool
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// A client has this time for a request, and a second more for each receiveRate bytes.
+	// A client may take receiveSlack to send a request, and one more second for each receiveRate bytes.
 	receiveSlack = 20 * time.Second
 	receiveRate  = 64 << 10
 )
@@ -101,7 +101,8 @@ func (c *conn) setReadDeadline() {
 // closeAt returns when the connection is closed if it stays idle, by the server's clock.
 func (c *conn) closeAt() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
-// extendIdleForRelay lets a proxy or another server be the first to close its idle connection.
+// extendIdleForRelay extends the idle timeout if the caller is a proxy or another server, so that the caller closes an
+// idle connection first. Otherwise its next call could cross the server's close.
 func (c *conn) extendIdleForRelay() {
 	if c.req.Relayed() && c.role != role.None {
 		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)
@@ -133,9 +134,9 @@ func (c *conn) drain() (more bool) {
 	return c.s.opt.Stopping != nil && c.pipelines && c.awaitStragglers()
 }
 
-// awaitStragglers reports whether a client that has just received replies sends further requests, which
-// are refused. A client that pipelines its calls always has some on their way. Others expect that the
-// connection is closed.
+// awaitStragglers waits briefly for further requests to a stopping server, and reports whether any arrived. They are
+// refused. A client that pipelines its calls always has some on their way, and needs these replies to know that they
+// were not executed.
 func (c *conn) awaitStragglers() (more bool) {
 	if c.async.isBusy() {
 		c.async.waitUntilIdle()
@@ -159,7 +160,7 @@ func (c *conn) interruptRead() {
 	}
 }
 
-// interrupt makes the connection release its memory. It may be called on any goroutine.
+// interrupt wakes the connection's goroutine, so that it releases its memory. Any goroutine may call it.
 func (c *conn) interrupt() {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()

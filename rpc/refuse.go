@@ -21,7 +21,8 @@ func (s *Server) maxFrame() uint64 {
 // such errors.
 var ErrTooLarge error = outcome.TooLarge
 
-// handleTooLarge refuses the present message, unless it is from another node.
+// handleTooLarge refuses the present message, which exceeds its limit. If it comes from another node, it raises the
+// limit instead.
 func (c *conn) handleTooLarge() error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errGarbage
@@ -42,14 +43,14 @@ func (c *conn) handleTooLarge() error {
 	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.limit))))
 }
 
-// refuseMessage answers the present message with an error, and skips the rest of it: the client
-// may read only when it has sent everything.
+// refuseMessage answers the present message with reason, and skips the rest of it. Closing the connection would lose
+// the answer, because the client may only read after it has sent everything.
 func (c *conn) refuseMessage(reason error) error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errGarbage
 	}
 	c.in.skip()
-	c.req.Method = bytes.Clone(c.req.Method) // which keeps the buffer
+	c.req.Method = bytes.Clone(c.req.Method) // the original slice would keep the large buffer alive
 	if c.async != nil {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()

@@ -26,12 +26,22 @@ import (
 // valid until the handler returns.
 type Request struct {
 	Method []byte
-	Params []byte // one MessagePack object, normally an array; nil (c0) if the message had none
+
+	// Params is one MessagePack object, normally an array. It is an encoded nil if the message had none.
+	Params []byte
 	ID     uint32
-	Notify bool     // the client expects no reply
-	Conn   uint64   // serial number of the connection, from 1
-	Remote net.Addr // the client
-	Batch  *Batch   // of the connection, for asynchronous calls
+
+	// Notify is set if the client expects no reply.
+	Notify bool
+
+	// Conn is the serial number of the connection, starting at 1.
+	Conn uint64
+
+	// Remote is the address of the client.
+	Remote net.Addr
+
+	// Batch collects the writes of asynchronous calls on this connection.
+	Batch *Batch
 
 	// Caller has the role of the connection, and the name in its certificate or token.
 	// It is zero if the server has no Options.Access.
@@ -72,11 +82,11 @@ type Options struct {
 	// means no limit. Long calls are counted separately, see Request.Check.
 	Threads int
 	Limits
-	// IdleTimeout closes connections on which no call has finished for that
-	// long, unless one is in execution; 0 means never.
+	// IdleTimeout closes a connection on which no call has finished for that long, unless a call is executing; 0 means
+	// never.
 	IdleTimeout time.Duration
-	// Stopping is the error for the requests that arrive during Shutdown and are
-	// not executed, from clients that pipeline. If it is nil, they get no reply.
+	// Stopping is the error for requests of pipelining clients that arrive during Shutdown and are not executed. If it
+	// is nil, they get no reply.
 	Stopping error
 	// MaxFrame is the largest size of a message in bytes; 0 means DefaultMaxFrame.
 	// Only other nodes may send more than MaxRequest.
@@ -91,16 +101,15 @@ type Options struct {
 	// Logger gets panics, failed accepts and, unless Failed is set, failed
 	// calls. nil discards them.
 	Logger *slog.Logger
-	// Commit makes what calls have changed durable. It is called before replies are
-	// written, once for all of them, if Request.Commit was called for any. If it fails, all of
-	// them become errors.
+	// Commit makes the changes of calls durable. It is called once before a batch of replies is written, if any of
+	// their handlers has called Request.Commit. If it fails, all these replies become errors.
 	Commit func() error
 	// Failed is called when a handler has returned an error, before the reply
 	// is sent.
 	Failed func(req *Request, err error)
 }
 
-// Limits are what the clients of a Server may use of it.
+// Limits bound the resources that the clients of a Server may use.
 type Limits struct {
 	// Memory limits the buffers for requests and replies; nil means no limit.
 	Memory *budget.Budget
@@ -114,10 +123,14 @@ type Limits struct {
 
 // Server answers MessagePack-RPC requests.
 type Server struct {
-	opt     Options
-	log     *slog.Logger
-	threads *threads  // nil: unlimited
-	base    time.Time // zero of the server's clock
+	opt Options
+	log *slog.Logger
+
+	// threads is nil if the number of concurrent calls is unlimited.
+	threads *threads
+
+	// base is the zero point of the server's monotonic clock; see now.
+	base time.Time
 
 	methods   atomic.Pointer[map[string]*method]
 	draining  atomic.Bool
@@ -131,30 +144,47 @@ type Server struct {
 	cancel    context.CancelFunc
 	stop      chan struct{} // closed when draining
 	connected chan struct{} // wakes closeInvalid
-	http      *httpPort     // nil: connections that speak HTTP are closed
 
-	mu           sync.Mutex
-	listeners    map[net.Listener]struct{}
-	conns        map[*conn]struct{}
-	serial       uint64
-	open         connections
-	excessLogged access.Recent  // addresses with connections above the limits
+	// http is set by HandleHTTP. While it is nil, connections that speak HTTP are closed.
+	http *httpPort
+
+	mu        sync.Mutex
+	listeners map[net.Listener]struct{}
+	conns     map[*conn]struct{}
+	serial    uint64
+	open      connections
+
+	// excessLogged has the addresses that were recently logged for exceeding a limit.
+	excessLogged access.Recent
 	wg           sync.WaitGroup // every goroutine of the server, and Serve
 }
 
 // method is a registered handler.
 type method struct {
-	name    string
-	sync    Handler
-	async   AsyncHandler
-	probe   bool      // see HandleProbe
-	bounded bool      // counts against Threads
-	audited bool      // calls are recorded
-	role    role.Role // that it requires
-	query   bool      // the role query may call it, too
-	slow    atomic.Bool
+	name  string
+	sync  Handler
+	async AsyncHandler
 
-	latency                     atomicHistogram // of all calls that have ended
+	// probe is set if HandleProbe has registered the method.
+	probe bool
+
+	// bounded is set if its calls count against Options.Threads.
+	bounded bool
+
+	// audited is set if its calls are written to the audit file.
+	audited bool
+
+	// role is the role that a caller needs.
+	role role.Role
+
+	// query is set if callers with the role query may call it too.
+	query bool
+
+	// slow is set if its last call took longer than slowCall.
+	slow atomic.Bool
+
+	// latency has the durations of all calls that have ended.
+	latency                     atomicHistogram
 	argumentErrors, otherErrors atomic.Uint64
 }
 
@@ -267,8 +297,8 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// startConn begins to serve a connection, unless the server is closed. as is who calls
-// through a local connection, and nil for others.
+// startConn begins to serve nc, and reports whether it did. It closes nc if the server is closed or far above its
+// limits. as is the caller of a local connection, and nil for others.
 func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	local := as != nil
 	s.mu.Lock()

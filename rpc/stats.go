@@ -17,27 +17,27 @@ import (
 
 // Stats are the counts of a Server since it was created.
 type Stats struct {
-	Connections int64  // open now
-	Accepted    uint64 // connections
+	Connections int64  // connections that are open now
+	Accepted    uint64 // connections accepted so far
 	InFlight    int64  // calls that have not been answered yet
 	Requests    uint64 // calls of known methods that have ended
 	Unknown     uint64 // calls of unknown methods
-	Failed      uint64 // of Requests, those that ended with an error
+	Failed      uint64 // how many of Requests ended with an error
 	Rejected    uint64 // connections closed because of invalid messages
-	Refused     uint64 // calls and connections, because of who made them
+	Refused     uint64 // calls and connections refused by access control
 	Panics      uint64
 	Received    uint64 // bytes
 	Sent        uint64 // bytes
 
-	LargeRequests     uint64 // refused because of their size
-	ExcessConnections uint64 // refused because there were too many
+	LargeRequests     uint64 // requests refused because of their size
+	ExcessConnections uint64 // connections refused because there were too many
 	MaxConnections    int
-	CallTimeout       time.Duration // 0: none
-	Memory            budget.Stats  // of requests and replies
+	CallTimeout       time.Duration // 0 means no limit
+	Memory            budget.Stats  // memory for requests and replies
 }
 
-// counters are written by all processors: the paddings keep fields that are only
-// read out of their cache lines.
+// counters are the server's statistics. All processors write them, so the padding keeps read-only fields out of their
+// cache lines.
 type counters struct {
 	_                                                              cpu.CacheLinePad
 	connections                                                    atomic.Int64
@@ -73,7 +73,8 @@ func (s *Server) Stats() Stats {
 	}
 }
 
-// Status reports limits, what is in use of them, and a reverse proxy with a role, as get_status shows them.
+// Status calls set for each entry that the server adds to get_status: its limits, how much of them is in use, and any
+// trusted reverse proxy.
 func (s *Server) Status(set func(key, value string)) {
 	stats := s.Stats()
 	number := func(key string, n int64) { set(key, strconv.FormatInt(n, 10)) }
@@ -107,10 +108,12 @@ func (s *Server) inFlight() (n int64) {
 
 // MethodStats are the counts of a method since the server was created.
 type MethodStats struct {
-	Method   string
-	Latency  Histogram // of all calls, from when the request was read until the reply was ready
-	Argument uint64    // calls that failed because of their arguments
-	Failed   uint64    // calls that failed for another reason
+	Method string
+
+	// Latency has the duration of all calls, from when the request was read until the reply was ready.
+	Latency  Histogram
+	Argument uint64 // calls that failed because of their arguments
+	Failed   uint64 // calls that failed for another reason
 }
 
 // Methods returns the counts of all methods that have been called, by name.
@@ -139,13 +142,16 @@ func (m *method) countFailure(err error) {
 	}
 }
 
-// latencyBatch collects those of one connection, so that successive calls that take
-// equally long cost no more atomic operations than one.
+// A latencyBatch collects the latencies of one connection's calls, so that successive calls of one method that fall
+// into one bucket cost only one atomic update.
 type latencyBatch struct {
-	method *method // nil: there are none
+	// method is nil if the batch is empty.
+	method *method
 	bucket int
-	count  uint64 // in that bucket
-	sum    time.Duration
+
+	// count is the number of calls in bucket.
+	count uint64
+	sum   time.Duration
 }
 
 // add records a call that has ended.
@@ -171,7 +177,7 @@ func (l *latencyBatch) publish() {
 	}
 }
 
-// Latencies adds to h the latencies of all methods that counted accepts by name.
+// Latencies adds to h the latencies of all methods for whose names counted reports true.
 func (s *Server) Latencies(h *Histogram, counted func(method string) bool) {
 	for name, m := range *s.methods.Load() {
 		if !counted(name) {

@@ -22,9 +22,8 @@ const (
 	shortCall = 10 * time.Millisecond
 	// longTurn is how long a long call runs before it lets others continue.
 	longTurn = 100 * time.Millisecond
-	// clientCheck is the least time between checks whether the client of a call
-	// is still connected, and waitCheck that between its arrival and the first one,
-	// if it had to wait for a thread.
+	// clientCheck is the least time between two checks whether the client of a call is still connected. After a call
+	// has waited for a thread, the shorter waitCheck applies.
 	clientCheck = 20 * time.Millisecond
 	waitCheck   = time.Millisecond
 
@@ -53,12 +52,12 @@ func (s *Server) Threads() ThreadStats {
 	return stats
 }
 
-// Check returns an error if the call should end: because its client has
-// disconnected or, with Options.CallTimeout, because it takes too long. Handlers
-// that can take long call it between steps. If the call has run for a while and may
-// wait, Check gives its thread to another call, and continues as one of few long
-// calls when it is its turn. Calls that hold locks must not wait: they give their
-// threads to others, but continue.
+// Check returns an error if the call should end, because its client has disconnected or it has exceeded
+// Options.CallTimeout. Handlers that can take long call it between steps.
+//
+// A call that has run for a while gives its thread to another call, and continues as one of a few long calls. If
+// mayWait is set, it waits for its turn among them. A handler that holds a lock must pass false, and then continues at
+// once.
 func (r *Request) Check(mayWait bool) error {
 	c := r.conn
 	if c == nil { // Server.Call
@@ -138,19 +137,28 @@ func GiveWay(ctx context.Context) {
 
 type turnKey struct{}
 
-// turn is the execution of a connection's current call. Times are those of the
-// server's clock.
+// turn is the scheduling state of a connection's current call. Its times are readings of the server's clock.
 type turn struct {
-	group         *threadGroup  // in which it executes; nil: not limited
-	serial        uint64        // of the call in that group
-	wake          chan struct{} // receives a value when it is the call's turn; nil until it first waits
-	began         time.Duration // when the call was read
-	since         time.Duration // when it began to run, or to run as a long call
-	lastConnected time.Duration // when the client was last known to be connected
-	clientGone    bool          // the client has disconnected
-	failed        error         // why the call ends early
+	// group is the group in which the call holds a thread, or nil.
+	group *threadGroup
 
-	cancelable bool // its method needs at most the role read
+	// serial is the call's serial number in that group.
+	serial uint64
+	wake   chan struct{} // receives a value when it is the call's turn; nil until it first waits
+	began  time.Duration // when the call was read
+	since  time.Duration // when it began to run, or to run as a long call
+
+	// lastConnected is when the client was last known to be connected.
+	lastConnected time.Duration
+
+	// clientGone is set once the client has disconnected.
+	clientGone bool
+
+	// failed says why the call must end early, or is nil.
+	failed error
+
+	// cancelable is set if the call is a query: its method needs at most the role read.
+	cancelable bool
 }
 
 // acquireThread prepares the execution of the call in c.req, and waits while
@@ -169,6 +177,8 @@ func (c *conn) acquireThread(m *method) bool {
 		t.group = short
 		return true
 	}
+
+	// This call has to wait, so first write the earlier replies and forwarded requests, which need not.
 	c.batch.Flush()
 	c.flush()
 	if c.waitForTurn(short) != nil {
@@ -188,8 +198,8 @@ func (c *conn) releaseThread() {
 	}
 }
 
-// waitForTurn waits until the call may execute in a group. It fails if the server is
-// closed by force or, when the call is a long one, if it should end.
+// waitForTurn waits until the call may execute in g. It fails if the connection is closed or, for a long call, if the
+// call should end.
 func (c *conn) waitForTurn(g *threadGroup) error {
 	t := &c.turn
 	if t.wake == nil {
@@ -221,8 +231,8 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 	}
 }
 
-// checkCall returns why the current call should end, if it should. It checks the
-// connection if that was last done some time ago.
+// checkCall returns why the current call should end, or nil. It only polls the connection if the last poll was at least
+// ago before now.
 func (c *conn) checkCall(now, ago time.Duration) error {
 	t := &c.turn
 	if t.failed == nil {
@@ -257,15 +267,15 @@ func (c *conn) isDisconnected() bool {
 	if !c.local {
 		return sock.Ended(c.nc)
 	}
-	// After the deadline, a pipe only returns whether the other end is closed.
+	// With a deadline in the past, a read from a pipe only shows whether the other end is closed.
 	c.nc.SetReadDeadline(time.Unix(1, 0))
 	defer c.nc.SetReadDeadline(time.Time{})
 	_, err := c.nc.Read(nil)
 	return err == io.EOF
 }
 
-// fairnessKey returns which calls share turns: those of a connection or, as HTTP clients
-// open one for each call in flight, those of a host through HTTP.
+// fairnessKey returns the key by which waiting calls are grouped as one client. That is the connection, or the host for
+// calls through HTTP, whose clients open a connection for each call in flight.
 func (c *conn) fairnessKey() any {
 	if c.local {
 		if host, _, err := net.SplitHostPort(c.req.Remote.String()); err == nil {
