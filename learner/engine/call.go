@@ -18,17 +18,35 @@ type Handler func(c *Call) error
 // as is everything that aliases Args.
 type Call struct {
 	Context context.Context
-	Name    []byte       // the cluster name as the client gave it
-	Args    mpack.Reader // the arguments after the name
-	N       int          // the number of arguments in Args
-	Out     []byte       // the result is appended here
-	Learned int          // the number of data learned, if the method takes several or is not counted as an update
-	Limiter Limiter      // nil: the call may take as long as it needs
-	MaxOut  int          // the largest result of a list of data, in bytes; 0: no limit
 
-	steps       int   // since the last check
-	checkedSize int   // bytes of the result
-	endErr      error // why the call must end, if it must
+	// Name is the name of the cluster, as the client sent it.
+	Name []byte
+
+	// Args reads the arguments after the name, and N is their number.
+	Args mpack.Reader
+	N    int
+
+	// Out is the buffer to which the handler appends its result.
+	Out []byte
+
+	// Learned is the number of data that the call has learned. Handlers set it if their method takes several data, or
+	// does not count as an update.
+	Learned int
+
+	// Limiter ends calls that take too long. If it is nil, there is no limit.
+	Limiter Limiter
+
+	// MaxOut is the size limit in bytes for the result of a method that takes a list of data. Zero means no limit.
+	MaxOut int
+
+	// steps counts the steps since the last check.
+	steps int
+
+	// checkedSize is the size of the result at the last call of CheckOut.
+	checkedSize int
+
+	// endErr says why the call must end, or is nil.
+	endErr error
 
 	model *sync.RWMutex
 	lock  service.Lock
@@ -45,8 +63,8 @@ const (
 	lockedExclusive
 )
 
-// Begin prepares c for a call of a method with the given lock. The mutex guards
-// the model.
+// Begin prepares c for a call of a method that the service table declares with lock. model is the mutex that guards the
+// model.
 func (c *Call) Begin(model *sync.RWMutex, lock service.Lock) {
 	c.model, c.lock, c.held = model, lock, unlocked
 }
@@ -75,6 +93,7 @@ func (c *Call) Unlock() {
 	case lockedShared:
 		c.model.RUnlock()
 	case lockedExclusive:
+		// Record the change before unlocking, so that changes are recorded in the order in which they were made.
 		if c.record.recorder != nil {
 			c.record.emitChange()
 		}

@@ -4,21 +4,20 @@ import "fmt"
 
 // Limiter decides how long a call may take. An rpc.Request is one.
 type Limiter interface {
-	// Check returns an error if the call should end. If it has run for some time and
-	// may wait, others continue first.
+	// Check returns an error if the call should end. If the call has run for some time and mayWait is set, it lets
+	// other calls run first.
 	Check(mayWait bool) error
 	// Long is like Check before a step that cannot be interrupted.
 	Long() error
 }
 
-// stepsPerCheck is so large that checks cost nothing, and so small that this number of
-// steps takes less than a millisecond.
+// stepsPerCheck is the number of steps between two checks. It is large enough that checks cost nothing, and small
+// enough that the steps take less than a millisecond.
 const stepsPerCheck = 1024
 
-// Check returns an error if the call should end, because its client has disconnected
-// or because it takes too long. Handlers call it between the steps of long work, and
-// then return the error. Without a lock, others may continue first. Calls that change the
-// model never end early. c may be nil.
+// Check returns an error if the call should end, because its client has disconnected or because it takes too long.
+// Handlers call it between the steps of long work, and return its error. If the model is not locked, Check may let
+// other calls run first. It never fails under the exclusive lock, which would leave a change half done. c may be nil.
 func (c *Call) Check() error {
 	if c == nil || c.Limiter == nil || c.held == lockedExclusive {
 		return nil
@@ -39,7 +38,7 @@ func (c *Call) Ended() error {
 	return c.endErr
 }
 
-// Steps counts short steps, such as features, and calls Check for every thousand.
+// Steps counts n short steps, such as features, and calls Check about once per thousand steps. c may be nil.
 func (c *Call) Steps(n int) error {
 	if c == nil {
 		return nil
@@ -81,8 +80,8 @@ func (c *Call) CheckSize(size int) error {
 	return nil
 }
 
-// Current is embedded in the memory of handlers that need their call, to pass it to
-// converters and searches. Handle sets it.
+// Current gives a handler's state access to its Call, to pass it to converters and searches. Handle sets it if the
+// state embeds it.
 type Current struct{ Call *Call }
 
 func (x *Current) set(c *Call) { x.Call = c }

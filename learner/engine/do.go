@@ -63,8 +63,8 @@ func Do[A any, R Value](read func(r *mpack.Reader) (A, error), do func(A) (R, er
 	}
 }
 
-// Append0 returns the handler of a method without arguments whose function
-// appends the result itself, for lists and structures, and may return an error.
+// Append0 returns the handler of a method without arguments. do appends the result itself, as lists and structures
+// require, and may return an error.
 func Append0[F func(out []byte) []byte | func(out []byte) ([]byte, error)](do F) Handler {
 	return func(c *Call) (err error) {
 		c.Acquire()
@@ -99,7 +99,8 @@ func Append1[A Value](do func(out []byte, a A) ([]byte, error)) Handler {
 	}
 }
 
-// readArg reads the next argument, unless there was an error before.
+// readArg reads the next argument of c. If before is not nil, it returns that error instead, so that calls can be
+// chained.
 func readArg[A Value](c *Call, before error) (a A, err error) {
 	if before != nil {
 		return a, before
@@ -126,7 +127,7 @@ func readArg[A Value](c *Call, before error) (a A, err error) {
 	return a, err
 }
 
-// appendResult appends the result of a call, unless there is an error.
+// appendResult appends r to c.Out, unless err is not nil. It returns err.
 func appendResult[R Value](c *Call, r R, err error) error {
 	if err != nil {
 		return err

@@ -1,10 +1,3 @@
-// Package engine defines the interface between a learner node and its engine:
-// how calls reach the engine, and how its model is saved, loaded and mixed. An
-// engine has no access to the network, the coordination service or the clock
-// except through its Env.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package engine
 
 import (
@@ -15,43 +8,48 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Factory builds an engine from its parsed configuration. Errors are those of
-// package config.
+// Factory builds an engine from its parsed configuration cfg. It returns the error types of package config.
 type Factory func(cfg *config.Value, env Env) (Engine, error)
 
 // Env describes the node to its engine.
 type Env struct {
-	ID      string // this node's ip_port, the owner name in shared rows
-	Cluster bool   // whether the model will be mixed with others
-	Foreign bool   // whether some of these may be of the original, so that counts must be its
-	Peers   Peers  // the other nodes; nil if not in a cluster
-	Now     func() time.Time
-	Log     *slog.Logger
+	// ID is this node's ip_port, by which shared rows name their owner.
+	ID string
 
-	// Predicted, if set, receives each answer that a classifier or regression evaluates before it learns
-	// the example: the label, or the value. Slow methods evaluate only some. The model is locked.
-	// The examples of a call are then evaluated and learned one by one, in their order.
+	// Cluster is set if the model will be mixed with those of other nodes.
+	Cluster bool
+
+	// Foreign is set if some of those nodes may run the original Jubatus, so that the engine must count as it does.
+	Foreign bool
+
+	// Peers gives access to the other nodes. It is nil outside a cluster.
+	Peers Peers
+	Now   func() time.Time
+	Log   *slog.Logger
+
+	// Predicted, if set, receives the label or value that a classifier or regression predicts for an example before it
+	// learns it. Slow methods predict only some examples. It is called with the model locked. Setting it makes the
+	// engine evaluate and learn the examples of a call one by one, in order.
 	Predicted func(label string, value float64)
 
-	// VersionBefore, if set, returns the number of the model's last version that is not from after a time, or 0.
+	// VersionBefore, if set, returns the number of the model's newest version from at or before the given time, or 0.
 	VersionBefore func(time.Time) uint64
 
 	// Clears returns how often the cluster's model was cleared or replaced (shared lock). It may be nil.
 	Clears func() uint64
 
-	// Combine is set for an engine that answers no calls, but makes a model for this node of those
-	// that the nodes of another cluster have saved. Unpack is called with one after the other. It
-	// adds the data that belong to this node, and replaces what all nodes share.
+	// Combine is set for an engine that answers no calls, but builds this node's model from the models that the nodes
+	// of another cluster have saved. Unpack is then called with each of these models. It adds the data that belong to
+	// this node, and replaces what all nodes share.
 	Combine bool
 
-	// RemoteConfig reports whether the configuration is from another host. It can then
-	// only name files that all users of this machine can read: who writes it could find
-	// out what is in them.
+	// RemoteConfig is set if the configuration comes from another host. It may then only name files that all users of
+	// this machine can read, because its author could find out what the files contain.
 	RemoteConfig bool
 }
 
-// Owns reports whether this node stores the data of a key, of which there are some copies. A
-// standalone node stores all.
+// Owns reports whether this node stores the data of key, if the cluster keeps that number of copies. A standalone node
+// stores all keys.
 func (e *Env) Owns(key []byte, copies int) bool { return e.Peers == nil || e.Peers.Owns(key, copies) }
 
 // Engine is a model with the methods that clients call on it. Unless stated
@@ -62,12 +60,11 @@ type Engine interface {
 	// declares for this engine.
 	Handlers() map[string]Handler
 
-	// Pack appends MODEL, the engine's part of a model file (shared lock).
+	// Pack appends the engine's part of a model file to b (shared lock).
 	Pack(b []byte) []byte
 
-	// Unpack decodes a MODEL without changing the current one; it is called
-	// without the lock. The returned commit function replaces the current model
-	// (exclusive lock) and cannot fail.
+	// Unpack decodes what Pack wrote, without changing the current model; it is called without the lock. The returned
+	// commit function replaces the current model (exclusive lock) and cannot fail.
 	Unpack(r *mpack.Reader, from Source) (commit func(), err error)
 
 	// Status reports the engine's own keys of get_status (shared lock).
@@ -91,8 +88,8 @@ const (
 	FromPeer
 )
 
-// Keeper is an Engine that keeps all that this node has learned when it takes over the model of a
-// peer, of which it only needs a part.
+// Keeper marks an Engine that loses nothing of what this node has learned when it loads the model of a peer, because it
+// only takes a part of that model.
 type Keeper interface {
 	KeepsOwn()
 }
@@ -117,9 +114,9 @@ type Mixable interface {
 	Version() uint64
 }
 
-// Requeuer is a Mixable whose Put drops what Diff has sent. If that is not part
-// of the diff that is about to be put, because it arrived too late or was not
-// valid, the mixer calls Requeue first.
+// Requeuer is a Mixable whose Put drops what Diff has sent. If this node's diff is missing from the folded diff,
+// because it arrived too late or was not valid, the mixer calls Requeue before Put. Otherwise those changes would be
+// lost.
 type Requeuer interface {
 	// Requeue marks what was sent as unsent, so that Put leaves all of it for
 	// the next MIX (exclusive lock).
@@ -147,7 +144,7 @@ type Pusher interface {
 	// PullArgument appends a description of what this node has received so far
 	// (shared lock).
 	PullArgument(b []byte) []byte
-	// Pull appends what the sender of the argument lacks (shared lock).
+	// Pull appends to b what a peer lacks, given argument, the result of that peer's PullArgument (shared lock).
 	Pull(argument *mpack.Reader, b []byte) ([]byte, error)
 	// Push applies what a peer sent (exclusive lock).
 	Push(diff *mpack.Reader) error

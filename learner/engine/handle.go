@@ -6,12 +6,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Handle returns the handler of a method whose arguments need memory or
-// preparation, such as data to convert. The handler reads them into an S by
-// calling args in order, locks the model in the mode that the service table
-// declares for the method, and calls do, which appends the result. Only do is
-// called with the model locked. Later calls reuse the S, unless the call was
-// large. An S that embeds Current receives the call.
+// Handle returns the handler of a method whose arguments need memory or preparation, such as data to convert. The
+// handler reads them into a state S by calling args in order, locks the model in the mode that the service table
+// declares for the method, and calls do, which appends the result. Only do is called with the model locked. Later calls
+// reuse the state, unless the call was large. A state that embeds Current receives the call.
 func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mpack.Reader, s *S) error) Handler {
 	const large = 1 << 18 // bytes of arguments and result
 	var pool sync.Pool    // of *S
@@ -42,7 +40,7 @@ func runHandler[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error),
 	c.Acquire()
 	out, err := do(c.Out, s)
 	if err == nil {
-		err = c.Ended() // a search may be incomplete
+		err = c.Ended() // a search that was ended early may have returned an incomplete result
 	}
 	if err != nil {
 		return err

@@ -33,13 +33,18 @@ type Peers interface {
 
 // Peer is a node of the cluster.
 type Peer struct {
-	ID   string // ip_port, as rows name their owners
-	Addr string // ip:port, as messages name nodes
-	Self bool   // whether it is this node
+	// ID is the node's ip_port, by which rows name their owners.
+	ID string
+
+	// Addr is its ip:port, as used in messages.
+	Addr string
+
+	// Self is set if it is this node.
+	Self bool
 }
 
-// Alone is the Peers of an engine that repeats the changes of a node outside of its cluster. It has
-// no other nodes and no ring.
+// Alone is the Peers of an engine that replays the changes of a node outside its cluster. It has no other nodes and no
+// ring.
 type Alone struct{}
 
 var errAlone = errors.New("there are no other nodes")

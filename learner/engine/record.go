@@ -6,13 +6,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Recorder receives the changes that calls make to the model, in order. Making the same
-// calls again, on an engine with the same model and state, repeats the changes.
+// Recorder receives the changes that calls make to the model, in order. Replaying them on an engine with the same model
+// and state makes the same changes again.
 type Recorder interface {
-	// Changed is called after each change, with the model still locked, and without a method
-	// at the end of a call that has made its changes in parts or has failed.
+	// Changed is called after each change, with the model still locked. A call that makes its changes in parts ends
+	// with one more Change, which has no Method, even if the call fails.
 	Changed(c Change)
-	// Between is called between two parts of such a call, with the model unlocked.
+	// Between is called after each part of a call that makes its changes in parts, with the model unlocked.
 	Between()
 }
 
@@ -22,7 +22,7 @@ type Change struct {
 	N      int    // the number of arguments
 	Args   []byte // the encoded arguments, without the cluster's name
 
-	// Outside contains the values that depend on neither the model nor the arguments.
+	// Outside contains the nondeterministic values that the call has used, such as new ids and the time.
 	Outside []byte
 	// Call identifies the call if this is only a part of it, and is 0 otherwise.
 	Call uint64
@@ -31,21 +31,36 @@ type Change struct {
 	Time int64
 }
 
-// recording is what a Call needs to record or repeat its changes.
+// A recording is what a Call needs to record or replay its changes.
 type recording struct {
-	recorder Recorder // nil: changes are not recorded
+	// recorder receives the changes. If it is nil, they are not recorded.
+	recorder Recorder
 	Change
-	callID        uint64        // identifies the call
-	inParts       bool          // whether it makes its changes in parts
-	recorded      bool          // whether Change has been recorded
-	substitute    *Change       // what to record next instead; nil: Change
-	argsBuffer    []byte        // memory of Part and Instead
-	outsideBuffer [16]byte      // for Outside, so that most calls allocate nothing
-	replayed      *mpack.Reader // Outside of a change that is repeated; nil: it is new
+
+	// callID identifies the call in the changes that are parts of it.
+	callID uint64
+
+	// inParts is set if the call makes its changes in parts.
+	inParts bool
+
+	// recorded is set once Change has been passed to recorder.
+	recorded bool
+
+	// substitute, if not nil, is recorded next in place of Change; see Call.Instead.
+	substitute *Change
+
+	// argsBuffer holds the arguments that Call.Part and Call.Instead build.
+	argsBuffer []byte
+
+	// outsideBuffer backs Change.Outside, so that most calls allocate nothing.
+	outsideBuffer [16]byte
+
+	// replayed reads Change.Outside of the change that is being replayed. It is nil for a new call.
+	replayed *mpack.Reader
 }
 
-// Record makes c record its changes. It is called after Args has been set; call is a number that
-// no other call has. Recorded must be called when the handler has returned.
+// Record makes c pass its changes to the Recorder to, as calls of method. call is a number that no other call has. Args
+// must already be set, and Recorded must be called when the handler has returned.
 func (c *Call) Record(to Recorder, method string, call uint64) {
 	r := &c.record
 	r.recorder, r.callID = to, call
@@ -60,21 +75,21 @@ func (c *Call) Recorded() {
 	}
 }
 
-// Repeat makes c repeat a change: it sets the arguments and the values from outside.
+// Repeat prepares c to replay change: it sets the arguments, and the values that Number, Time and Bytes return.
 func (c *Call) Repeat(change Change) {
 	c.N, c.Args = change.N, mpack.NewReader(change.Args)
 	outside := mpack.NewReader(change.Outside)
 	c.record.replayed = &outside
 }
 
-// Repeated reports whether c repeats a change. The handler must then make the same change to this
-// node's model as before, without calling other nodes. It must skip checks that only admit new input
-// before the model is locked: the change has passed those of the release that recorded it.
+// Repeated reports whether c replays a change. The handler must then make the same change to this node's model as
+// before, without calling other nodes. It must skip the checks of new input that precede locking the model: the change
+// has passed the checks of the release that recorded it.
 func (c *Call) Repeated() bool { return c.record.replayed != nil }
 
-// Instead declares that the next change is recorded as a call of another method, which changes the
-// model of this node in the same way. Handlers that also call other nodes use it. The values from
-// outside that c has used so far are not recorded.
+// Instead declares that the next change is recorded as a call of method with args, which must change this node's model
+// in the same way. Handlers that also call other nodes use it, so that a replay stays local. Results of Number, Time
+// and Bytes so far are not recorded.
 func (c *Call) Instead(method string, args ...[]byte) {
 	r := &c.record
 	if r.recorder == nil {
@@ -88,8 +103,8 @@ func (c *Call) Instead(method string, args ...[]byte) {
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
-// Part declares that the next change applies only n elements of the method's only argument, a
-// list of the given length.
+// Part declares that the next change applies only a part of the method's only argument, a list with length elements.
+// elements is the encoding of the n elements in that part.
 func (c *Call) Part(elements []byte, n, length int) {
 	r := &c.record
 	if r.recorder == nil || n == length {
@@ -99,8 +114,8 @@ func (c *Call) Part(elements []byte, n, length int) {
 	r.N, r.Args, r.Call, r.inParts, r.recorded = 1, r.argsBuffer, r.callID, true, false
 }
 
-// emitChange records a change, unless it was recorded when the model was locked before. The model
-// is locked.
+// emitChange passes the pending change to the recorder, unless that was done when the model was locked before. The
+// caller holds the exclusive lock.
 func (r *recording) emitChange() {
 	switch {
 	case r.substitute != nil:
@@ -116,9 +131,8 @@ func (r *recording) emitChange() {
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
-// Number returns what get returns: a number that depends on neither the model nor the
-// arguments, such as a new id. When the change that follows is repeated, Number returns the
-// same again without calling get.
+// Number returns the result of get, a nondeterministic number such as a new id, and records it with the next change.
+// When that change is replayed, Number returns the recorded number without calling get.
 func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 	r := &c.record
 	if r.replayed != nil {

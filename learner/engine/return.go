@@ -11,15 +11,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX.
-// A node that returns to its cluster with the data that it had compares it with that of the others.
+// Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX. A node that rejoins
+// its cluster with old data reconciles it with the data of the other nodes.
 type Returner interface {
-	// Return gets what has changed, and removes what was removed meanwhile. It also sends the other
-	// nodes what they lack. It is called before the node is active, when it is on the ring and
-	// answers other nodes, and again some seconds later, when all processes know the ring.
+	// Return fetches what has changed while this node was away, and removes what was removed meanwhile. It also sends
+	// the other nodes what they lack. It is called before the node is active, when it is on the ring and answers other
+	// nodes, and again some seconds later, when all processes know the ring.
 	//
-	// The call has a context, the model and a recorder, but no method, and the model is not
-	// locked. After an error, the engine may lack changes of the nodes that the error names.
+	// c has a context, the model and a recorder, but no method, and the model is not locked. After an error, the engine
+	// may lack changes of the nodes that the error names.
 	Return(c *Call) error
 }
 
@@ -35,14 +35,17 @@ var ErrNotComparable error = outcome.NotComparable
 
 // Others are the nodes with which a Returner compares its data.
 type Others[T any] struct {
-	List []*Other[T] // those that still take part
+	// List has the nodes for which no call of Each has failed yet.
+	List []*Other[T]
 	errs []error
 }
 
-// Other is one of them.
+// Other is a node with which a Returner compares its data.
 type Other[T any] struct {
 	Peer
-	Data T // what the Returner has received from it
+
+	// Data is what the Returner has received from the node.
+	Data T
 
 	peers    Peers
 	answered bool
@@ -63,7 +66,7 @@ func NewOthers[T any](ctx context.Context, peers Peers) (*Others[T], error) {
 	return x, err
 }
 
-// Each calls a function for each node. Those for which it fails no longer take part.
+// Each calls do for each node in x.List, and removes the nodes for which it fails.
 func (x *Others[T]) Each(do func(o *Other[T]) error) {
 	x.List = slices.DeleteFunc(slices.Clone(x.List), func(o *Other[T]) bool {
 		err := do(o)
@@ -74,15 +77,15 @@ func (x *Others[T]) Each(do func(o *Other[T]) error) {
 	})
 }
 
-// Err returns the errors in all calls of Each, except for those of nodes with nothing to compare.
+// Err returns the errors of all calls of Each. It omits the errors of nodes that have nothing to compare.
 func (x *Others[T]) Err() error { return errors.Join(x.errs...) }
 
 const (
-	firstTimeout  = 2 * time.Second  // for a node that may have failed
-	answerTimeout = 10 * time.Second // for one that has answered before
+	firstTimeout  = 2 * time.Second  // for a node that has not answered yet, and may have failed
+	answerTimeout = 10 * time.Second // for a node whose last call succeeded
 )
 
-// Call calls a method of the node, twice if necessary.
+// Call calls method on the node, and retries once after a failure.
 func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]byte, error) {
 	timeout := firstTimeout
 	if o.answered {
@@ -98,8 +101,9 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	return answer, err
 }
 
-// isRealFailure reports whether a call has failed, other than on a node that has nothing to compare or, like the
-// original, lacks the method. Implementations of Peers need to keep only the texts of errors.
+// isRealFailure reports whether err is a failure, as opposed to nil or the answer of a node that has nothing to compare
+// or, like the original, lacks the method. It examines the text, because implementations of Peers need not keep more of
+// an error.
 func isRealFailure(err error) bool {
 	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

@@ -8,20 +8,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Stateful is an Engine, or a part of one, that keeps more than its models contain,
-// whose format is the original's: random generators, the next id, and what was clustered
-// last. What it learns later depends on this.
+// Stateful is an Engine, or a part of one, with state that the original's format of models has no place for: random
+// generators, the next id, and what was clustered last. What the engine learns later depends on this state.
 type Stateful interface {
-	// State passes each of these values to s, always in the same order. If s is being
-	// read, that changes them (exclusive lock), otherwise it does not (shared lock).
+	// State passes each value of the state to s, always in the same order. If s is reading, that overwrites the values
+	// (exclusive lock). Otherwise it leaves them unchanged (shared lock).
 	State(s *State)
 }
 
-// State writes or reads the values that models lack.
+// State encodes or decodes the values of a Stateful. Each of its methods passes one value, which means that it writes
+// or reads it, so that one function describes both directions.
 type State struct {
-	out    []byte
-	in     *mpack.Decoder // nil when writing
-	reader *mpack.Reader  // that of in
+	out []byte
+
+	// in is nil when writing.
+	in *mpack.Decoder
+
+	// reader is the reader that in decodes.
+	reader *mpack.Reader
 }
 
 // AppendState appends what an engine keeps besides its model, if anything (shared lock).
@@ -31,8 +35,8 @@ func AppendState(b []byte, e Engine) []byte {
 	return s.out
 }
 
-// ReadState reads what AppendState wrote when the engine's model was packed, and which
-// has just been loaded (exclusive lock). After an error, the engine must load a model again.
+// ReadState restores the state of e from r (exclusive lock). r has what AppendState wrote when the model that e has
+// just loaded was packed. After an error, e must load a model again.
 func ReadState(r *mpack.Reader, e Engine) error {
 	s := &State{in: mpack.Decode(r), reader: r}
 	s.Of(e)
@@ -44,7 +48,7 @@ func ReadState(r *mpack.Reader, e Engine) error {
 
 var errForeignState = errors.New("the state is that of another engine")
 
-// Of passes the state of a part, if it has any.
+// Of writes or reads the state of part, if it is Stateful.
 func (s *State) Of(part any) {
 	if p, ok := part.(Stateful); ok {
 		p.State(s)
@@ -57,7 +61,7 @@ func (s *State) Reading() bool { return s.in != nil }
 // More reports whether there is more to read.
 func (s *State) More() bool { return s.in != nil && s.reader.Len() > 0 }
 
-// Uint64 passes a number.
+// Uint64 writes or reads *n.
 func (s *State) Uint64(n *uint64) {
 	if s.in != nil {
 		*n = s.in.Uint64()
@@ -66,7 +70,7 @@ func (s *State) Uint64(n *uint64) {
 	}
 }
 
-// Float64 passes a number.
+// Float64 writes or reads *x.
 func (s *State) Float64(x *float64) {
 	if s.in != nil {
 		*x = s.in.Float64()
@@ -75,7 +79,7 @@ func (s *State) Float64(x *float64) {
 	}
 }
 
-// Bytes passes bytes, which are copied when they are read.
+// Bytes writes *b, or reads a copy into it.
 func (s *State) Bytes(b *[]byte) {
 	if s.in != nil {
 		*b = bytes.Clone(s.in.Raw())
@@ -84,7 +88,7 @@ func (s *State) Bytes(b *[]byte) {
 	}
 }
 
-// Len passes the length of a list that is at most max long, and returns it.
+// Len writes the length n of a list, or reads one, and returns it. A length above max makes reading fail, and yields 0.
 func (s *State) Len(n, max int) int {
 	passed := uint64(n)
 	s.Uint64(&passed)
@@ -95,7 +99,7 @@ func (s *State) Len(n, max int) int {
 	return int(passed)
 }
 
-// Random passes a random generator.
+// Random writes or reads the state of the generator r.
 func (s *State) Random(r *mt19937.Source) {
 	if s.in == nil {
 		s.out = mpack.AppendRaw(s.out, r.Append(nil))
@@ -104,7 +108,7 @@ func (s *State) Random(r *mt19937.Source) {
 	}
 }
 
-// Part passes a part that can be packed but is not in the model.
+// Part writes or reads p, a part that can be packed but is not in the model.
 func (s *State) Part(p Part) {
 	if s.in == nil {
 		s.out = p.Pack(s.out)
