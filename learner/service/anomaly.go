@@ -8,8 +8,8 @@ var anomalyService = &Service{
 	Usage: "detect outliers",
 	Methods: []Method{
 		clearRow,
-		// The id is generated without the lock, and in a cluster the row
-		// goes to other servers.
+		// The handler locks the model itself: it generates the id without the lock, and in a cluster it sends the row
+		// to other servers.
 		unlocked(writeMethod("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
 			result{"row", "id_with_score", "The new id and the row's outlier score."})),
 		unlocked(writeMethod("add_bulk", "Adds rows under new ids, without returning their scores.",

@@ -6,11 +6,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/suggest"
 )
 
-// Closest returns the name of the method, including common ones, that is most
-// similar to an unknown name.
+// Closest returns the name of the public method of s that is most similar to name. The methods of Common count too.
 func (s *Service) Closest(name string) string { return Nearest(name, s.publicNames()) }
 
-// Suggest is like Closest, but returns "" unless the name is a near miss of a method that deletes no data.
+// Suggest is like Closest, but returns "" unless name is a near miss of a method that deletes no data.
 func (s *Service) Suggest(name string) string { return suggest.Action(name, s.publicNames()) }
 
 func (s *Service) publicNames() (names []string) {
@@ -22,7 +21,8 @@ func (s *Service) publicNames() (names []string) {
 	return names
 }
 
-// Nearest returns the first of the names that are most similar to an unknown one.
+// Nearest returns the element of names with the least edit distance to name. Of equally near ones, it returns the
+// first.
 func Nearest(name string, names []string) string {
 	var best string
 	least := -1

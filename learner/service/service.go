@@ -1,25 +1,3 @@
-// Package service declares the eleven services as data: for each method its
-// name, arguments, result and role, how a proxy routes it and combines several
-// results, and how it locks the model. Learners register their handlers
-// according to these tables. The proxy, HTTP, clients and documentation are
-// derived from them, too.
-//
-// To read the tables, range over Services, the Methods of each and Common,
-// which every service has, too. A Type describes a value on the wire, and
-// Structs lists the types with names:
-//
-//	for _, s := range service.Services() {
-//		for _, m := range slices.Concat(s.Methods, service.Common()) {
-//			fmt.Printf("%s.%s: %s\n", s.Type, m.Name, m.Doc)
-//			for _, a := range m.Args {
-//				fmt.Printf("  %s %s: %s\n", a.Name, a.Type, a.Doc)
-//			}
-//			fmt.Printf("  returns %s %s: %s\n", m.Result.Name, m.Result.Type, m.Result.Doc)
-//		}
-//	}
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package service
 
 import (
@@ -47,7 +25,7 @@ const (
 	Broadcast                // all active servers
 	Hashed                   // the servers that the ring names for the first argument
 	Issuer                   // the server that issued the id in the first argument
-	Internal                 // none: servers call it on each other
+	Internal                 // proxies do not forward it; servers call it on each other
 )
 
 // Lock is how a method locks the model.
@@ -74,26 +52,39 @@ const (
 
 // Field is an argument, a result or a member of a struct.
 type Field struct {
-	Name string // as in the protocol's original definition
+	// Name is the name in the protocol's original definition.
+	Name string
 	Type *Type
-	Doc  string // one sentence
+
+	// Doc describes the field in one sentence.
+	Doc string
 }
 
 // Method is one method of a service.
 type Method struct {
-	Name        string
-	Doc         string  // one sentence
-	Args        []Field // after the cluster's name, which every method takes first
-	Result      Field
-	Role        Role
-	Routing     Routing
-	Copies      int // how many servers a hashed method goes to
-	Lock        Lock
-	Counts      bool // whether a call counts as an update
-	Deletes     bool // whether it only deletes data
+	Name string
+
+	// Doc describes the method in one sentence.
+	Doc string
+
+	// Args lists the arguments after the cluster's name, which every method takes first.
+	Args    []Field
+	Result  Field
+	Role    Role
+	Routing Routing
+
+	// Copies is the number of servers to which a Hashed method is sent.
+	Copies int
+	Lock   Lock
+
+	// Counts is set if a call counts as an update, and so brings the next MIX closer.
+	Counts bool
+
+	// Deletes is set if the method only deletes data.
+	Deletes     bool
 	Aggregation Aggregation
-	// Commits is set for a Broadcast method whose calls a cluster with a manifest executes in a commit.
-	// Proxies then send them to one server.
+	// Commits is set for a Broadcast method that no server may miss. A cluster with a manifest executes its calls in a
+	// commit, so proxies send them to only one server.
 	Commits bool
 	// Query is set for a method with the role Read that callers with the lower role query may call, too.
 	Query bool
@@ -103,8 +94,8 @@ type Method struct {
 // learns. The call was not executed, and can be sent to another server.
 const Leaving = outcome.LeavingText
 
-// Restoring and NotLearning begin the errors of a server with a state directory: it is not
-// ready yet, or it cannot record changes, and answers only queries.
+// Restoring and NotLearning begin the errors of a server with a state directory. Restoring means that it is not ready
+// yet. NotLearning means that it cannot record changes, and answers only queries.
 const (
 	Restoring   = outcome.RestoringText
 	NotLearning = outcome.NotLearningText
@@ -123,17 +114,28 @@ const NotEvaluated = outcome.NotEvaluatedText
 
 // Service is one engine's interface.
 type Service struct {
-	Type    string // as in juba<type> and in the coordination tree
-	Doc     string // one sentence
-	Usage   string // what its server does, for lists of commands
-	Ring    bool   // whether servers register on the hash ring
-	IDs     bool   // whether servers generate ids that are unique in their cluster
-	Divided bool   // whether each server of a cluster has data that the others lack, also after a MIX
+	// Type names the service, as in the program juba<type> and in the coordination tree.
+	Type string
+
+	// Doc describes the service in one sentence.
+	Doc string
+
+	// Usage says what its server does, for lists of commands.
+	Usage string
+
+	// Ring is set if its servers register on the hash ring.
+	Ring bool
+
+	// IDs is set if its servers generate ids that are unique in their cluster.
+	IDs bool
+
+	// Divided is set if each server of a cluster has data that the others lack, even after a MIX.
+	Divided bool
 	Methods []Method
 }
 
-// RoleOf returns the role that a method requires, also if it is in no table: nodes call
-// such methods on each other.
+// RoleOf returns the role that a caller of method needs. It also knows some methods that are in no table. Any other
+// name requires the role Node.
 func (s *Service) RoleOf(method string) Role {
 	if m, ok := s.Method(method); ok {
 		return m.Role
@@ -165,7 +167,7 @@ func (m *Method) Grows() bool {
 	return (m.Role == Write || m.Role == Node) && m.Lock != Analysis && !m.Deletes
 }
 
-// Public reports whether clients call a method of this name.
+// Public reports whether method is in the tables of s, and is meant for clients instead of other nodes.
 func (s *Service) Public(method string) bool {
 	m, ok := s.Method(method)
 	return ok && m.Role != Node

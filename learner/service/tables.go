@@ -43,85 +43,83 @@ type (
 	result = entry
 )
 
-// readMethod returns a method that only reads, on any one server.
+// readMethod returns a method that only reads, and that proxies send to any one server.
 func readMethod(name, doc string, a args, r result) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Read, Routing: Random, Lock: Analysis}
 }
 
-// writeMethod returns a method that writes, on any one server.
+// writeMethod returns a method that updates the model, and that proxies send to any one server.
 func writeMethod(name, doc string, a args, r result) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Write, Routing: Random,
 		Lock: Update, Counts: true}
 }
 
-// broadcastWrite returns a method that writes, on all servers.
+// broadcastWrite returns a method that updates the model on all servers. merge combines their results.
 func broadcastWrite(name, doc string, a args, r result, merge Aggregation) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, merge
 	return m
 }
 
-// committedWrite is like everywhere for a method whose calls no server may miss.
+// committedWrite is like broadcastWrite for a method whose calls no server may miss.
 func committedWrite(name, doc string, a args, r result, merge Aggregation) Method {
 	m := broadcastWrite(name, doc, a, r, merge)
 	m.Commits = true
 	return m
 }
 
-// keyedRead returns a method that reads the data of a key, its first argument, on
-// the servers of that key.
+// keyedRead returns a method that reads the data of the key in its first argument. Proxies send it to the key's owners
+// on the ring, whose number is copies.
 func keyedRead(name string, copies int, doc string, a args, r result) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
 }
 
-// keyedWrite is like keyed for a method that writes.
+// keyedWrite is like keyedRead for a method that writes.
 func keyedWrite(name string, copies int, doc string, a args, r result, merge Aggregation) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
 	return m
 }
 
-// broadcastRead is like query for a method that calls all servers and merges their
-// maps.
+// broadcastRead returns a method that only reads, and that proxies send to all servers. They merge the resulting maps.
 func broadcastRead(name, doc string, a args, r result) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, Merge
 	return m
 }
 
-// evaluationMethod returns the method get_evaluation, which all servers answer.
+// evaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
 func evaluationMethod(doc, typ string) Method {
 	m := forQueryRole(readMethod("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
 
-// issuerWrite returns a method that writes, on the server that issued an id, its first
-// argument.
+// issuerWrite returns a method that updates the model on the server that issued the id in its first argument.
 func issuerWrite(name, doc string, a args, r result) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing = Issuer
 	return m
 }
 
-// internalWrite returns a method that servers call on each other.
+// internalWrite returns a method that updates the model, and that only servers call on each other.
 func internalWrite(name, doc string, a args, r result) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
-// internalRead is like internal for a method that only reads.
+// internalRead is like internalWrite for a method that only reads.
 func internalRead(name, doc string, a args, r result) Method {
 	m := readMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
-// forQueryRole returns m so that the role query may call it. Its result must have no values of learned rows,
-// except for those that package redact removes.
+// forQueryRole returns m, marked so that callers with the role query may call it. Its result must contain no values of
+// learned rows, except for values that package redact removes.
 func forQueryRole(m Method) Method {
 	m.Query = true
 	return m
@@ -133,21 +131,20 @@ func forAdminRole(m Method) Method {
 	return m
 }
 
-// unlocked returns m for a handler that locks the model itself, only for the
-// local part of its work.
+// unlocked returns m, marked so that its handler locks the model itself, only for the local part of its work.
 func unlocked(m Method) Method {
 	m.Lock = None
 	return m
 }
 
-// uncounted returns m so that it does not count as an update, as in the
-// original for weights and graphs. Mixing by count depends on this.
+// uncounted returns m, marked so that its calls do not count as updates, as in the original for weights and graphs.
+// That matters when the number of updates triggers a MIX.
 func uncounted(m Method) Method {
 	m.Counts = false
 	return m
 }
 
-// deleting returns m for a method that only deletes data.
+// deleting returns m, marked as a method that only deletes data.
 func deleting(m Method) Method {
 	m.Deletes = true
 	return m

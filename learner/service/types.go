@@ -18,9 +18,9 @@ const (
 	Float  // single precision; on the wire like Double
 	Double // also accepts integers
 	Datum  // named text, numbers and bytes, see package datum
-	List   // of Elem
-	Map    // from strings to Elem
-	Struct // with a Name, see Fields; on the wire an array of its members
+	List   // a list of Type.Elem
+	Map    // a map from strings to Type.Elem
+	Struct // a named struct, see Type.Fields; on the wire an array of its members
 )
 
 var basicKinds = map[string]Kind{
@@ -36,11 +36,15 @@ var basicKinds = map[string]Kind{
 //	labeled_datum  a struct, by its name
 type Type struct {
 	Kind Kind
-	Name string // of a struct or a basic type
-	Elem *Type  // of a list or a map
+
+	// Name is the name of a struct or a basic type.
+	Name string
+
+	// Elem is the type of the elements of a list, or of the values of a map.
+	Elem *Type
 }
 
-// String returns the type in the notation described above.
+// String returns t in the notation that Type describes.
 func (t *Type) String() string {
 	switch t.Kind {
 	case List:
@@ -66,8 +70,7 @@ func (t *Type) Fields() []Field {
 	return nil
 }
 
-// parseType reads the notation. Any name that is not a basic type is a
-// struct's.
+// parseType parses text in the notation that Type describes. Any name that is not a basic type names a struct.
 func parseType(text string) (*Type, error) {
 	inner, list := strings.CutPrefix(text, "[")
 	value, dict := strings.CutPrefix(text, "{string: ")
