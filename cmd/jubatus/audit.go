@@ -15,8 +15,9 @@ var readOnlyCommands = []string{
 	"model compare", "model export", "model history", "model list", "token list",
 }
 
-// enableAudit makes a command and its subcommands record themselves in the cluster that they connect to,
-// unless readOnlyCommands lists them. A new command is thus audited by default.
+// enableAudit makes c and its subcommands record themselves in the audit trail of the cluster that they connect to,
+// unless readOnlyCommands lists them. A new command is thus audited by default. parent is the name of c's parent
+// command, or is empty.
 func enableAudit(parent string, c *cli.Command) {
 	name := strings.TrimSpace(parent + " " + c.Name)
 	for _, sub := range c.Subcommands {

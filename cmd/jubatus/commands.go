@@ -42,8 +42,8 @@ const (
 	categoryProxies  = "proxies"
 )
 
-// registerCommands returns all commands. called returns the name by which a command was
-// called.
+// registerCommands returns a registry with all commands. called maps a command's name to the words with which the user
+// invokes it, for messages.
 func registerCommands(called func(name string) string, stdout, stderr io.Writer) *registry {
 	r := &registry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
 	r.add(categoryFirst, demo.Command())
@@ -95,7 +95,8 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 	return r
 }
 
-// formatCommandList returns the list of commands for the help text. Servers and proxies take two lines.
+// formatCommandList returns the list of commands for the help text. All servers share one line, and all proxies
+// another.
 func formatCommandList(all []*cli.Command) string {
 	var b strings.Builder
 	for _, category := range []string{categoryFirst, categoryClusters, categoryTools, categoryOriginal} {
@@ -118,8 +119,7 @@ func formatCommandList(all []*cli.Command) string {
 	return b.String()
 }
 
-// programUsage returns the usage text of one of the original's programs, or "" for
-// other commands.
+// programUsage returns the usage text of the original's program called name, or "" for other commands.
 func programUsage(name string) string {
 	var text bytes.Buffer
 	main := registerCommands(nil, io.Discard, &text).mains[name]
@@ -140,14 +140,16 @@ type registry struct {
 	stdout, stderr io.Writer
 
 	commands []*cli.Command
-	programs []string // commands that are separate programs in the original
+
+	// programs lists the commands that are separate programs in the original, and mains has their functions by name.
+	programs []string
 	mains    map[string]program
 }
 
 // program runs one of the original's programs and returns its exit code.
 type program func(called string, args []string) int
 
-// add adds a command that the cli package parses.
+// add adds c to the category kind of the help text, and enables its audit.
 func (r *registry) add(kind string, c *cli.Command) {
 	c.Category = kind
 	enableAudit("", c)

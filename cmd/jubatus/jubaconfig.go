@@ -72,7 +72,7 @@ func jubaconfig(t coordination.Tool, args []string) int {
 	return 0
 }
 
-// usageProblem returns an error message if the command line is incomplete.
+// usageProblem returns a message that says what is wrong with the command line, or "".
 func (r *configTool) usageProblem() string {
 	switch *r.command {
 	case "write", "read", "delete":
@@ -180,7 +180,8 @@ func (r *configTool) list(ctx context.Context, c coord.Coordinator) error {
 	return nil
 }
 
-// print writes a part of the result, which contains text of other hosts.
+// print writes text to standard output. The text may come from other hosts, so its control characters are made visible
+// on a terminal.
 func (r *configTool) print(text string) error {
 	if r.Interactive() {
 		text = activity.VisibleJSON(text)

@@ -32,8 +32,8 @@ func linkCommand(programs []string) *cli.Command {
 	})
 }
 
-// makeLinks creates links that stay valid if the directory is moved or copied
-// together with the program.
+// makeLinks creates a link to program in dir for each of names. The links are relative, so that they stay valid if dir
+// is moved or copied together with the program.
 func makeLinks(program, dir string, names []string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return fmt.Errorf("make folder: %w", err)
@@ -49,7 +49,8 @@ func makeLinks(program, dir string, names []string) error {
 	return errors.Join(failures...)
 }
 
-// setLink creates a link, or replaces one atomically, because other processes may use or replace it meanwhile.
+// setLink makes path a symbolic link to target. It replaces an existing link atomically, because other processes may
+// use or replace it meanwhile. It never replaces any other file.
 func setLink(target, path string) error {
 	err := os.Symlink(target, path)
 	if !errors.Is(err, fs.ErrExist) {
@@ -69,7 +70,7 @@ func setLink(target, path string) error {
 	return nil
 }
 
-// relativePath returns the path of a program relative to a directory.
+// relativePath returns the path of program relative to dir.
 func relativePath(program, dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

@@ -1,9 +1,3 @@
-// Command jubatus contains all programs of Jubatus: servers, proxies and
-// tools. The name by which it is called selects the program, so symbolic links
-// to it can replace the original's executables. If it is called as jubatus,
-// the first argument selects the program.
-//
-// This command is meant for users. docs/README.md lists its manual and reference.
 package main
 
 //go:generate go test -run TestReferenceIsCurrent -update
@@ -54,7 +48,7 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		HideHelpCommand: true,
 		HideVersion:     false,
 		Version:         version.Program + " (compatible with Jubatus " + version.Protocol + ")",
-		ExitErrHandler:  func(*cli.Context, error) {}, // run does it
+		ExitErrHandler:  func(*cli.Context, error) {}, // run reports errors itself
 		Action:          handleUnknownCommand,
 
 		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus help [COMMAND]\n   jubatus version\n\nCOMMANDS:" + formatCommandList(all) + "\n{{.Description}}\n",
@@ -75,8 +69,7 @@ func run(argv []string, stdout, stderr io.Writer) int {
 	}
 }
 
-// maxErrorLine is the maximum length of a line in an error message, which may be of
-// another host.
+// maxErrorLine is the maximum length of a line in an error message. The message may come from another host.
 const maxErrorLine = 8000
 
 // guide is the output of "jubatus" without arguments.
