@@ -169,7 +169,7 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	session := l.c.Session()
 	l.mu.Lock()
 	if l.node != "" && l.session != session.ID {
-		l.node = "" // it was deleted with its session
+		l.node = "" // the lock's node was deleted with its session
 	}
 	held := l.node != ""
 	l.mu.Unlock()

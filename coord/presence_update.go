@@ -135,7 +135,7 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 		switch {
 		case err == nil:
 			if p.c.Session().ID != session.ID {
-				return ErrNoSession // it may belong to either session
+				return ErrNoSession // the session has changed meanwhile, and the node may belong to either
 			}
 			created = true
 		case errors.Is(err, ErrNoNode):
@@ -207,7 +207,7 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 		return false, err
 	}
 	if p.c.Session().ID != n.createdIn {
-		return false, ErrNoSession // it will be created again
+		return false, ErrNoSession // the node will be created again in the next session
 	}
 	restore = !isServerNode(n.path)
 	if !restore {

@@ -29,7 +29,7 @@ func VirtualNodes(id Identity) []string {
 // Ring is a consistent hash ring: the entries of all servers in order. It
 // does not change once built.
 type Ring struct {
-	hashes []string // sorted
+	hashes []string // the points of the ring, sorted
 	owners []Identity
 }
 

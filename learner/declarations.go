@@ -15,7 +15,7 @@ func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Tex
 func (n *Node) configFor(learned string) string {
 	c, err := n.stored.Declarations.For(learned)
 	if err != nil {
-		return learned // which unpack refuses
+		return learned // unpack will refuse the model with this configuration
 	}
 	return c.Text
 }

@@ -80,7 +80,7 @@ func (m *modelFiles) find(id string) (string, error) {
 	}
 	entries, err := os.ReadDir(m.opts.DataDir)
 	if err != nil {
-		return own, nil //nolint:nilerr // reading the file fails, too
+		return own, nil //nolint:nilerr // reading the file will fail too, with a clearer error
 	}
 	var others []string
 	for _, e := range entries {
@@ -127,7 +127,7 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 	}
 
 	scheduled := !n.opts.Prompt                      // a user has chosen when the servers mix
-	keepsRows := n.service.Divided && n.service.Ring // which MIX does not carry
+	keepsRows := n.service.Divided && n.service.Ring // MIX does not carry rows
 	if scheduled || keepsRows {
 		return mpack.AppendBool(out, false), nil
 	}
@@ -294,7 +294,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
 	if err == nil && !n.fitsConfig(f.System.Config) {
-		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
+		err = f.Check(n.opts.Type, n.configText, n.config) // returns the original's message for the mismatch
 	}
 	if err != nil {
 		return mpack.Reader{}, err

@@ -288,7 +288,7 @@ func (n *Node) mixState() mixState {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), growthPeriod)
 	defer cancel()
-	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name)) // without the list, there is no MIX
+	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name)) // without the list of nodes, there is no MIX that could enlarge the model
 	stats := c.mixer.Stats()
 	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
 }

@@ -41,7 +41,7 @@ func (n *Node) registerMethods() {
 		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
 	for _, m := range positions.Methods(n.service) {
-		register(&m, m.Role == service.Read) // get_positions may wait for the coordination service
+		register(&m, m.Role == service.Read) // get_positions takes no thread, because it may wait for the coordination service
 	}
 	n.addLateLabels()
 	for name := range n.ownMethods() {

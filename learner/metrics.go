@@ -59,9 +59,9 @@ var modelSizes = []struct {
 	{"predictions_expired", predictionsExpired},
 	{"predictions_displaced", predictionsDisplaced},
 	{"num_rows", modelRows},
-	{"data", modelRows},          // nearest_neighbor
-	{"num_id", modelRows},        // anomaly, light_lof
-	{"num_id_master", modelRows}, // anomaly, lof
+	{"data", modelRows},          // the key of nearest_neighbor
+	{"num_id", modelRows},        // the key of anomaly's light_lof
+	{"num_id_master", modelRows}, // the key of anomaly's lof
 	{"num_id_diff", modelRows},
 	{"local_node_num", modelNodes},
 	{"local_edge_num", modelEdges},

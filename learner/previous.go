@@ -89,7 +89,7 @@ func (m *previousModels) withFile(ctx context.Context, p *previousModel, use fun
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // the next call deletes it
+	defer os.RemoveAll(dir) //nolint:errcheck // the next conversion deletes what remains
 
 	path, err := m.convert(ctx, p.Dir, dir)
 	if err != nil {

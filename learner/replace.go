@@ -75,7 +75,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previousMod
 	s := replica.Switch{Size: len(f.User), Keep: replica.Previous}
 	if n.loadsExactly(f) {
 		s.File = filepath.Join(n.opts.State, stagedFile)
-		defer os.Remove(s.File) //nolint:errcheck // it has usually become a checkpoint
+		defer os.Remove(s.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
 		if err := n.writeStaged(s.File, f); err != nil {
 			return err
 		}
@@ -87,7 +87,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previousMod
 	}
 
 	s.Before = func() {
-		reports, _ := h.Reports(ctx) // which only fails while the node starts
+		reports, _ := h.Reports(ctx) // Reports only fails while the node starts
 		old.report = reports[0]
 		old.report.Ended = time.Now()
 	}
@@ -116,7 +116,7 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	system := n.newSystemBlock("checkpoint")
 	system.Config = n.configFor(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
-		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // which names the cause
+		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // a full disk is the clearer cause
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (h *history) keepReplaced(ctx context.Context, old replacedModel, r version
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
 		undo.Lacking = err.Error()
 	} else {
-		_ = os.RemoveAll(old.Dir) // later replacements delete it
+		_ = os.RemoveAll(old.Dir) // later replacements delete what remains
 		return versions.Undo{Version: e.Version}
 	}
 	if old.Dir != "" {
@@ -163,11 +163,11 @@ func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
 func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)
-		defer os.Remove(path) //nolint:errcheck // the next start deletes it
+		defer os.Remove(path) //nolint:errcheck // the next start deletes what remains
 		if err := h.checkAcceptsFiles(); err != nil {
 			return versions.Undo{}, err
 		}
-		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // which is zero for a user's file
+		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // from is zero for a user's file
 		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
 		return undo, withDetails(err)
 	}
@@ -202,7 +202,7 @@ func (h *history) upload(id string, part []byte) (string, error) {
 	}
 	flags := os.O_WRONLY | os.O_APPEND
 	if id == "" {
-		h.removeRemains(uploadPrefix + "*") // of commands that were interrupted
+		h.removeRemains(uploadPrefix + "*") // interrupted commands may have left uploads
 		id, flags = rand.Text(), flags|os.O_CREATE
 	}
 	if err := saves.CheckSpace(h.n.opts.State, int64(len(part))); err != nil {
@@ -225,7 +225,7 @@ func (h *history) removeRemains(patterns ...string) {
 	for _, pattern := range patterns {
 		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
 		for _, name := range names {
-			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name)) // it only uses space
+			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name)) // a leftover only uses space
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (n *Node) Run(ctx context.Context) error {
 		r.serving()
 		err = r.awaitStop(ctx)
 	} else if ctx.Err() != nil && n.life.State().Cached {
-		err = nil // it has served
+		err = nil // the node has served its stored model, so this stop is no failed start
 	}
 	if failed := r.stop(ctx); failed != nil && err == nil {
 		return n.exitError(context.WithoutCancel(ctx), failed)
@@ -185,7 +185,7 @@ func (r *runner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
 	}
-	if errors.Is(err, syscall.EADDRINUSE) { // the original's servers and proxies differ
+	if errors.Is(err, syscall.EADDRINUSE) { // the original's servers have a message of their own for this
 		return daemon.Fatal(r.log, fmt.Sprintf("server failed to start: any process using port %d?", r.opts.Port), err)
 	}
 	if err != nil {
@@ -246,7 +246,7 @@ func (r *runner) stop(ctx context.Context) error {
 		r.log.Info("stopping RPC server")
 	}
 	// Complete pending calls, however long they take.
-	r.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // its context does not end
+	r.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // it only fails if its context ends, and this one never does
 	<-r.served
 	if !prepared {
 		return nil
@@ -273,7 +273,7 @@ func (n *Node) shutdownCluster(leave bool) {
 				}
 			}
 			bequeath := n.lateLabels.Bequeath
-			if !joined { // its predictions may be from before a clear
+			if !joined { // the predictions of a node that has not joined may be from before a clear
 				bequeath = func(context.Context) error { return nil }
 			}
 			n.cluster.stopMixing(leave, size, n.drain.grace, bequeath)
@@ -327,7 +327,7 @@ func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, 
 		own = r.config
 	}
 	if cached, err := config.Parse([]byte(text)); err != nil || own != nil && !itemsconfig.Agree(own, cached) {
-		return false, nil //nolint:nilerr // the cluster's configuration decides
+		return false, nil //nolint:nilerr // wait for the cluster's own configuration instead
 	}
 	r.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)
 	if err := r.buildEngine(text, "<cached>", own == nil); err != nil {

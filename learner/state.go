@@ -89,7 +89,8 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
 	}
 
-	// The floor may not show a clear or a load. Data of an earlier epoch would be dropped when the node joins.
+	// A clear or a load may have begun an epoch that the floor does not show. A node that brings data must take the
+	// epoch of an active server, or it would drop them as outdated when it joins.
 	bringsData := n.files.loaded.Load() != nil || n.collectsRows()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))

@@ -183,7 +183,7 @@ func (s *contestSet) flush(ctx context.Context) {
 	all := maps.Clone(s.all)
 	s.mu.RUnlock()
 	for trial, t := range all {
-		for t.pending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // it only waits
+		for t.pending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // the condition does the waiting
 		}
 		if s.isRunning(trial) {
 			t.storeTally(ctx)

@@ -95,7 +95,7 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 // awaitsBetterCopy reports whether a read that one server has answered must still wait for the server late, because
 // that may have better data. The caller holds the lock.
 func (c *call) awaitsBetterCopy(late *backend) bool {
-	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError) // so another round follows
+	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError) // a server has a manifest, so another round follows
 	if !c.copiesMayDiffer() || hasManifest {
 		return false
 	}

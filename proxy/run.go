@@ -102,7 +102,7 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 		if !wait.For(ctx, presence.Keep(path, []byte(manifest.ProxyEntry))) {
 			return nil
 		}
-		for p.routes.Ready() != nil && ctx.Err() == nil { // it reports its start once it knows the models
+		for p.routes.Ready() != nil && ctx.Err() == nil { // a gateway reports its start only once it knows the models
 			time.Sleep(firstPause)
 		}
 	} else if err = coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ)); err == nil {

@@ -279,7 +279,7 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	}
 	c := req.conn
 	if c == nil {
-		return nil, ErrArgument // there is no connection
+		return nil, ErrArgument // a call without a connection has no caller to authenticate
 	}
 	if c.role == role.None && !c.encrypted {
 		c.rejected = true
@@ -333,7 +333,7 @@ func (s *Server) closeInvalid() {
 
 		s.mu.Lock()
 		if len(s.conns) > 0 {
-			wait.Wake(s.connected) // for the next pass
+			wait.Wake(s.connected) // so that the next pass also runs
 		}
 		for c := range s.conns {
 			if c.lostAccess(certs) {

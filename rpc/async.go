@@ -373,11 +373,11 @@ func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 		case <-canceled:
 		}
 		a.mu.Lock()
-		if a.waiting { // no change has woken it
+		if a.waiting { // still on the list, because no change has woken this goroutine
 			a.waiting = false
 			return false
 		}
-		select { // woken after all
+		select { // a change has come meanwhile, so consume its signal
 		case <-a.wake:
 		default:
 		}

@@ -109,7 +109,7 @@ type Pending struct {
 	call   Call
 	result []byte
 	err    error
-	done   chan struct{} // receives one value
+	done   chan struct{} // receives one value when the call has ended
 	timer  *time.Timer
 }
 
@@ -152,7 +152,7 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	c := p.c
 	kind := p.wait(ctx)
 	if kind != nil && !c.forgetCall(&p.call) {
-		<-p.done // answered at the last moment
+		<-p.done // the response has arrived at the last moment
 		kind = nil
 	}
 	p.timer.Stop()
@@ -194,7 +194,7 @@ type pendingHandler Pending
 
 // HandleResponse implements ResponseHandler.
 func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err error) {
-	w.c.opt.Memory.Add(budgetedSize(len(result))) // until the caller has it
+	w.c.opt.Memory.Add(budgetedSize(len(result))) // counted until the caller has taken the result
 	w.result, w.err = result, err
 	w.done <- struct{}{}
 }

@@ -50,7 +50,7 @@ func (c *Client) readLoop() {
 		}
 		ca, last := c.takeCall(id, now)
 		switch {
-		case ca == nil: // it timed out
+		case ca == nil: // the call for this response has timed out
 		case len(errObj) == 1 && errObj[0] == 0xc0:
 			if _, keeps := ca.handler.(*pendingHandler); keeps {
 				result = in.keep(result)

@@ -371,12 +371,12 @@ func (c *conn) recoverPanic(m *method, err *error) {
 // reportFailure logs a failed call.
 func (c *conn) reportFailure(req *Request, err error) {
 	if denied := (*access.Denied)(nil); errors.As(err, &denied) {
-		return // it has been logged
+		return // this error has been logged already
 	}
 	if errors.Is(err, errDisconnected) {
 		return
 	}
-	if errors.Is(err, budget.ErrFull) { // there can be many
+	if errors.Is(err, budget.ErrFull) { // a full budget can fail many calls at once
 		c.s.logExcess(c.req.Remote, err)
 		return
 	}

@@ -74,7 +74,7 @@ func parseReply(reply []byte) ([]byte, error) {
 	d := mpack.Decode(&r)
 	d.ArrayOf(4)
 	d.Uint32() // the type of the message
-	d.Uint32() // its id
+	d.Uint32() // the id of the message
 	failure := mpack.Read(d, (*mpack.Reader).Object)
 	switch {
 	case d.Err() != nil: // the server was closed before the call began

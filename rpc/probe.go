@@ -31,6 +31,6 @@ func (c *conn) answerProbe(m *method) {
 		c.s.probers.add(c.nc.RemoteAddr())
 	}
 
-	c.out, _ = m.sync(c.ctx, &c.req, mpack.AppendNil(c.out)) // it cannot fail
+	c.out, _ = m.sync(c.ctx, &c.req, mpack.AppendNil(c.out)) // the handler of a probe cannot fail
 	c.clock = c.s.now()
 }

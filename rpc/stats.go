@@ -26,8 +26,8 @@ type Stats struct {
 	Rejected    uint64 // connections closed because of invalid messages
 	Refused     uint64 // calls and connections refused by access control
 	Panics      uint64
-	Received    uint64 // bytes
-	Sent        uint64 // bytes
+	Received    uint64 // bytes read from all connections
+	Sent        uint64 // bytes written to all connections
 
 	LargeRequests     uint64 // requests refused because of their size
 	ExcessConnections uint64 // connections refused because there were too many

@@ -60,7 +60,7 @@ func (s *Server) Threads() ThreadStats {
 // once.
 func (r *Request) Check(mayWait bool) error {
 	c := r.conn
-	if c == nil { // Server.Call
+	if c == nil { // a call of Server.Call has no connection
 		return nil
 	}
 	now := c.s.now()

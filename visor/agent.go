@@ -165,7 +165,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	serving := make(chan struct{})
 	go func() {
 		defer close(serving)
-		a.server.Serve(listener) //nolint:errcheck // it returns after Shutdown
+		a.server.Serve(listener) //nolint:errcheck // Serve only returns after Shutdown
 	}()
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
@@ -186,7 +186,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	completing, stop := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer stop()
-	a.server.Shutdown(completing) //nolint:errcheck // it has ended in any case
+	a.server.Shutdown(completing) //nolint:errcheck // the server has stopped, with or without an error
 	<-serving
 	if v := a.view.Load(); v != nil {
 		v.Close()
@@ -286,7 +286,7 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 			a.deleteNodesLater(c)
 		case release:
 			if a.LogDir == "" {
-				os.Remove(a.outputPath(c)) // it may not exist
+				os.Remove(a.outputPath(c)) // the file may not exist
 			}
 			a.releaseDirectory(c)
 			a.markWaitersDue(c)

@@ -68,7 +68,7 @@ func (a *Agent) setDirectoryAside(c *child) {
 	kept := strings.TrimSuffix(dir, currentSuffix) + retention.Suffix
 	err := os.Rename(dir, kept)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // the server has never used it
+		return // the server has never used its directory
 	}
 	if err != nil {
 		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.label(), dir, err))

@@ -23,7 +23,7 @@ func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) 
 			}
 			listener, err := daemon.Listen(a.Bind, port)
 			if err != nil {
-				continue // another program has it
+				continue // another program has this port
 			}
 			defer listener.Close()
 			idle = append(idle, port)

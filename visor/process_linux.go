@@ -30,7 +30,7 @@ func openPidfd(pid int) *pidfd {
 		return nil
 	}
 	f := os.NewFile(uintptr(fd), "pidfd")
-	if f.SetReadDeadline(time.Time{}) != nil { // the kernel cannot wait for it
+	if f.SetReadDeadline(time.Time{}) != nil { // the kernel cannot poll this descriptor
 		f.Close()
 		return nil
 	}
@@ -43,7 +43,7 @@ func (s *pidfd) wait(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("wait for process: %w", err)
 	}
-	stop := context.AfterFunc(ctx, func() { s.f.SetReadDeadline(time.Now()) }) //nolint:errcheck // it had one before
+	stop := context.AfterFunc(ctx, func() { s.f.SetReadDeadline(time.Now()) }) //nolint:errcheck // openPidfd has checked that deadlines work
 	defer stop()
 	err = conn.Read(func(fd uintptr) bool {
 		fds := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}

@@ -90,7 +90,7 @@ func (r *configTool) usageProblem() string {
 	}
 }
 
-// execute executes the command.
+// execute runs the subcommand that the command line has selected, on the coordination service c.
 func (r *configTool) execute(ctx context.Context, c coord.Coordinator) error {
 	if *r.command == "write" || *r.command == "delete" {
 		if err := wanted.Refuse(ctx, c, *r.typ, *r.name); err != nil {
@@ -126,7 +126,7 @@ func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
 	}
 	var syntax *config.SyntaxError
 	switch _, err := config.Parse(text); {
-	case errors.As(err, &syntax): // starts with the position
+	case errors.As(err, &syntax): // the text of a syntax error starts with its position
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s:%v", *r.file, err))
 	case err != nil:
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s: %v", *r.file, err))

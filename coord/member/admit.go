@@ -163,7 +163,7 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
-	f.adding.Lock() // etcd may ignore changes that coincide
+	f.adding.Lock() // etcd may ignore a change of membership while another is in progress
 	defer f.adding.Unlock()
 	c := &changer{v3client.New(f.server)}
 	defer c.Close()

@@ -37,7 +37,7 @@ func newClient(certs *cert.Folder, insecure bool) *http.Client {
 	dial := etcd.Dialer(certs, insecure, connectLimit)
 	return &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, askLimit) // also of the handshake
+			ctx, cancel := context.WithTimeout(ctx, askLimit) // the limit also covers the TLS handshake
 			defer cancel()
 			return dial(ctx, addr)
 		},

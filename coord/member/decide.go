@@ -160,7 +160,7 @@ func (s situation) servingEnsemble() *Ensemble {
 		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		return nil // the slot's own member will report which one
+		return nil // wait for the slot's own member, which will report its ensemble
 	}
 	if e := s.findServing(func(e *Ensemble) bool { return e.includes(s.self) }); e != nil {
 		return e
@@ -208,7 +208,7 @@ func (s situation) majorityLost() bool {
 // it is outdated.
 func (s situation) canLead(a *Answer) bool {
 	if a.Member == nil {
-		return a.Data // perhaps, once it runs
+		return a.Data // a member with data may lead once it runs
 	}
 	votes, voters, left := false, 0, 0
 	for _, m := range a.members() {

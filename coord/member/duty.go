@@ -14,7 +14,7 @@ type duty int
 const (
 	dutyNone          duty = iota
 	dutyWant               // write the list of wanted slots of a new ensemble
-	dutyInherit            // write that list for an ensemble that was founded without one
+	dutyInherit            // write the list of wanted slots for an ensemble that was founded without one
 	dutyRelocate           // write this slot's new address
 	dutyCorrectPeer        // correct a member's peer address
 	dutyMakePermanent      // make this slot's record permanent

@@ -228,7 +228,7 @@ func (f *front) isOpen() bool {
 
 // buildAnswer describes the slot and its member.
 func (f *front) buildAnswer(ctx context.Context) Answer {
-	record, _ := readRecord(string(f.launch.Folder)) // an unreadable one counts as permanent
+	record, _ := readRecord(string(f.launch.Folder)) // an unreadable record counts as permanent
 	s := &Status{
 		ID:      ID(f.server.MemberID()),
 		Leader:  f.server.Leader() == f.server.MemberID(),

@@ -74,7 +74,7 @@ func (r *Report) askEtcd(ctx context.Context, certs *cert.Folder) error {
 	defer client.Close()
 	status, err := client.Status(ctx, r.Slot.Addr())
 	if errors.Is(err, rpctypes.ErrUserEmpty) {
-		return nil // it runs, and answers only its users
+		return nil // this etcd runs, but answers only authenticated users
 	} else if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ type secretListener struct {
 func (l secretListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
-		_, err = io.CopyN(io.Discard, conn, int64(l.length)) // which the matcher has read
+		_, err = io.CopyN(io.Discard, conn, int64(l.length)) // skip the bytes that the matcher has peeked at
 	}
 	return conn, err
 }

@@ -59,7 +59,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 		return now
 	}
 	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.includes(m.Address) }) {
-		return now // it is being removed
+		return now // a member is being removed, so wait for that
 	}
 	steady, lost := 0, []string(nil)
 	for _, w := range e.Wanted {

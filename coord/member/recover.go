@@ -154,7 +154,7 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 		return "", err
 	}
 	wanted := slices.DeleteFunc(slices.Clone(best.record.Wanted), func(w string) bool { return slices.Contains(sortedAddresses(destroyed), w) })
-	if address := best.slot.String(); !slices.Contains(wanted, address) { // it had a learner
+	if address := best.slot.String(); !slices.Contains(wanted, address) { // that slot has only had a learner
 		wanted = sortAddresses(append(wanted, address))
 	}
 	f := folderOf(config.Dir, best.slot)

@@ -119,7 +119,7 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	slot := Slot{Host: "localhost", Port: 2379, PeerPort: 2380} // at which nothing listens
+	slot := Slot{Host: "localhost", Port: 2379, PeerPort: 2380} // a placeholder address, at which nothing listens
 	return editDatabase(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
 		for key, value := range keys {
 			if _, err := c.Put(ctx, key, value); err != nil {

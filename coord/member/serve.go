@@ -17,7 +17,7 @@ import (
 func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
-		return false, nil // it does not answer yet
+		return false, nil // the member does not answer yet
 	}
 	m := own.Member
 	if m.Ensemble.Serves {

@@ -230,7 +230,7 @@ func (h *slotHost) answerWithoutMember() error {
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
 		h.asked.Store(true)
-		record, _ := readRecord(string(h.folder)) // an unreadable one counts as permanent
+		record, _ := readRecord(string(h.folder)) // an unreadable record counts as permanent
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return Answer{

@@ -69,7 +69,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	}
 	dir := h.folder.path(snapshotDir)
 	copies, newest := listSnapshots(dir, now)
-	if !newest.IsZero() { // an earlier process may have made it
+	if !newest.IsZero() { // an earlier process may have made the latest snapshot
 		h.lastSnapshot = wallclock.Anchor(newest, now)
 		if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 			return nil

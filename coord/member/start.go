@@ -59,7 +59,7 @@ func (h *slotHost) reportInsecure() {
 	h.setWaitReason(ErrInsecure.Error())
 	select {
 	case h.refused <- fmt.Errorf("%s: %w", h, ErrInsecure):
-	default: // it has been reported before
+	default: // the error has been reported before
 	}
 }
 

@@ -40,7 +40,7 @@ func (d *directory) chooseAndLock() error {
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return errors.New("another server is choosing its directory")
 	}
-	if err == nil { // a full disk may have no room for the file
+	if err == nil { // continue without this lock, because a full disk may have no room for its file
 		defer choosing.Close()
 	}
 	own := d.rank(d.Dir)
@@ -50,7 +50,7 @@ func (d *directory) chooseAndLock() error {
 	}
 	held, err := lockDir(d.Dir, os.O_CREATE)
 	if err != nil {
-		return d.createAndLock() // which reports it
+		return d.createAndLock() // fails in the same way, with a clear message
 	}
 	switch own {
 	case member.Foreign:
@@ -99,7 +99,7 @@ func (d *directory) rank(dir string) member.Rank {
 // for one that is.
 func (d *directory) inheritFree(swap bool) {
 	folder := filepath.Dir(d.Dir)
-	all, _ := listStateDirs(folder) //nolint:errcheck // create reports what is wrong
+	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
 	ranks := map[string]member.Rank{}
 	for _, info := range all {
 		ranks[info.Name()] = d.rank(filepath.Join(folder, info.Name()))
@@ -193,7 +193,7 @@ func (d *directory) replaceWithEmpty(reason *configError) error {
 // or "". It prefers those that had this server's address.
 func (d *directory) findRetiredMatch() (found string) {
 	folder := filepath.Dir(d.Dir)
-	entries, _ := os.ReadDir(folder) //nolint:errcheck // nothing is found then
+	entries, _ := os.ReadDir(folder) //nolint:errcheck // an unreadable folder has no match
 	var best []int64
 	for _, e := range entries {
 		dir := filepath.Join(folder, e.Name())

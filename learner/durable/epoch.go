@@ -74,14 +74,14 @@ func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 	})
 	if err == nil {
 		r.resetFlags()
-		r.journal.Commit() //nolint:errcheck // Status reports it, and after a restart the manifest demands the same
+		r.journal.Commit() //nolint:errcheck // Status reports a failure, and after a restart the manifest demands the clear again
 	}
 	return err
 }
 
 // replace calls commit, which replaces the model, and refuses changes until that is saved. The gate is shut.
 func (r *recorder) replace(commit func()) {
-	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns it
+	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	commit()

@@ -24,7 +24,7 @@ import (
 
 const (
 	recordVersion = 1
-	uint8Code     = 0xcc // in MessagePack
+	uint8Code     = 0xcc // the first byte of a uint8 in MessagePack
 )
 
 // appendHead appends the beginning of the record for c to b. The caller appends c.Args and c.Outside.

@@ -174,7 +174,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 		if ok && err == nil {
 			err = r.rec.replica.Replay(x.calls)
 		}
-		if err != nil { // as when a server receives it: the model may have a part of it
+		if err != nil { // the model may now have a part of the result, just as after a live failure
 			r.Log.Warn("the model must be copied from another server: the result of a MIX cannot be added: " + err.Error())
 			r.rec.replica.Invalidate(0)
 		}

@@ -45,9 +45,9 @@ type restorer struct {
 type purpose uint8
 
 const (
-	toServe      purpose = iota // see Open
-	toRead                      // see Restore
-	toCheckpoint                // see Repeat
+	toServe      purpose = iota // Open restores it to answer calls
+	toRead                      // Restore only reads it
+	toCheckpoint                // Repeat writes a checkpoint of it
 )
 
 // reportPeriod is the time between two log lines about the progress of a replay.

@@ -12,7 +12,7 @@ import (
 // reuse the state, unless the call was large. A state that embeds Current receives the call.
 func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mpack.Reader, s *S) error) Handler {
 	const large = 1 << 18 // bytes of arguments and result
-	var pool sync.Pool    // of *S
+	var pool sync.Pool    // holds unused *S values
 	return func(c *Call) error {
 		s, ok := pool.Get().(*S)
 		if !ok {

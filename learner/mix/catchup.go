@@ -149,7 +149,7 @@ func (m *linear) activeEpoch(ctx context.Context) uint64 {
 	for _, id := range otherNodes(actives, m.Self) {
 		model, err := m.transfers.call(ctx, pool, id.Addr(), "get_model", compactDiff, nil)
 		if err != nil {
-			continue // it has stopped, or is the original's
+			continue // that node has stopped, or runs the original
 		}
 		if described, _, err := readModel(model); err == nil && described != nil {
 			return described.Clears

@@ -100,7 +100,7 @@ func (m *linear) Start(ctx context.Context) error {
 	}
 	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
 	if m.restoredUpdates() {
-		m.backlog.noteUpdate() // their age counts from now
+		m.backlog.noteUpdate() // the age of the restored updates counts from now
 	}
 	if m.isHeldBack() {
 		m.counter.planRound(followUpDelay)
@@ -304,7 +304,7 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
-	case errors.Is(err, membership.ErrEpoch): // this one is temporary, so it must not be hidden among other reasons
+	case errors.Is(err, membership.ErrEpoch): // ErrEpoch is temporary, so it must not be hidden among other reasons
 		return membership.ErrEpoch
 	case err != nil:
 		return err

@@ -117,7 +117,7 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 		defer cancel()
 		if err := m.lock.Unlock(free); err != nil {
 			m.Log.Warn("error in mix thread: " + err.Error())
-			m.counter.wake() // its next step releases the lock, unless the session ends first
+			m.counter.wake() // the mixer's next step releases the lock, unless the session ends first
 		}
 	}()
 	return do(ctx)

@@ -220,7 +220,7 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 		return err
 	}
 	p.logRoutine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
-	p.journal.Commit() //nolint:errcheck // the state reports it, and others have the result, too
+	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other nodes have this result too
 	// The caller expects the list of active nodes to be up to date, but must
 	// not wait for an unresponsive service.
 	select {
@@ -289,7 +289,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
 	t = p.server.Status.Step(event)
-	if err != nil || touched && !accepted { // a part is missing
+	if err != nil || touched && !accepted { // the model lacks a part of the result
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
 	if again && !t.After.Draining {

@@ -174,7 +174,7 @@ func (m *pushMixer) activate(ctx context.Context) error {
 	select {
 	case <-m.setActive(true):
 	case <-ctx.Done():
-	case <-time.After(time.Second): // the presence continues by itself
+	case <-time.After(time.Second): // do not wait longer: the presence keeps trying in the background
 	}
 	return nil
 }

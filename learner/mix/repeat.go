@@ -30,7 +30,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if !accepted {
 				return false, err
 			}
-			reached, _ := positions.ReadTrailer(b) // as in readOrigin
+			reached, _ := positions.ReadTrailer(b) // every MIX carries all positions, so the next one repairs an error
 			stored.Positions.Merge(reached)
 			return true, nil
 		},

@@ -138,8 +138,7 @@ func (c *mixScheduler) unshared() uint64 {
 	return c.examples.all - c.examples.covered
 }
 
-// state returns the number of updates that are not covered, and the time of the
-// last MIX.
+// state returns the number of updates that no MIX has shared yet, and when the last MIX ended.
 func (c *mixScheduler) state() (updates uint64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

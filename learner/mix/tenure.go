@@ -44,7 +44,7 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 	// Other servers delete a marked node whose keeper does not know it, so the mark comes last.
 	m.tenure.Store(t)
 	defer close(t.ended)
-	defer m.counter.wake() // the reason for the end may be something else that is due
+	defer m.counter.wake() // the tenure may have ended because other work is due
 	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.node, []byte(m.Self.Addr())); err != nil {
 		return err
 	}

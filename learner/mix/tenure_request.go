@@ -53,7 +53,7 @@ func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error)
 	for requests := t.requests; ; {
 		select {
 		case requests <- served:
-			requests = nil // it has been delivered
+			requests = nil // the keeper has the request, so only wait for its round
 		case <-served:
 			return true, nil
 		case <-t.ended:

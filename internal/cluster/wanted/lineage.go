@@ -21,7 +21,7 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 		r.Time = time.Time{}
 	case m.Restored != "" && m.Loaded == nil && e.Cause == manifest.Backup && e.Began().After(last.Time):
 		r.Cause = versions.Restore
-	case last.Model != "" && last.Model != m.ID: // a command of release 1.4.0 has promoted it
+	case last.Model != "" && last.Model != m.ID: // release 1.4.0 has promoted the model without recording that
 		r.Time, r.Cause = now, versions.Promote
 	case e.Cause == manifest.Clear:
 		r.Cause = versions.Clear

@@ -261,7 +261,7 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 // beginTrial lets a challenger receive updates, and notes the epochs of both models.
 func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Model) error {
 	if current := r.Models[Rival(name)]; current.Paused() || current.Source != nil && current.Source.File == current.Restored {
-		return nil // both are being restored
+		return nil // both models are being restored
 	}
 	var epochs [2]uint64
 	for side, cluster := range Clusters(name) {
@@ -271,7 +271,7 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 		}
 		epochs[side] = now.Epoch.Number
 	}
-	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0 // release 1.4.0 does not record it
+	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0 // release 1.4.0 does not record Answered
 	m.Trial.Noted, m.Trial.Epochs = true, epochs
 	m.Receives = true
 	return nil

@@ -367,7 +367,7 @@ func (r Record) Text() []byte {
 	if len(r.configReferences()) > 0 {
 		r.Version = referencesVersion
 	}
-	text, _ := json.MarshalIndent(r, "", "  ") // it has only strings, integers and flags
+	text, _ := json.MarshalIndent(r, "", "  ") // strings, numbers and times always encode
 	return text
 }
 

@@ -97,7 +97,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 			case err != nil && ctx.Err() == nil:
 				failed[m.ID] = time.Now()
 				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
-				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() }) // the log has it
+				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() }) // if this fails, the log still has the error
 			}
 		}
 		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {

@@ -102,7 +102,7 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
 		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
-			continue // its values have not been exported
+			continue // the server's values have not been exported yet
 		case len(servers) > want:
 			last := servers[len(servers)-1]
 			if i := slices.IndexFunc(servers, func(s Server) bool { return s.Forgotten }); i >= 0 {
@@ -110,7 +110,7 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 			}
 			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < startupPatience
 			if last.Others < m.Servers || joining {
-				continue // it may have the only copy of the model, or updates to share
+				continue // the server may have the only copy of the model, or updates to share
 			}
 			step.Verb, step.ID = Retire, last.ID
 		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= startupPatience }):
