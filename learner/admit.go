@@ -57,7 +57,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 
 		// Check the name only after the wait, because a starting node has not read the names of the other models.
 		if named {
-			if err := n.names.check(req, kind); err != nil {
+			if err := n.names.checkCallName(req, kind); err != nil {
 				return nil, err
 			}
 		}

@@ -169,7 +169,7 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fitsConfig, Divided: c.service.Divided,
-		Find: n.files.find, Unpack: n.unpack, ConfigFor: n.configFor, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
+		Find: n.files.findPath, Unpack: n.unpack, ConfigFor: n.configFor, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
 		Keep: c.keepVersion, Retired: n.rememberPrevious, Previous: n.previous.read, Preserve: n.emptyForReplacement,
 		Watched: c.watchdog.Call,
 	}

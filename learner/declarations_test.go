@@ -79,7 +79,7 @@ func learnedFile(t *testing.T, at string) (content []byte, reading string) {
 // place puts a file where the server loads the id "nightly".
 func (r *running) place(t testing.TB, content []byte) {
 	t.Helper()
-	path, _ := r.files.path("nightly")
+	path, _ := r.files.pathFor("nightly")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -251,7 +251,7 @@ func TestRollbackBringsDeclarations(t *testing.T) {
 		first := r.reading(t)
 
 		r.place(t, file)
-		path, _ := r.files.path("nightly")
+		path, _ := r.files.pathFor("nightly")
 		undo, err := r.history.replace(t.Context(), replacement{path: path, cause: versions.Load})
 		for _, want := range []string{first, loaded} {
 			if err == nil {

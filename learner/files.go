@@ -47,8 +47,8 @@ type fileEvent struct {
 	path, id string
 }
 
-// path returns the path of this node's model file for id, or an error if id is not valid.
-func (m *modelFiles) path(id string) (string, error) {
+// pathFor returns the path of this node's model file for id, or an error if id is not valid.
+func (m *modelFiles) pathFor(id string) (string, error) {
 	if id == "" {
 		return "", &modelfile.Error{Text: "empty id is not allowed"}
 	}
@@ -68,10 +68,10 @@ func (m *modelFiles) lastLoaded() (path string, ok bool) {
 	return "", false
 }
 
-// find returns the path of the model file to load for id. If this node has none, but exactly one other node has, it is
+// findPath returns the path of the model file to load for id. If this node has none, but exactly one other node has, it is
 // that one: the node may have had another address when it saved the model.
-func (m *modelFiles) find(id string) (string, error) {
-	own, err := m.path(id)
+func (m *modelFiles) findPath(id string) (string, error) {
+	own, err := m.pathFor(id)
 	if err != nil {
 		return "", err
 	}
@@ -112,7 +112,7 @@ func (n *Node) save(c *engine.Call) error {
 	}
 
 	write := func() (string, error) { return n.saveAs(c.Context, id) }
-	path, err := member.Save(c.Context, n.protocol(), id, optional.SaveNumber(c.Args), write)
+	path, err := member.Save(c.Context, n.membershipProtocol(), id, optional.SaveNumber(c.Args), write)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 
 // saveAs writes the model to this node's file for id, and returns its path.
 func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
-	path, err := n.files.path(id)
+	path, err := n.files.pathFor(id)
 	if err != nil {
 		return "", err
 	}
@@ -195,7 +195,7 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if err = n.protocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(c.Context, id) }); err == nil {
+	if err = n.membershipProtocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(c.Context, id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err
@@ -203,7 +203,7 @@ func (n *Node) load(c *engine.Call) error {
 
 // loadSaved replaces the model of this node alone by that of its file for id. It is used if there is no manifest.
 func (n *Node) loadSaved(ctx context.Context, id string) error {
-	path, err := n.files.find(id)
+	path, err := n.files.findPath(id)
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func TestFailedSave(t *testing.T) {
 	r := start(t)
 	r.must(t, "push", "", "k", 1)
 	r.must(t, "save", "", "m")
-	path, _ := r.files.path("m")
+	path, _ := r.files.pathFor("m")
 	before, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -278,7 +278,7 @@ func TestFailedLoad(t *testing.T) {
 		{"half a model", modelFile(t, good, 0x82, 0xa1, 'k', 5, 0xa1, 'j', 0xc0), "user data is broken"},
 		{"cut model", modelFile(t, good, 0x82, 0xa1, 'k'), "insufficient bytes"},
 	}
-	path, err := r.files.path("bad")
+	path, err := r.files.pathFor("bad")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,8 +57,8 @@ func (n *Node) registerMethods() {
 	}
 }
 
-// route is the layer that decides how a call is executed: by local, the handler of this node, or by the whole cluster.
-func (n *Node) route(m *service.Method, local rpc.Handler) rpc.Handler {
+// routingLayer is the layer that decides how a call is executed: by local, the handler of this node, or by the whole cluster.
+func (n *Node) routingLayer(m *service.Method, local rpc.Handler) rpc.Handler {
 	switch {
 	case m.Name == "clear" && n.history != nil:
 		return n.history.beforeClear(local)
@@ -70,8 +70,8 @@ func (n *Node) route(m *service.Method, local rpc.Handler) rpc.Handler {
 	return n.requireOwnership(m, local)
 }
 
-// protocol returns how the node takes part in changes of its whole cluster.
-func (n *Node) protocol() member.Protocol {
+// membershipProtocol returns how the node takes part in changes of its whole cluster.
+func (n *Node) membershipProtocol() member.Protocol {
 	if n.cluster == nil {
 		return member.Unmanaged{}
 	}
@@ -92,7 +92,7 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 			return nil, err
 		}
 		var result []byte
-		err := n.protocol().Clear(ctx, func() (err error) {
+		err := n.membershipProtocol().Clear(ctx, func() (err error) {
 			result, err = alone(ctx, req, out)
 			return err
 		})
@@ -111,7 +111,7 @@ func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
 	commit := n.wrapEngineHandler(&unlocked, func(c *engine.Call) error {
-		result, err := n.protocol().Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
+		result, err := n.membershipProtocol().Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
 		if errors.Is(err, member.ErrNotBroadcast) {
 			return lifecycle.Refusal(service.NotReady + ": " + err.Error())
 		}
@@ -148,7 +148,7 @@ func (n *Node) callsPeers() bool {
 // wrapEngineHandler returns an RPC handler for the method m. It decodes the envelope of a call, passes the call to the
 // engine's handler h, and counts what that has learned.
 func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handler {
-	grows, count := m.Grows(), n.tally.counter(m)
+	grows, count := m.Grows(), n.tally.counterFor(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
 		if grows {
 			if err := n.growth.checkMayGrow(); err != nil {

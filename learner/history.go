@@ -46,7 +46,7 @@ func (n *Node) handleVersions() {
 	h.origin.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
-	versions.Handle(n.server, versions.MethodKeep, h.export)
+	versions.Handle(n.server, versions.MethodKeep, h.keepForExport)
 	versions.Handle(n.server, versions.MethodRollback, h.rollback)
 	versions.Handle(n.server, versions.MethodCopy, h.copyModel)
 	versions.HandleUpload(n.server, h.upload)
@@ -205,8 +205,8 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 	return l, nil
 }
 
-// export handles versions.MethodKeep.
-func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
+// keepForExport handles versions.MethodKeep.
+func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
 	if err := h.checkAvailable(); err != nil {
 		return v, err
 	}

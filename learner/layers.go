@@ -46,7 +46,7 @@ func (n *Node) layers(mode startMode) []layer {
 		onlyIf(n.stampCorrector() != nil, n.reviewBeforeListing),
 
 		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
-		forEngine(n.service, n.route),
+		forEngine(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
 		// Late labels precede trials, so that a default label also delays the labels that a trial passes on.
@@ -57,7 +57,7 @@ func (n *Node) layers(mode startMode) []layer {
 		forMethod("predict", noAnswer.explain),
 
 		// Trials precede the recording of queries. Otherwise, the queries that score a model would count as those of clients.
-		n.trials(),
+		n.trialLayer(),
 		beforeCalls,
 
 		// The load includes the work of all other layers.

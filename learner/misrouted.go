@@ -45,8 +45,8 @@ func (m *modelNames) ownName() string {
 	return m.cluster.Name
 }
 
-// check returns an error if a call names another model. As with the original, clients may send any other name.
-func (m *modelNames) check(req *rpc.Request, kind lifecycle.Call) error {
+// checkCallName returns an error if a call names another model. As with the original, clients may send any other name.
+func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
 	d.Array()

@@ -33,7 +33,7 @@ func TestMisrouted(t *testing.T) {
 	} {
 		params, _ := rpc.AppendArgs(nil, test.name)
 		mail := &modelNames{cluster: activity.Cluster{Type: "classifier", Name: "mail"}}
-		err := mail.check(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
+		err := mail.checkCallName(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
 		if got := errors.Is(err, lifecycle.ErrMisrouted); got != test.want {
 			t.Errorf("%q with the id %d from %v: %t", test.name, test.id, test.caller, got)
 		}

@@ -18,9 +18,9 @@ type changeTally struct {
 
 func newTally() *changeTally { return &changeTally{run: rand.Text()} }
 
-// counter returns the function that counts a call of m and its examples. It returns nil if m only reads the model, or
+// counterFor returns the function that counts a call of m and its examples. It returns nil if m only reads the model, or
 // replaces it.
-func (t *changeTally) counter(m *service.Method) func(examples int) {
+func (t *changeTally) counterFor(m *service.Method) func(examples int) {
 	to := &t.single
 	switch {
 	case m.Role != service.Write && m.Role != service.Node || m.Lock == service.Analysis:

@@ -34,8 +34,8 @@ type trialHandlers struct {
 	train, label, predict, query rpc.Handler
 }
 
-// trials returns the layer that makes the handlers understand a trial.Request.
-func (n *Node) trials() layer {
+// trialLayer returns the layer that makes the handlers understand a trial.Request.
+func (n *Node) trialLayer() layer {
 	if n.capabilities.Scorer == nil || n.cluster == nil {
 		return identityLayer
 	}
@@ -171,7 +171,7 @@ func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ tri
 	e, found := c.waiting.Peek(id)
 	report, epoch := c.newReport()
 	report.Datum = e.Data
-	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.start.of(epoch, c.now())) {
+	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.start.startOf(epoch, c.now())) {
 		report.Scores = []trial.Score{c.score(trial.Example{Head: head, Datum: e.Data}, e.Answer)}
 	}
 	return c.label(ctx, req, report.Begin(out))
@@ -184,8 +184,8 @@ type epochStart struct {
 	began time.Time
 }
 
-// of returns when the given epoch began. If its number is a time after now, it returns when that was first noticed.
-func (s *epochStart) of(epoch uint64, now time.Time) time.Time {
+// startOf returns when the given epoch began. If its number is a time after now, it returns when that was first noticed.
+func (s *epochStart) startOf(epoch uint64, now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

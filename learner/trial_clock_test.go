@@ -15,7 +15,7 @@ func TestEpochFromTheFutureBeginsWhenItIsNoticed(t *testing.T) {
 		{future, now, now}, // the clock has been corrected
 		{future, now.Add(time.Hour), now},
 	} {
-		if got := start.of(uint64(c.number.UnixMicro()), c.now); !got.Equal(c.want) {
+		if got := start.startOf(uint64(c.number.UnixMicro()), c.now); !got.Equal(c.want) {
 			t.Errorf("step %d: the epoch began at %v, want %v", i, got, c.want)
 		}
 	}

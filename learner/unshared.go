@@ -12,7 +12,7 @@ import (
 // newUnshared returns the persister for a node that has not started yet.
 func (n *Node) newUnshared() *unshared.Persister {
 	o := &n.opts
-	path, _ := n.files.path(unshared.SaveID) // the id is valid
+	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{
 		Member: n.cluster.member, Divided: n.service.Divided, Foreign: o.Foreign,
 		State: o.State, ModelPath: o.ModelPath, DataDir: o.DataDir, SavePath: path, Now: o.Now, Log: n.log,

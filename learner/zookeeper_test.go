@@ -86,7 +86,7 @@ func (r *running) expectSum(t *testing.T, want any) {
 
 // partPath returns the path of the file in which a stopping server saves its part.
 func (r *running) partPath() string {
-	path, _ := r.files.path(unshared.SaveID) // the id is valid
+	path, _ := r.files.pathFor(unshared.SaveID) // the id is valid
 	return path
 }
 

@@ -254,7 +254,7 @@ func (s *backendSet) startProbes(b *backend) {
 // checkSilence probes b if it has answered none of its calls for a while, and lowers its condition if it does not
 // answer that probe either.
 func (s *backendSet) checkSilence(b *backend, now time.Duration) {
-	calls, probe := b.flight.silence(now)
+	calls, probe := b.flight.silentFor(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
 		return
 	}

@@ -56,7 +56,7 @@ func setupManagedOn(t *testing.T, c coord.Coordinator) (*rpc.Client, []*server) 
 	}
 	cluster := p.cluster([]byte("c"), nil)
 	cluster.adoptPlacement(nil, m.Placement())
-	cluster.cache()
+	cluster.storeInProxy()
 
 	for i, id := range m.Placement().Successors(nil, []byte(managedKey), len(servers)) {
 		servers[i] = byID[id]

@@ -95,7 +95,9 @@ func (t *contest) storeTally(ctx context.Context) {
 	}
 }
 
-func (t *contest) pending() int64 { return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load() }
+func (t *contest) countPending() int64 {
+	return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load()
+}
 
 // contestSet holds the contests of one proxy.
 type contestSet struct {
@@ -169,7 +171,7 @@ func (s *contestSet) sweep() {
 // dropEnded is sweep for a caller that holds the lock.
 func (s *contestSet) dropEnded() {
 	maps.DeleteFunc(s.all, func(trial string, t *contest) bool {
-		ended := !s.isRunning(trial) && t.pending() == 0
+		ended := !s.isRunning(trial) && t.countPending() == 0
 		if ended {
 			t.stop()
 		}
@@ -183,7 +185,7 @@ func (s *contestSet) flush(ctx context.Context) {
 	all := maps.Clone(s.all)
 	s.mu.RUnlock()
 	for trial, t := range all {
-		for t.pending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // the condition does the waiting
+		for t.countPending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // the condition does the waiting
 		}
 		if s.isRunning(trial) {
 			t.storeTally(ctx)
@@ -209,15 +211,15 @@ func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte
 	return mpack.AppendRaw(out, t.tally.Text()), nil
 }
 
-// copies returns the counts of the updates that this proxy has copied to the challenger of pair.
-func (s *contestSet) copies(pair wanted.Pair) routes.Copies {
+// copyCounts returns the counts of the updates that this proxy has copied to the challenger of pair.
+func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
 	}
 
 	// Read pending before the tally. In the other order, a copy that ends in between would be in neither.
-	pending := uint64(max(t.pending(), 0))
+	pending := uint64(max(t.countPending(), 0))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	calls := t.tally.Calls[wanted.Side(pair.Challenger)]
@@ -227,7 +229,7 @@ func (s *contestSet) copies(pair wanted.Pair) routes.Copies {
 // status calls set with one entry of get_proxy_status for each pair.
 func (s *contestSet) status(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
-		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copies(pair)}.String())
+		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copyCounts(pair)}.String())
 	}
 }
 
@@ -238,7 +240,7 @@ var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 func (s *contestSet) metrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {
-			c := s.copies(pair)
+			c := s.copyCounts(pair)
 			set(copiedCalls, float64(c.Copied), pair.Name, "executed")
 			set(copiedCalls, float64(c.Missed), pair.Name, "missed")
 		}

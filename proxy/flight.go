@@ -80,9 +80,9 @@ func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
 	return f.lastAnswer.Load() > f.probeSentAt.Swap(0) || answered
 }
 
-// silence returns how long the server has left all its calls unanswered, and how long the present probe. An answer to
+// silentFor returns how long the server has left all its calls unanswered, and how long the present probe. An answer to
 // either restarts both durations.
-func (f *inFlight) silence(now time.Duration) (calls, probe time.Duration) {
+func (f *inFlight) silentFor(now time.Duration) (calls, probe time.Duration) {
 	heard := time.Duration(f.lastAnswer.Load())
 	if f.load.Load() > 0 {
 		calls = now - heard

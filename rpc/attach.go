@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/role"
 )
 
-// attached is the end of a result that is sent without being copied.
-type attached struct {
+// attachedBody is the end of a result that is sent without being copied.
+type attachedBody struct {
 	body    []byte
 	release func()
 }
@@ -16,7 +16,7 @@ type attached struct {
 // being copied. body must not change until release is called. That happens once, when body has been sent, the call has
 // failed or the connection has ended. A Handler may call Attach once, and an AsyncHandler must not call it.
 func (r *Request) Attach(body []byte, release func()) {
-	r.attached = &attached{body, release}
+	r.attached = &attachedBody{body, release}
 }
 
 // detach releases what was attached, if anything.

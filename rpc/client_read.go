@@ -78,7 +78,7 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 }
 
 // refuseResponse fails the call whose response is arriving with reason, and skips the rest of that response.
-func (c *Client) refuseResponse(in *input, b *Batch, now time.Time, reason error) error {
+func (c *Client) refuseResponse(in *messageReader, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {
 		return errGarbage

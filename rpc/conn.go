@@ -43,7 +43,7 @@ type conn struct {
 	w      *sock.Writer
 	ctx    context.Context // ends with the connection
 	cancel context.CancelFunc
-	in     *input
+	in     *messageReader
 	req    Request
 
 	// out holds the replies that have not been written.
@@ -94,7 +94,7 @@ type conn struct {
 	// async is nil until the first asynchronous call. It is written with Server.mu held.
 	async    *replyQueue
 	batch    Batch
-	turn     turn
+	turn     callSchedule
 	canceled cancellations
 
 	// local is set if Server.Dial or Server.Execute has made the connection.
@@ -129,7 +129,7 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 }
 
 // newInput returns an input without a limit for messages: setCaller sets it.
-func (c *conn) newInput() *input {
+func (c *conn) newInput() *messageReader {
 	in := newInput(0)
 	in.memory, in.ctx = c.memory, c.ctx
 	return in
@@ -188,7 +188,7 @@ func (c *conn) run() error {
 		}
 	}
 	if c.excess != nil {
-		return c.turnAway()
+		return c.refuseExcessConnection()
 	}
 	for {
 		executed, err := c.executeAll()

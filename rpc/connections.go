@@ -94,8 +94,8 @@ func (s *Server) logExcess(from net.Addr, excess error) {
 	}
 }
 
-// turnAway answers the first request of a connection above the limits.
-func (c *conn) turnAway() error {
+// refuseExcessConnection answers the first request of a connection above the limits.
+func (c *conn) refuseExcessConnection() error {
 	for {
 		msg, err := c.in.next()
 		switch {
@@ -120,7 +120,7 @@ func (c *conn) turnAway() error {
 	}
 }
 
-// turnAwayHTTP is turnAway for a connection that speaks HTTP.
+// turnAwayHTTP is refuseExcessConnection for a connection that speaks HTTP.
 func (c *conn) turnAwayHTTP() error {
 	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.excess.Error()}})
 	if err != nil {

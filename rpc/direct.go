@@ -102,7 +102,7 @@ func (s *Server) directConnFor(web *httpConn) *directConn {
 	}
 	d := &directConn{}
 	c := &d.conn
-	c.s, c.w, c.in = s, sock.NewWriter(d, false), &input{}
+	c.s, c.w, c.in = s, sock.NewWriter(d, false), &messageReader{}
 	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
 	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
 	return d

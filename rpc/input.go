@@ -33,9 +33,9 @@ const (
 	MaxRequest = 64 << 20
 )
 
-// input is the receiving side of a connection: it splits what arrives into
+// messageReader is the receiving side of a connection: it splits what arrives into
 // messages.
-type input struct {
+type messageReader struct {
 	s    scanner
 	buf  []byte
 	r, w int // buf[r:w] is received and not consumed
@@ -71,8 +71,8 @@ type input struct {
 	ctx context.Context
 }
 
-func newInput(max uint64) *input {
-	in := &input{max: max, limit: max, ctx: context.Background()}
+func newInput(max uint64) *messageReader {
+	in := &messageReader{max: max, limit: max, ctx: context.Background()}
 	in.s.reset()
 	return in
 }
@@ -84,7 +84,7 @@ var errTooLarge = errors.New("message exceeds the size limit")
 // next returns the next complete message, or nil if more bytes must be read
 // first. The message is valid until the next fill, and in.s describes it
 // until the next call of next.
-func (in *input) next() ([]byte, error) {
+func (in *messageReader) next() ([]byte, error) {
 	if in.returned {
 		in.returned = false
 		in.limit = in.max
@@ -124,28 +124,28 @@ func (in *input) next() ([]byte, error) {
 
 // skip makes next skip the present message, which is not complete, and releases the
 // memory that it occupies.
-func (in *input) skip() {
+func (in *messageReader) skip() {
 	in.skipping = true
 	in.skipScanned()
 	in.detach()
 }
 
-func (in *input) skipScanned() {
+func (in *messageReader) skipScanned() {
 	n := in.s.dropScanned()
 	in.r += n
 	in.skipped += n
 }
 
 // received returns how many bytes of the present message have arrived.
-func (in *input) received() int { return in.skipped + in.w - in.r }
+func (in *messageReader) received() int { return in.skipped + in.w - in.r }
 
 // hasPartialMessage reports whether a message has begun to arrive. It must only be called after
 // next returned nil.
-func (in *input) hasPartialMessage() bool { return in.r < in.w || in.skipping }
+func (in *messageReader) hasPartialMessage() bool { return in.r < in.w || in.skipping }
 
 // fill reads once from r. It must only be called after next returned nil. The error is a
 // budget.ErrFull if there is no memory for the present message.
-func (in *input) fill(r io.Reader) error {
+func (in *messageReader) fill(r io.Reader) error {
 	if err := in.makeRoom(); err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (in *input) fill(r io.Reader) error {
 }
 
 // makeRoom makes room for a read.
-func (in *input) makeRoom() error {
+func (in *messageReader) makeRoom() error {
 	size := len(in.buf)
 	if in.r == in.w {
 		in.r, in.w = 0, 0
@@ -192,7 +192,7 @@ func (in *input) makeRoom() error {
 }
 
 // resize moves what has not been consumed to the beginning of a buffer of this size.
-func (in *input) resize(size int) error {
+func (in *messageReader) resize(size int) error {
 	to, released := in.buf, 0
 	if size != len(to) {
 		if size > max(minBuffer, len(to)) {
@@ -220,7 +220,7 @@ func budgetedSize(size int) int { return max(0, size-minBuffer) }
 
 // keep returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. It copies a
 // small part, and gives up the buffer for a large one.
-func (in *input) keep(part []byte) []byte {
+func (in *messageReader) keep(part []byte) []byte {
 	if len(part) <= largeBuffer && (!in.fitted || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
 	}
@@ -229,7 +229,7 @@ func (in *input) keep(part []byte) []byte {
 }
 
 // detach replaces the buffer, and leaves the present one to the message returned last.
-func (in *input) detach() {
+func (in *messageReader) detach() {
 	rest := in.buf[in.r:in.w]
 	size := max(minBuffer, len(rest))
 	in.memory.Add(budgetedSize(size) - budgetedSize(len(in.buf)))

@@ -48,7 +48,7 @@ type Request struct {
 	Caller cert.Caller
 
 	conn     *conn
-	attached *attached
+	attached *attachedBody
 }
 
 // relayBit is set in the ids of relayed calls. Other clients count from 0 or 1, and every server

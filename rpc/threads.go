@@ -137,8 +137,8 @@ func GiveWay(ctx context.Context) {
 
 type turnKey struct{}
 
-// turn is the scheduling state of a connection's current call. Its times are readings of the server's clock.
-type turn struct {
+// callSchedule is the scheduling state of a connection's current call. Its times are readings of the server's clock.
+type callSchedule struct {
 	// group is the group in which the call holds a thread, or nil.
 	group *threadGroup
 

@@ -258,7 +258,7 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 
 // stopSignals has the signal for each verb that stops a server. Servers of release e1f43a6 and of the original treat
 // both signals alike.
-var stopSignals = map[verb]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
+var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
 // executeActions executes actions, and returns how many processes could not be started or asked to stop.
 func (a *Agent) executeActions(actions []action) (failures int) {
@@ -370,8 +370,8 @@ func (a *Agent) outputMode() os.FileMode {
 // watchProcess starts goroutines that log the output of p, and that update the plan for c when p has ended.
 func (a *Agent) watchProcess(c *child, p *process) {
 	a.running[c] = p
-	var output *follower
-	var last tail // written by the goroutine that follows, until it ends
+	var output *outputFollower
+	var last outputTail // written by the goroutine that follows, until it ends
 	if a.LogDir == "" {
 		var err error
 		label := c.label()
@@ -418,7 +418,7 @@ func (a *Agent) watchProcess(c *child, p *process) {
 }
 
 // handleExit updates the plan after p, the process of c, has ended.
-func (a *Agent) handleExit(c *child, p *process, how exit) {
+func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 	p.release()
 	delete(a.running, c)
 	asked := c.State == Stopping

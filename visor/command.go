@@ -128,28 +128,28 @@ func parseOptions(s *server) (_ serverOptions, ok bool) {
 	return o.serverOptions(), true
 }
 
-// location identifies the coordination service of a server.
-type location struct {
+// coordinationAddress identifies the coordination service of a server.
+type coordinationAddress struct {
 	// Embedded is true for the embedded etcd, and false for ZooKeeper.
 	Embedded bool     `json:"embedded"`
 	Hosts    []string `json:"hosts"`
 }
 
 // parseLocation returns the coordination service that where names. where has the form of Options.Where.
-func parseLocation(where []string) location {
+func parseLocation(where []string) coordinationAddress {
 	for i := 0; i+1 < len(where); i++ {
 		switch where[i] {
 		case "-z", "--zookeeper", "--cluster":
-			return location{where[i] == "--cluster", strings.Split(where[i+1], ",")}
+			return coordinationAddress{where[i] == "--cluster", strings.Split(where[i+1], ",")}
 		}
 	}
-	return location{}
+	return coordinationAddress{}
 }
 
 // belongsTo reports whether the agent uses the coordination service at l. Two lists of hosts name the same service if
 // they have a host in common. With Resume, any embedded service matches: the agent's state is stored beside that of its
 // ensemble, whose addresses may change.
-func (o *Options) belongsTo(l location) bool {
+func (o *Options) belongsTo(l coordinationAddress) bool {
 	own := parseLocation(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
 	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)

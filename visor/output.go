@@ -38,10 +38,10 @@ func openAppend(path string, mode os.FileMode) (*os.File, error) {
 	return f, nil
 }
 
-// follower reads the output of a child, line by line. The child writes to a file, not
+// outputFollower reads the output of a child, line by line. The child writes to a file, not
 // to a pipe, so that it never waits for its agent and survives it. The next agent
 // continues where the previous one stopped.
-type follower struct {
+type outputFollower struct {
 	f *os.File
 
 	// offset is the position in f at which the next read begins.
@@ -56,17 +56,17 @@ type follower struct {
 	buffer [32 << 10]byte
 }
 
-func openFollower(path string, line func(string)) (*follower, error) {
+func openFollower(path string, line func(string)) (*outputFollower, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("follow output: %w", err)
 	}
-	return &follower{f: f, offset: firstKeptOffset(f), onLine: line}, nil
+	return &outputFollower{f: f, offset: firstKeptOffset(f), onLine: line}, nil
 }
 
 // run reads until the child has ended, and empties the file. It stops early if
 // ctx is done.
-func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
+func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 	defer o.f.Close()
 	for {
 		// All followers read at the same instants, so that more children do not wake the agent more often.
@@ -91,7 +91,7 @@ func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 }
 
 // read emits all new complete lines, and frees the disk space of what it has read.
-func (o *follower) read() error {
+func (o *outputFollower) read() error {
 	before := o.offset
 	for {
 		n, err := o.f.ReadAt(o.buffer[:], o.offset)
@@ -121,10 +121,10 @@ func (o *follower) read() error {
 // a crash.
 const lastLines = 10
 
-// tail contains the last lines of a child's output.
-type tail []string
+// outputTail contains the last lines of a child's output.
+type outputTail []string
 
-func (t *tail) add(line string) {
+func (t *outputTail) add(line string) {
 	if len(*t) == lastLines {
 		*t = append((*t)[:0], (*t)[1:]...)
 	}
@@ -132,7 +132,7 @@ func (t *tail) add(line string) {
 }
 
 // readTail returns the last lines of a file.
-func readTail(path string) (tail, error) {
+func readTail(path string) (outputTail, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
@@ -142,8 +142,8 @@ func readTail(path string) (tail, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
 	}
-	var last tail
-	o := follower{f: f, offset: max(0, info.Size()-maxLine), onLine: last.add}
+	var last outputTail
+	o := outputFollower{f: f, offset: max(0, info.Size()-maxLine), onLine: last.add}
 	text, err := io.ReadAll(io.NewSectionReader(f, o.offset, maxLine))
 	if err != nil {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
@@ -153,7 +153,7 @@ func readTail(path string) (tail, error) {
 	return last, nil
 }
 
-func (o *follower) splitLines(b []byte) {
+func (o *outputFollower) splitLines(b []byte) {
 	o.partialLine = append(o.partialLine, b...)
 	for {
 		end, skip := bytes.IndexByte(o.partialLine, '\n'), 1
@@ -170,7 +170,7 @@ func (o *follower) splitLines(b []byte) {
 
 // emitLine passes line to onLine, without the zeros that replace discarded bytes, and without characters that control a
 // terminal.
-func (o *follower) emitLine(line []byte) {
+func (o *outputFollower) emitLine(line []byte) {
 	text := strings.NewReplacer("\x00", "", "\t", "    ").Replace(string(line))
 	if text != "" {
 		o.onLine(activity.Visible(text, maxLine))

@@ -15,9 +15,9 @@ const (
 	longestStop = 15 * time.Second
 )
 
-// pace spreads the restarts and stops of many children over time. A hundred servers that start or stop at once starve
+// restartPacer spreads the restarts and stops of many children over time. A hundred servers that start or stop at once starve
 // the machine's etcd member, and then other servers lose their sessions, too. The zero value delays nothing.
-type pace struct {
+type restartPacer struct {
 	// interval is the time between two restarts once the burst is used up.
 	interval time.Duration
 
@@ -26,12 +26,12 @@ type pace struct {
 }
 
 // newPace returns the pace for a machine with a number of processors.
-func newPace(processors int) pace {
-	return pace{interval: restartTime / time.Duration(processors)}
+func newPace(processors int) restartPacer {
+	return restartPacer{interval: restartTime / time.Duration(processors)}
 }
 
 // earliestRestart returns the first time, not before due, at which the pace allows another restart.
-func (p *pace) earliestRestart(due time.Time) time.Time {
+func (p *restartPacer) earliestRestart(due time.Time) time.Time {
 	allowed := p.idleAt.Add(-(restartBurst - 1) * p.interval)
 	if allowed.After(due) {
 		return allowed
@@ -40,7 +40,7 @@ func (p *pace) earliestRestart(due time.Time) time.Time {
 }
 
 // recordRestart records a restart.
-func (p *pace) recordRestart(now time.Time) {
+func (p *restartPacer) recordRestart(now time.Time) {
 	if p.idleAt.Before(now) {
 		p.idleAt = now
 	}
@@ -49,7 +49,7 @@ func (p *pace) recordRestart(now time.Time) {
 
 // stopDelay returns how long a child waits for the signal to stop. preceding is the number of children that are stopped
 // before it, and all is the number of the agent's children.
-func (p *pace) stopDelay(preceding, all int) time.Duration {
+func (p *restartPacer) stopDelay(preceding, all int) time.Duration {
 	interval := min(p.interval/stopsPerRestart, longestStop/time.Duration(all))
 	return time.Duration(max(preceding+1-restartBurst, 0)) * interval
 }

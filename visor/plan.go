@@ -47,8 +47,8 @@ type server struct {
 	// Wanted is set if the server belongs to a model that Options.Wanted manages.
 	Wanted bool `json:"wanted,omitempty"`
 
-	Cluster location      `json:"cluster"`
-	Options serverOptions `json:"options"`
+	Cluster coordinationAddress `json:"cluster"`
+	Options serverOptions       `json:"options"`
 
 	// Args is the command line of the last process, with the program. The next agent recognizes
 	// the process by it.
@@ -75,8 +75,8 @@ type child struct {
 	Crashes []time.Time `json:"deaths,omitempty"`
 
 	// Error and Output are the exit status and the last lines of the last process that ended unexpectedly.
-	Error  string `json:"error,omitempty"`
-	Output tail   `json:"output,omitempty"`
+	Error  string     `json:"error,omitempty"`
+	Output outputTail `json:"output,omitempty"`
 
 	// Again is set if a stopping child is to be restarted.
 	Again bool `json:"again,omitempty"`
@@ -118,30 +118,30 @@ func (c *child) reportedState(now time.Time) State {
 	return c.State
 }
 
-// verb is what to do with a child.
-type verb uint8
+// actionKind is what to do with a child.
+type actionKind uint8
 
 const (
-	spawn     verb = iota // start its process, then call recordSpawn or recordStartFailure
-	terminate             // request that the process stops, and stays in its cluster's roster
-	retire                // request that the process leaves its cluster
-	kill                  // kill it
-	clean                 // delete the nodes of its process, then call recordCleanup
-	release               // dispose of its files, because it is no longer a child
+	spawn     actionKind = iota // start its process, then call recordSpawn or recordStartFailure
+	terminate                   // request that the process stops, and stays in its cluster's roster
+	retire                      // request that the process leaves its cluster
+	kill                        // kill it
+	clean                       // delete the nodes of its process, then call recordCleanup
+	release                     // dispose of its files, because it is no longer a child
 )
 
 // An action is a step that the plan asks the agent to execute.
 type action struct {
-	verb  verb
+	verb  actionKind
 	child *child
 }
 
-// exit describes how a process has ended.
-type exit struct {
+// exitInfo describes how a process has ended.
+type exitInfo struct {
 	clean bool // the exit status was 0
 	text  string
 
-	output tail
+	output outputTail
 }
 
 // plan decides what to do with the children. Its methods are called when something
@@ -152,7 +152,7 @@ type plan struct {
 	// grace is the time between the request to stop and SIGKILL.
 	grace   time.Duration
 	backoff backoff
-	pace    pace
+	pace    restartPacer
 
 	// restartsHeld suspends all restarts, until the other machines can reach this one.
 	restartsHeld bool
@@ -265,7 +265,7 @@ func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []acti
 }
 
 // recordExit records that the process of c has ended, and returns the actions that follow.
-func (p *plan) recordExit(c *child, how exit, now time.Time) []action {
+func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
 	c.EndedCleanly = how.clean
 	if now.Sub(c.Started) >= probation {
@@ -464,7 +464,7 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	case c.State != Stopping:
 		c.State = Running
 	}
-	return p.recordExit(c, exit{text: "ended while there was no agent"}, now)
+	return p.recordExit(c, exitInfo{text: "ended while there was no agent"}, now)
 }
 
 // anchorTimes makes the times from a state file follow the monotonic clock. The clock that has written them may have been ahead.

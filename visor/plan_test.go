@@ -20,8 +20,8 @@ var (
 	noon   = time.Date(2020, 1, 1, 12, 0, 0, 0, time.UTC)
 	after  = func(d time.Duration) time.Time { return noon.Add(d) }
 	always = func(int) bool { return true }
-	crash  = exit{text: "signal: killed"}
-	end    = exit{clean: true, text: "exit status 0"}
+	crash  = exitInfo{text: "signal: killed"}
+	end    = exitInfo{clean: true, text: "exit status 0"}
 )
 
 // testPlan is a plan whose actions are carried out by the test.
@@ -52,7 +52,7 @@ func (p *testPlan) spawnAll(actions []action, at time.Time) {
 }
 
 // fall ends a child's process and cleans up its nodes.
-func (p *testPlan) fall(c *child, how exit, at time.Time) {
+func (p *testPlan) fall(c *child, how exitInfo, at time.Time) {
 	for _, a := range p.recordExit(c, how, at) {
 		if a.verb == clean {
 			p.recordCleanup(c, at)
@@ -76,8 +76,8 @@ func (p *testPlan) expect(t *testing.T, want ...string) {
 	}
 }
 
-func verbs(actions []action) []verb {
-	var all []verb
+func verbs(actions []action) []actionKind {
+	var all []actionKind
 	for _, a := range actions {
 		all = append(all, a.verb)
 	}
@@ -282,7 +282,7 @@ func TestStopKills(t *testing.T) {
 	if err := p.startN("jubastat", "a", 2, noon); err != nil {
 		t.Fatal(err)
 	}
-	if got := verbs(p.stop(everything, noon)); !slices.Equal(got, []verb{terminate, terminate}) {
+	if got := verbs(p.stop(everything, noon)); !slices.Equal(got, []actionKind{terminate, terminate}) {
 		t.Fatalf("stop: %v", got)
 	}
 	p.fall(p.children[0], end, after(time.Second))
@@ -293,7 +293,7 @@ func TestStopKills(t *testing.T) {
 	if got := p.tick(after(p.grace - 1)); got != nil {
 		t.Errorf("too early: %v", got)
 	}
-	if got := verbs(p.tick(after(p.grace))); !slices.Equal(got, []verb{kill}) {
+	if got := verbs(p.tick(after(p.grace))); !slices.Equal(got, []actionKind{kill}) {
 		t.Errorf("at the end of the grace period: %v", got)
 	}
 	if got := p.tick(after(2 * p.grace)); got != nil {
@@ -309,13 +309,13 @@ func TestRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := p.find("10.0.0.1_9200")
-	if got := verbs(p.restart(c, noon)); !slices.Equal(got, []verb{terminate}) {
+	if got := verbs(p.restart(c, noon)); !slices.Equal(got, []actionKind{terminate}) {
 		t.Fatalf("restart: %v", got)
 	}
 	if err := p.startN("jubastat", "a", 2, noon); err != nil || len(p.children) != 2 {
 		t.Errorf("one that is being restarted counts: %v, %q", err, p.states())
 	}
-	for _, how := range []exit{end, crash} {
+	for _, how := range []exitInfo{end, crash} {
 		p.restart(c, noon)
 		p.fall(c, how, noon)
 		p.spawnAll(p.tick(noon), noon)
@@ -338,7 +338,7 @@ func TestUnspawned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := verbs(p.recordStartFailure(actions[0].child, "no memory", noon)); !slices.Equal(got, []verb{release}) || len(p.children) != 0 {
+	if got := verbs(p.recordStartFailure(actions[0].child, "no memory", noon)); !slices.Equal(got, []actionKind{release}) || len(p.children) != 0 {
 		t.Errorf("the first time: %v, %q", got, p.states())
 	}
 	if err := p.startN("jubastat", "a", 1, noon); err != nil {
@@ -359,16 +359,16 @@ func TestAdopt(t *testing.T) {
 		again bool
 		alive bool
 		want  string // what becomes of it within a moment
-		verbs []verb
+		verbs []actionKind
 	}{
 		{Running, false, true, "9203 running 7", nil},
-		{Running, false, false, "9203 running 101", []verb{clean}},
-		{Backoff, false, false, "9203 running 101", []verb{clean}},
+		{Running, false, false, "9203 running 101", []actionKind{clean}},
+		{Backoff, false, false, "9203 running 101", []actionKind{clean}},
 		{Backoff, false, true, "9203 running 7", nil}, // its id had not been noted
 		{Failed, false, false, "9203 failed 0", nil},
-		{Stopping, false, true, "9203 stopping 7", []verb{terminate}},
-		{Stopping, false, false, "", []verb{clean}},
-		{Stopping, true, false, "9203 running 101", []verb{clean}},
+		{Stopping, false, true, "9203 stopping 7", []actionKind{terminate}},
+		{Stopping, false, false, "", []actionKind{clean}},
+		{Stopping, true, false, "9203 running 101", []actionKind{clean}},
 	} {
 		p := newTestPlan()
 		c := &child{server: server{Program: "jubastat", Name: "a", Port: 9203}, State: test.state, Again: test.again}
@@ -484,7 +484,7 @@ func TestPlanHolds(t *testing.T) {
 				carry(p.restart(c, now))
 			},
 			"die": func(t *rapid.T) {
-				how := rapid.SampledFrom([]exit{crash, end}).Draw(t, "how")
+				how := rapid.SampledFrom([]exitInfo{crash, end}).Draw(t, "how")
 				c := one(lives)
 				carry(p.recordExit(c, how, now))
 			},

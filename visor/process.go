@@ -78,10 +78,10 @@ func findProcess(c *child) *process {
 
 // wait waits until the process has ended or ctx is done, and returns how it has
 // ended. It must be called only once.
-func (p *process) wait(ctx context.Context) (exit, error) {
+func (p *process) wait(ctx context.Context) (exitInfo, error) {
 	if p.pidfd != nil {
 		if err := p.pidfd.wait(ctx); err != nil {
-			return exit{}, err
+			return exitInfo{}, err
 		}
 	}
 
@@ -92,16 +92,16 @@ func (p *process) wait(ctx context.Context) (exit, error) {
 			return how, nil
 		}
 		if !wait.For(ctx, ticker.C) {
-			return exit{}, ctx.Err()
+			return exitInfo{}, ctx.Err()
 		}
 	}
 }
 
 // poll reports whether the process has ended, and how. It reaps a child of this agent.
 // Cmd.Wait is of no use here: it cannot be canceled, and a child may outlive its agent.
-func (p *process) poll() (how exit, ended bool) {
+func (p *process) poll() (how exitInfo, ended bool) {
 	if p.cmd == nil {
-		return exit{text: "ended; the exit status is unknown"}, !isAlive(p.pid, p.startTime)
+		return exitInfo{text: "ended; the exit status is unknown"}, !isAlive(p.pid, p.startTime)
 	}
 
 	p.mu.Lock()
@@ -109,27 +109,27 @@ func (p *process) poll() (how exit, ended bool) {
 	var status syscall.WaitStatus
 	pid, err := syscall.Wait4(p.pid, &status, syscall.WNOHANG, nil)
 	if pid == 0 || errors.Is(err, syscall.EINTR) {
-		return exit{}, false
+		return exitInfo{}, false
 	}
 
 	p.reaped = true
 	if err != nil {
-		return exit{text: "wait: " + err.Error()}, true
+		return exitInfo{text: "wait: " + err.Error()}, true
 	}
 	return exitOf(status), true
 }
 
 // exitOf describes the status of a process that has ended, in the words of os.ProcessState.
-func exitOf(status syscall.WaitStatus) exit {
+func exitOf(status syscall.WaitStatus) exitInfo {
 	if status.Exited() {
-		return exit{clean: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
+		return exitInfo{clean: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
 	}
 
 	text := "signal: " + status.Signal().String()
 	if status.CoreDump() {
 		text += " (core dumped)"
 	}
-	return exit{text: text}
+	return exitInfo{text: text}
 }
 
 // signal sends a signal. It is no error if the process has ended.

@@ -34,7 +34,7 @@ func runScript(t *testing.T, script string, polled bool) *process {
 }
 
 func TestExitOfChild(t *testing.T) {
-	for script, want := range map[string]exit{
+	for script, want := range map[string]exitInfo{
 		"exit 0":        {clean: true, text: "exit status 0"},
 		"exit 1":        {text: "exit status 1"},
 		"exit 255":      {text: "exit status 255"},

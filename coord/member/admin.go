@@ -111,7 +111,7 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	if err != nil || slices.Equal(wanted, s.Ensemble.Wanted) && s.Ensemble.Voters == 0 {
 		return err
 	}
-	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error {
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
 		if err := c.setWanted(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdrawalWrites(added, removed)...); err != nil {
 			return fmt.Errorf("change the list of members: %w", err)
 		}
@@ -122,7 +122,7 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 // writeThroughVoter calls f with a client of one voter after the other, until one accepts its calls. Without
 // certificates, only a voter on this machine does. That voter may have missed the survey, as during an election, so the
 // survey is repeated a few times.
-func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *changer) error) error {
+func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
 	voters := servingVoters(s.Answers, s.Ensemble.ID)
 	err := s.tryVoters(ctx, voters, f)
@@ -142,7 +142,7 @@ func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Conte
 
 // tryVoters calls f with a client of each of voters, until a call fails neither as unavailable nor as denied. It
 // returns the last result.
-func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *changer) error) error {
+func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *ensembleClient) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
 		c, failed := connectTo(s.certs, slot)

@@ -126,24 +126,24 @@ func TestCheck(t *testing.T) {
 
 func TestSurvivor(t *testing.T) {
 	members := []Member{{ID: 1}, {ID: 2}, {ID: 3}}
-	a := remains{slot: Slot{"A", 2379, 2380}, isLocal: true, logEnd: position{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
-	b := remains{slot: Slot{"B", 2379, 2380}, logEnd: position{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
+	a := remainingData{slot: Slot{"A", 2379, 2380}, isLocal: true, logEnd: logPosition{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
+	b := remainingData{slot: Slot{"B", 2379, 2380}, logEnd: logPosition{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
 	successor := a
-	successor.logEnd, successor.record = position{1, 5}, &Record{Ensemble: 8, Member: 9, Ancestors: []ID{7, 8}}
+	successor.logEnd, successor.record = logPosition{1, 5}, &Record{Ensemble: 8, Member: 9, Ancestors: []ID{7, 8}}
 	s := survey(true, "A", "b", "c")
 	for name, c := range map[string]struct {
-		left      map[string]remains
+		left      map[string]remainingData
 		destroyed []string
 		serves    bool
 		want      string // the slot, or a part of the error
 	}{
-		"one is left":              {map[string]remains{"A:2379": a}, []string{"B:2379", "C:2379"}, false, "A:2379"},
-		"a silent one is not lost": {map[string]remains{"A:2379": a}, []string{"B:2379"}, false, "--destroyed B:2379,C:2379"},
-		"two are left":             {map[string]remains{"A:2379": a, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "most members still have"},
+		"one is left":              {map[string]remainingData{"A:2379": a}, []string{"B:2379", "C:2379"}, false, "A:2379"},
+		"a silent one is not lost": {map[string]remainingData{"A:2379": a}, []string{"B:2379"}, false, "--destroyed B:2379,C:2379"},
+		"two are left":             {map[string]remainingData{"A:2379": a, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "most members still have"},
 		"nothing is left":          {nil, []string{"A:2379", "B:2379", "C:2379"}, false, "no slot has any data"},
-		"it serves":                {map[string]remains{"A:2379": a}, nil, true, "has a majority"},
-		"the data of a successor":  {map[string]remains{"A:2379": successor, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "A:2379"},
-		"another machine has it":   {map[string]remains{"B:2379": b}, []string{"B:2379", "C:2379"}, false, "B:2379 has the latest data"},
+		"it serves":                {map[string]remainingData{"A:2379": a}, nil, true, "has a majority"},
+		"the data of a successor":  {map[string]remainingData{"A:2379": successor, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "A:2379"},
+		"another machine has it":   {map[string]remainingData{"B:2379": b}, []string{"B:2379", "C:2379"}, false, "B:2379 has the latest data"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := *s

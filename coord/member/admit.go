@@ -165,7 +165,7 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 	}
 	f.adding.Lock() // etcd may ignore a change of membership while another is in progress
 	defer f.adding.Unlock()
-	c := &changer{v3client.New(f.server)}
+	c := &ensembleClient{v3client.New(f.server)}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, addLimit)
 	defer cancel()

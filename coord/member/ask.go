@@ -92,7 +92,7 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 }
 
 // askLog returns the end of the write-ahead log of the slot at address.
-func askLog(ctx context.Context, certs *cert.Folder, address string) (position, error) {
+func askLog(ctx context.Context, certs *cert.Folder, address string) (logPosition, error) {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
 	a, err := askSlot(ctx, client, address, "?log")
@@ -100,7 +100,7 @@ func askLog(ctx context.Context, certs *cert.Folder, address string) (position, 
 		err = errors.New("the log cannot be read")
 	}
 	if err != nil {
-		return position{}, err
+		return logPosition{}, err
 	}
 	return *a.Log, nil
 }

@@ -22,8 +22,8 @@ import (
 // with another.
 const changeLimit = time.Second
 
-// changer is a client that can change an ensemble.
-type changer struct {
+// ensembleClient is a client that can change an ensemble.
+type ensembleClient struct {
 	*clientv3.Client
 }
 
@@ -37,12 +37,12 @@ func clientConfig(certs *cert.Folder, slots ...Slot) clientv3.Config {
 }
 
 // connectTo returns a client of the members in these slots.
-func connectTo(certs *cert.Folder, slots ...Slot) (*changer, error) {
+func connectTo(certs *cert.Folder, slots ...Slot) (*ensembleClient, error) {
 	client, err := clientv3.New(clientConfig(certs, slots...))
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", String(slots), err)
 	}
-	return &changer{client}, nil
+	return &ensembleClient{client}, nil
 }
 
 // servingVoters returns the slots whose answers show a voter of ensemble that is in contact with a majority.
@@ -60,7 +60,7 @@ func servingVoters(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 }
 
 // commit executes writes in one transaction if all conditions hold, and reports whether they did.
-func (c *changer) commit(ctx context.Context, conditions []clientv3.Cmp, writes ...clientv3.Op) (bool, error) {
+func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, writes ...clientv3.Op) (bool, error) {
 	resp, err := c.Txn(ctx).If(conditions...).Then(writes...).Commit()
 	if err != nil {
 		return false, err
@@ -72,7 +72,7 @@ var errChanged = errors.New("the list of members was changed at the same time; t
 
 // setWanted replaces the list of wanted slots with wanted, and executes writes in the same transaction. It returns
 // errChanged if the list is no longer old.
-func (c *changer) setWanted(ctx context.Context, old, wanted []string, writes ...clientv3.Op) error {
+func (c *ensembleClient) setWanted(ctx context.Context, old, wanted []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(old))
 	if len(old) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
@@ -87,7 +87,7 @@ func (c *changer) setWanted(ctx context.Context, old, wanted []string, writes ..
 
 // openWhenConfirmed opens the ensemble for writes if the current member of
 // every wanted slot has confirmed that the slot's record is permanent.
-func (c *changer) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
+func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
 		for _, m := range e.membersAt(w) {
@@ -102,7 +102,7 @@ func (c *changer) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 
 // moveMember records that the slot of member id has moved from one address to another. It retries if other members
 // change the list of wanted slots at the same time.
-func (c *changer) moveMember(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
+func (c *ensembleClient) moveMember(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (c *changer) moveMember(ctx context.Context, id ID, from string, to Slot, e
 }
 
 // transferLeadership makes another voter the leader. The client must be connected to the present leader.
-func (c *changer) transferLeadership(ctx context.Context, to ID) error {
+func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	_, err := c.MoveLeader(ctx, uint64(to))
@@ -146,7 +146,7 @@ func (c *changer) transferLeadership(ctx context.Context, to ID) error {
 }
 
 // removeMember removes member id and its confirmation.
-func (c *changer) removeMember(ctx context.Context, id ID) error {
+func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (c *changer) removeMember(ctx context.Context, id ID) error {
 
 // addMember adds a learner for slot, and removes the slot's earlier members, whose data is lost. members maps the names
 // of all members to their peer URLs, and the learner must be started with it.
-func (c *changer) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
+func (c *ensembleClient) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
 	for _, m := range e.Members {
 		if m.Address != slot.String() && m.Peer != slot.peerAddr() {
 			continue
@@ -187,7 +187,7 @@ func (c *changer) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID,
 
 // addLearner adds a learner with the URL peer, and returns all members. After an error it checks the list of members,
 // because etcd may have added the learner without answering in time.
-func (c *changer) addLearner(ctx context.Context, peer string) ([]*pb.Member, error) {
+func (c *ensembleClient) addLearner(ctx context.Context, peer string) ([]*pb.Member, error) {
 	adding, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	added, err := c.MemberAddAsLearner(adding, []string{peer})

@@ -37,7 +37,7 @@ type child struct {
 
 // startChild starts a member in a process of its own. That process also holds the
 // slot's lock, and ends when this one does.
-func startChild(l launch, lock, listener *os.File, logger *slog.Logger) (*child, error) {
+func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*child, error) {
 	self := "/proc/self/exe" // the program may have been replaced since
 	if _, err := os.Stat(self); err != nil {
 		if self, err = os.Executable(); err != nil {

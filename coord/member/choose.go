@@ -27,7 +27,7 @@ func (s *Survey) SetVoters(ctx context.Context, n int) error {
 	if err := checkVoters(n); err != nil {
 		return err
 	}
-	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error {
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
 		if _, err := c.Put(ctx, votersKey, strconv.Itoa(n)); err != nil {
 			return fmt.Errorf("change the number of voters: %w", err)
 		}
@@ -51,7 +51,7 @@ func (s *Survey) Chosen() (slots []Slot) {
 
 // setPlacement writes p as the placement of e. It returns errChanged if the operator has meanwhile changed the wanted
 // slots, or withdrawn a slot that p would add.
-func (c *changer) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
+func (c *ensembleClient) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(etcd.WithdrawnKeys+slot), "=", 0))

@@ -105,33 +105,33 @@ func verifyDatabase(path string, logged uint64) error {
 	})
 }
 
-// position is the end of a log. If one of two members of an ensemble has all
+// logPosition is the end of a log. If one of two members of an ensemble has all
 // writes that were acknowledged to clients, it is the one with the later
 // position.
-type position struct {
+type logPosition struct {
 	Term  uint64 `json:"term"`
 	Index uint64 `json:"index"`
 }
 
-func (p position) isBefore(q position) bool {
+func (p logPosition) isBefore(q logPosition) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 
 // readLog reads a member's log and returns its end. It ignores an incomplete
 // last entry, which a crash may cause.
-func readLog(dir string) (last position, err error) {
+func readLog(dir string) (last logPosition, err error) {
 	w, at, err := openLog(dir, wal.OpenForRead)
 	if err != nil {
-		return position{}, fmt.Errorf("log: %w", err)
+		return logPosition{}, fmt.Errorf("log: %w", err)
 	}
 	defer w.Close()
-	last = position{at.GetTerm(), at.GetIndex()}
+	last = logPosition{at.GetTerm(), at.GetIndex()}
 	_, _, entries, err := w.ReadAll()
 	if err != nil {
-		return position{}, fmt.Errorf("log: %w", err)
+		return logPosition{}, fmt.Errorf("log: %w", err)
 	}
 	if n := len(entries); n > 0 {
-		last = position{entries[n-1].GetTerm(), entries[n-1].GetIndex()}
+		last = logPosition{entries[n-1].GetTerm(), entries[n-1].GetIndex()}
 	}
 	return last, nil
 }

@@ -41,7 +41,7 @@ func isManualEdit(req any) bool {
 	case *pb.DeleteRangeRequest:
 		return isProtected(r.GetKey(), r.GetRangeEnd()) && !stopsServer(r)
 	case *pb.TxnRequest:
-		return !namesInternalKey(r) && slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
+		return !namesInternalKey(r) && slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 			return isManualEdit(op.GetRequestPut()) || isManualEdit(op.GetRequestDeleteRange()) || isManualEdit(op.GetRequestTxn())
 		})
 	}
@@ -60,7 +60,7 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {
 		return true
 	}
-	return slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
+	return slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 		get, del := op.GetRequestRange(), op.GetRequestDeleteRange()
 		return internal(get.GetKey(), get.GetRangeEnd()) || internal(del.GetKey(), del.GetRangeEnd()) || internal(op.GetRequestPut().GetKey(), nil)
 	})

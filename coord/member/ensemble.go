@@ -103,8 +103,8 @@ type Answer struct {
 	Data bool `json:"data"`
 
 	// Log is the end of the write-ahead log. It is only set on request.
-	Log     *position `json:"log,omitempty"`
-	Process Process   `json:"process"`
+	Log     *logPosition `json:"log,omitempty"`
+	Process Process      `json:"process"`
 
 	// Waits says why no member runs.
 	Waits string `json:"waits,omitempty"`

@@ -55,7 +55,7 @@ const flowWindow = 1 << 20
 type front struct {
 	server *etcdserver.EtcdServer
 	upkeep *upkeep
-	launch launch
+	launch launchSpec
 	certs  *cert.Folder
 
 	// opened is set once isOpen has seen the ensemble open, which is permanent.
@@ -73,7 +73,7 @@ type front struct {
 	adding     sync.Mutex // held while a member is added
 }
 
-func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Folder) *front {
+func newFront(server *etcdserver.EtcdServer, u *upkeep, l launchSpec, certs *cert.Folder) *front {
 	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStall()}
 	f.grpc = v3rpc.Server(server, nil, f.guardUnary, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))

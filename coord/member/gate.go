@@ -23,9 +23,9 @@ const handshakeLimit = 10 * time.Second
 // recordTypeHandshake is the first byte of a TLS connection.
 const recordTypeHandshake = 0x16
 
-// gate is a listener that accepts nodes with TLS, and also connections without
+// tlsGate is a listener that accepts nodes with TLS, and also connections without
 // it until the ensemble is encrypted.
-type gate struct {
+type tlsGate struct {
 	net.Listener
 	certs       *cert.Folder
 	isEncrypted func() bool
@@ -45,14 +45,14 @@ func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.List
 	if certs == nil {
 		return l
 	}
-	g := &gate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), failed: make(chan struct{})}
+	g := &tlsGate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), failed: make(chan struct{})}
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.wg.Go(g.run)
 	return g
 }
 
 // Close implements net.Listener. It also ends handshakes.
-func (g *gate) Close() error {
+func (g *tlsGate) Close() error {
 	err := g.Listener.Close()
 	g.stop()
 	g.wg.Wait()
@@ -60,7 +60,7 @@ func (g *gate) Close() error {
 }
 
 // Accept implements net.Listener.
-func (g *gate) Accept() (net.Conn, error) {
+func (g *tlsGate) Accept() (net.Conn, error) {
 	select {
 	case conn := <-g.accepted:
 		return conn, nil
@@ -69,7 +69,7 @@ func (g *gate) Accept() (net.Conn, error) {
 	}
 }
 
-func (g *gate) run() {
+func (g *tlsGate) run() {
 	for {
 		conn, err := g.Listener.Accept()
 		if err != nil && !errors.Is(err, net.ErrClosed) {
@@ -103,7 +103,7 @@ var errRefused = errors.New("only nodes of the cluster may connect")
 
 // screenConn returns conn ready for use, or an error if it is refused. The first byte shows whether the client uses
 // TLS.
-func (g *gate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
+func (g *tlsGate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(conn, first); err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (g *gate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) 
 
 // configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
 // connection with HTTP/2 as gRPC. Clients of gRPC offer only HTTP/2.
-func (g *gate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+func (g *tlsGate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if slices.Contains(hello.SupportedProtos, "http/1.1") {
 		return g.certs.ServerHTTP1().GetConfigForClient(hello)
 	}

@@ -50,15 +50,15 @@ func writesOwnKeys(req any) bool {
 	case *pb.DeleteRangeRequest:
 		return overlaps(ownKeys, r.GetKey(), r.GetRangeEnd())
 	case *pb.TxnRequest:
-		return slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
+		return slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 			return writesOwnKeys(op.GetRequestPut()) || writesOwnKeys(op.GetRequestDeleteRange()) || writesOwnKeys(op.GetRequestTxn())
 		})
 	}
 	return false
 }
 
-// operations returns the operations in both branches of r.
-func operations(r *pb.TxnRequest) []*pb.RequestOp {
+// txnOperations returns the operations in both branches of r.
+func txnOperations(r *pb.TxnRequest) []*pb.RequestOp {
 	return slices.Concat(r.GetSuccess(), r.GetFailure())
 }
 
@@ -80,7 +80,7 @@ func isTrusted(from net.Addr) bool {
 	if _, ok := from.(nodeAddr); ok {
 		return true
 	}
-	m := machine{}
+	m := localAddresses{}
 	m.ownAddrs, _ = ownAddresses() // without them, only loopback addresses are known
 	return m.hasAddr(hostOf(from))
 }

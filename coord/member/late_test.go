@@ -14,8 +14,8 @@ func reachesLateVoter(t *testing.T, s *Survey) {
 	t.Helper()
 	own := s.Ensemble.voters()[0].Address
 	delete(s.Answers, own)
-	only := func(address string) func(context.Context, *changer) error {
-		return func(_ context.Context, c *changer) error {
+	only := func(address string) func(context.Context, *ensembleClient) error {
+		return func(_ context.Context, c *ensembleClient) error {
 			if strings.HasSuffix(c.Endpoints()[0], address) {
 				return nil
 			}

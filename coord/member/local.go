@@ -30,8 +30,8 @@ type localSlot struct {
 	listen netip.Addr // the address that its member listens on
 }
 
-// machine has the addresses that show which slots are local.
-type machine struct {
+// localAddresses has the addresses that show which slots are local.
+type localAddresses struct {
 	// ownAddrs has the addresses of this machine's interfaces.
 	ownAddrs []netip.Addr
 
@@ -39,20 +39,22 @@ type machine struct {
 	resolved map[string][]netip.Addr
 }
 
-func (m machine) hasAddr(a netip.Addr) bool { return a.IsLoopback() || slices.Contains(m.ownAddrs, a) }
+func (m localAddresses) hasAddr(a netip.Addr) bool {
+	return a.IsLoopback() || slices.Contains(m.ownAddrs, a)
+}
 
 // localSlots returns the elements of slots that belong to m. If flag is empty, they are the slots whose addresses m
 // has. Otherwise flag names the only one, or is SlotNone.
 //
 // The member of a slot listens on the slot's address only. If flag names a slot whose address m does not have, the
 // network is assumed to translate it, and the member listens on all addresses.
-func localSlots(slots []Slot, m machine, flag string) ([]localSlot, error) {
+func localSlots(slots []Slot, m localAddresses, flag string) ([]localSlot, error) {
 	switch flag {
 	case "":
 	case SlotNone:
 		return nil, nil
 	default:
-		return flaggedSlot(slots, m, flag)
+		return slotFromFlag(slots, m, flag)
 	}
 	var local []localSlot
 	for _, s := range slots {
@@ -70,7 +72,7 @@ func localSlots(slots []Slot, m machine, flag string) ([]localSlot, error) {
 	return local, nil
 }
 
-func flaggedSlot(slots []Slot, m machine, flag string) ([]localSlot, error) {
+func slotFromFlag(slots []Slot, m localAddresses, flag string) ([]localSlot, error) {
 	host, port, err := splitHostPort(flag)
 	if err != nil {
 		return nil, fmt.Errorf("slot %q: %w", flag, err)
@@ -90,7 +92,7 @@ func flaggedSlot(slots []Slot, m machine, flag string) ([]localSlot, error) {
 
 // listenAddr returns the address of this machine to which the host of s resolves, and whether there is one. It prefers
 // other addresses to loopback, and IPv4 to IPv6.
-func (m machine) listenAddr(s Slot) (netip.Addr, bool) {
+func (m localAddresses) listenAddr(s Slot) (netip.Addr, bool) {
 	var best netip.Addr
 	rank := 0
 	for _, a := range m.resolved[s.Host] {
@@ -109,7 +111,7 @@ func (m machine) listenAddr(s Slot) (netip.Addr, bool) {
 }
 
 // remoteHosts returns the hosts of slots that do not resolve to this machine.
-func (m machine) remoteHosts(slots []Slot) []string {
+func (m localAddresses) remoteHosts(slots []Slot) []string {
 	var hosts []string
 	for _, s := range slots {
 		if _, ok := m.listenAddr(s); !ok {
@@ -157,8 +159,8 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 }
 
 // thisMachine returns the addresses of this machine and of the hosts of slots.
-func (c *Config) thisMachine(ctx context.Context, slots []Slot) (machine, error) {
-	m := machine{resolved: make(map[string][]netip.Addr)}
+func (c *Config) thisMachine(ctx context.Context, slots []Slot) (localAddresses, error) {
+	m := localAddresses{resolved: make(map[string][]netip.Addr)}
 	var err error
 	if m.ownAddrs, err = ownAddresses(); err != nil {
 		return m, err

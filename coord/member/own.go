@@ -67,7 +67,7 @@ func newPrivilegedServer(server *etcdserver.EtcdServer) *grpc.Server {
 }
 
 // connectToOwnMember connects to the slot's own member.
-func (h *slotHost) connectToOwnMember() (*changer, error) {
+func (h *slotHost) connectToOwnMember() (*ensembleClient, error) {
 	host := h.listenAddr
 	if host.IsUnspecified() {
 		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -92,5 +92,5 @@ func (h *slotHost) connectToOwnMember() (*changer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to the slot's member: %w", err)
 	}
-	return &changer{client}, nil
+	return &ensembleClient{client}, nil
 }

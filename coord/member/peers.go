@@ -69,7 +69,7 @@ type peerPort struct {
 }
 
 // servePeers opens the port.
-func servePeers(server *etcdserver.EtcdServer, l launch, certs *cert.Folder) (*peerPort, error) {
+func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder) (*peerPort, error) {
 	address := net.JoinHostPort(l.Listen, strconv.Itoa(l.Slot.PeerPort))
 	port, err := transport.NewListenerWithOpts(address, "http", transport.WithTimeout(rafthttp.ConnReadTimeout, rafthttp.ConnWriteTimeout))
 	if err != nil {

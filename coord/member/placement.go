@@ -85,7 +85,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 		if !s.keepsMajority(e, voter) || !excess && len(available) == 0 {
 			return now
 		}
-		wanted = without(wanted, lost[0])
+		wanted = withoutSlot(wanted, lost[0])
 		if !excess {
 			wanted = append(wanted, available[0])
 		}
@@ -139,6 +139,6 @@ func (s situation) availableSlots(e *Ensemble) (slots []string) {
 // roundDownToOdd returns the largest odd number that is not larger than n, at least 1.
 func roundDownToOdd(n int) int { return max(1, n-1+n%2) }
 
-func without(slots []string, slot string) []string {
+func withoutSlot(slots []string, slot string) []string {
 	return slices.DeleteFunc(slices.Clone(slots), func(s string) bool { return s == slot })
 }

@@ -45,8 +45,8 @@ const (
 	transferLimit = 500 * time.Millisecond
 )
 
-// A launch describes the member to run. The member's process reads it from the first line of its standard input.
-type launch struct {
+// A launchSpec describes the member to run. The member's process reads it from the first line of its standard input.
+type launchSpec struct {
 	Slot Slot `json:"slot"`
 
 	// Listen is the IP address on which the member listens.
@@ -105,7 +105,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("read what to run: %w", err)
 	}
-	var l launch
+	var l launchSpec
 	if err := json.Unmarshal(line, &l); err != nil {
 		return fmt.Errorf("read what to run: %w", err)
 	}

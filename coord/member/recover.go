@@ -34,12 +34,12 @@ func (s *Survey) Backup(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		return backup(ctx, s.certs, slot, path)
+		return downloadDatabase(ctx, s.certs, slot, path)
 	}
 	return errNoMajority
 }
 
-func backup(ctx context.Context, certs *cert.Folder, slot Slot, path string) error {
+func downloadDatabase(ctx context.Context, certs *cert.Folder, slot Slot, path string) error {
 	if _, err := snapshot.SaveWithVersion(ctx, zap.NewNop(), clientConfig(certs, slot), path); err != nil {
 		return fmt.Errorf("back up the coordination data: %w", err)
 	}
@@ -52,7 +52,7 @@ func (s *Survey) AdvanceIDs(ctx context.Context) error {
 	if s.Ensemble == nil {
 		return errNoMajority
 	}
-	return s.writeThroughVoter(ctx, func(ctx context.Context, c *changer) error { return etcd.AdvanceIDs(ctx, c.Client, time.Now()) })
+	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error { return etcd.AdvanceIDs(ctx, c.Client, time.Now()) })
 }
 
 // Restore creates a new ensemble from a backup, with its first member in this
@@ -164,15 +164,15 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	return best.slot.String(), nil
 }
 
-// remains describes the data that a slot still has.
-type remains struct {
+// remainingData describes the data that a slot still has.
+type remainingData struct {
 	slot Slot
 
 	// isLocal is set if the slot is on this machine.
 	isLocal bool
 
 	// logEnd is the end of the slot's write-ahead log.
-	logEnd position
+	logEnd logPosition
 	record *Record
 
 	// members lists the ensemble's members according to the slot's data.
@@ -181,8 +181,8 @@ type remains struct {
 
 // collectRemains returns the data that slots still have, by address. It reads the folders of local in dir itself, since
 // no process may be hosting them.
-func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSlot) (map[string]remains, error) {
-	left := make(map[string]remains)
+func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
+	left := make(map[string]remainingData)
 	for address, a := range s.Answers {
 		if !a.Data {
 			continue
@@ -191,11 +191,11 @@ func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSl
 		if err != nil {
 			return nil, fmt.Errorf("slot %s: %w", address, err)
 		}
-		left[address] = remains{logEnd: end, record: a.Record, members: a.members()}
+		left[address] = remainingData{logEnd: end, record: a.Record, members: a.members()}
 	}
 	for _, l := range local {
 		f, a := folderOf(dir, l.Slot), s.Answers[l.String()]
-		r := remains{slot: l.Slot, isLocal: true, members: left[l.String()].members}
+		r := remainingData{slot: l.Slot, isLocal: true, members: left[l.String()].members}
 		var err error
 		if r.record, err = readRecord(string(f)); err != nil {
 			return nil, err
@@ -218,7 +218,7 @@ func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSl
 }
 
 // isReplaced reports whether a slot in left has data of an ensemble that has replaced the ensemble of r.
-func (r remains) isReplaced(left map[string]remains) bool {
+func (r remainingData) isReplaced(left map[string]remainingData) bool {
 	for _, other := range left {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
 			return true
@@ -228,7 +228,7 @@ func (r remains) isReplaced(left map[string]remains) bool {
 }
 
 // hasMajority reports whether most voters of r's ensemble still have their data in left.
-func (r remains) hasMajority(left map[string]remains) bool {
+func (r remainingData) hasMajority(left map[string]remainingData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
 		if m.Learner {
@@ -246,7 +246,7 @@ func (r remains) hasMajority(left map[string]remains) bool {
 
 // chooseSurvivor returns the element of left with the latest log, or an error if the ensemble cannot or must not be
 // recovered on this machine. destroyed lists the slots that the operator has declared lost.
-func (s *Survey) chooseSurvivor(left map[string]remains, destroyed []string) (best remains, err error) {
+func (s *Survey) chooseSurvivor(left map[string]remainingData, destroyed []string) (best remainingData, err error) {
 	if s.Ensemble != nil {
 		return best, errors.New("the ensemble has a majority; a lost slot heals by itself, or: jubatus cluster replace")
 	}

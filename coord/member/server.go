@@ -30,7 +30,7 @@ const (
 )
 
 // etcdConfig returns the etcd configuration of a member.
-func etcdConfig(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config {
+func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Config {
 	wal.SegmentSizeBytes = segmentSize
 	c := embed.NewConfig()
 	c.Name = l.Slot.String()

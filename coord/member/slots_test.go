@@ -151,7 +151,7 @@ func addrs(texts ...string) []netip.Addr {
 }
 
 func TestLocalSlots(t *testing.T) {
-	m := machine{
+	m := localAddresses{
 		ownAddrs: addrs("127.0.0.1", "::1", "10.0.0.2", "fe00::2"),
 		resolved: map[string][]netip.Addr{
 			"localhost": addrs("::1", "127.0.0.1"),
@@ -223,7 +223,7 @@ func TestLocalSlotsProperties(t *testing.T) {
 		}
 		seen := make(map[Slot]bool)
 		for n := range 3 {
-			m := machine{ownAddrs: addrs("127.0.0.1"), resolved: names}
+			m := localAddresses{ownAddrs: addrs("127.0.0.1"), resolved: names}
 			for a, o := range owner {
 				if o == n {
 					m.ownAddrs = append(m.ownAddrs, a)

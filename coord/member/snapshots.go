@@ -82,7 +82,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	path := filepath.Join(dir, now.UTC().Format("20060102T150405.000")+".db")
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := backup(ctx, h.certs, h.Slot, path); err != nil {
+	if err := downloadDatabase(ctx, h.certs, h.Slot, path); err != nil {
 		return err
 	}
 	copies = append(copies, path)

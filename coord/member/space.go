@@ -28,8 +28,8 @@ const (
 	logBytes = 32 << 20
 )
 
-// usage describes how full a member's database is, in bytes.
-type usage struct {
+// databaseUsage describes how full a member's database is, in bytes.
+type databaseUsage struct {
 	quota int64
 
 	// size is the size of the database file, of which inUse is occupied.
@@ -42,7 +42,7 @@ type usage struct {
 
 // accepts reports whether there is room for a write of the given size. Small writes, such as locks and registrations,
 // may exceed the quota by an eighth.
-func (u usage) accepts(write int) bool {
+func (u databaseUsage) accepts(write int) bool {
 	room := u.quota - u.inUse
 	if write <= smallWrite {
 		room += u.quota / 8
@@ -53,13 +53,13 @@ func (u usage) accepts(write int) bool {
 // needsCompaction reports whether to delete old revisions now, because the data has grown much since the last
 // compaction. afterWhile is set for the occasional check that needs no growth. etcd's own compaction always keeps the
 // last keepRevisions.
-func (u usage) needsCompaction(afterWhile bool) bool {
+func (u databaseUsage) needsCompaction(afterWhile bool) bool {
 	return u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8 || afterWhile && u.inUse >= u.quota/8
 }
 
 // isSparse reports whether the file would become much smaller if it was
 // defragmented.
-func (u usage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
+func (u databaseUsage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
 // paddingEntries returns how many empty entries to add to a log that has grown by entries with a total size of bytes.
 // etcd drops entries by their number, whatever their size, and keeps the last ones in memory too. So a few large

@@ -27,7 +27,7 @@ func TestUsage(t *testing.T) {
 		{"full", 130, 128, 128, false, true, false, true, false},
 		{"full of small values", 150, 144, 144, false, false, false, true, false},
 	} {
-		u := usage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, afterCompaction: test.kept * mb}
+		u := databaseUsage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, afterCompaction: test.kept * mb}
 		if u.accepts(mb) != test.large || u.accepts(smallWrite) != test.small {
 			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.accepts(mb), u.accepts(smallWrite))
 		}

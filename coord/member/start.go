@@ -43,7 +43,7 @@ func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
 		h.setWaitReason(missing)
 		return false, nil
 	}
-	return true, h.startMember(launch{Peers: peers})
+	return true, h.startMember(launchSpec{Peers: peers})
 }
 
 // ErrInsecure means that a process must not found an ensemble, because other
@@ -76,7 +76,7 @@ func (h *slotHost) foundEnsemble() error {
 	}
 	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.startList))
 	h.warnOfOtherAddress()
-	return h.startMember(launch{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
+	return h.startMember(launchSpec{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
 
 // warnOfOtherAddress logs the folders of open ensembles with this slot's port and another host. The operator may have meant
@@ -114,11 +114,11 @@ func (h *slotHost) joinEnsemble(ctx context.Context, s situation, e *Ensemble) e
 		return err
 	}
 	h.logger.Info("joining the cluster's coordination", "ensemble", e.ID, "member", id)
-	return h.startMember(launch{Initial: admitted.Initial})
+	return h.startMember(launchSpec{Initial: admitted.Initial})
 }
 
 // startMember starts the member.
-func (h *slotHost) startMember(l launch) (err error) {
+func (h *slotHost) startMember(l launchSpec) (err error) {
 	l.Secret = newSecret()
 	if h.certs != nil {
 		l.TLS = h.certs.Dir()

@@ -73,7 +73,7 @@ type upkeep struct {
 	afterCompaction atomic.Int64
 }
 
-func newUpkeep(server *etcdserver.EtcdServer, l launch, logger *slog.Logger) *upkeep {
+func newUpkeep(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger) *upkeep {
 	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastDense: time.Now()}
 	u.ctx, u.stop = context.WithCancel(context.Background())
 	u.wg.Go(u.run)
@@ -88,15 +88,15 @@ func (u *upkeep) close() {
 	_ = u.client.Close() // there is no connection
 }
 
-func (u *upkeep) usage() usage {
+func (u *upkeep) usage() databaseUsage {
 	b := u.server.Backend()
-	return usage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), afterCompaction: u.afterCompaction.Load()}
+	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), afterCompaction: u.afterCompaction.Load()}
 }
 
 // makeRoom deletes old revisions if a write needs that, and reports whether there
 // is room for it.
 func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
-	hasRoom := func(s usage) bool { return s.accepts(write) }
+	hasRoom := func(s databaseUsage) bool { return s.accepts(write) }
 	if s := u.usage(); write > smallWrite && s.inUse >= s.quota/2 {
 		u.server.Backend().ForceCommit() // the usage lacks what is not committed yet
 	}
@@ -146,7 +146,7 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 			return err
 		}
 		// Compact ahead of need, so that writes do not have to wait for it.
-		if err := u.compactUnless(ctx, func(s usage) bool { return !s.needsCompaction(afterWhile) }, false); err != nil {
+		if err := u.compactUnless(ctx, func(s databaseUsage) bool { return !s.needsCompaction(afterWhile) }, false); err != nil {
 			return err
 		}
 	}
@@ -200,7 +200,7 @@ func (u *upkeep) padLog(ctx context.Context, n int) {
 // If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
 // that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
 // the quota.
-func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, forWrite bool) error {
+func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
 	}

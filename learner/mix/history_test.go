@@ -31,13 +31,13 @@ func TestUnshared(t *testing.T) {
 	c := newCounter(trigger{})
 	check := func(step string, want uint64) {
 		t.Helper()
-		if got := c.unshared(); got != want {
+		if got := c.unsharedExamples(); got != want {
 			t.Errorf("%s: %d examples are not shared, want %d", step, got, want)
 		}
 	}
-	c.updated(30)
+	c.noteUpdate(30)
 	c.noteSent(time.Now())
-	c.updated(5)
+	c.noteUpdate(5)
 	check("during a MIX", 35)
 	if n, _ := c.noteMixed(false); n != 0 {
 		t.Errorf("a MIX without this node covers %d examples", n)

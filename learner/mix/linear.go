@@ -74,7 +74,7 @@ func newLinear(s Settings, n Node) *linear {
 // onStateChange is called after the node's membership has changed. It wakes the mixer if check is set, or if something
 // may have become due.
 func (m *linear) onStateChange(check bool) {
-	m.master.reconsider()
+	m.master.recheckNeed()
 	if check || !m.atRest() {
 		m.counter.wake()
 	}
@@ -133,7 +133,7 @@ func (m *linear) Stats() Stats {
 
 // Status implements Mixer.
 func (m *linear) Status(set func(key, value string)) {
-	updates, last := m.counter.state()
+	updates, last := m.counter.unsharedUpdates()
 	flag := map[bool]string{false: "0", true: "1"}
 	set("linear_mixer.count", fmt.Sprint(updates))
 	set("linear_mixer.ticktime", fmt.Sprint(last.Unix()))

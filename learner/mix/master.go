@@ -153,8 +153,8 @@ func (m *master) setRecheck(f func()) {
 	m.recheck = f
 }
 
-// reconsider ends the wait for the lock if that is no longer needed.
-func (m *master) reconsider() {
+// recheckNeed ends the wait for the lock if that is no longer needed.
+func (m *master) recheckNeed() {
 	m.mu.Lock()
 	recheck := m.recheck
 	m.mu.Unlock()

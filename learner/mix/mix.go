@@ -234,7 +234,7 @@ func (m *mixer) Stop() {
 // Updated implements Mixer.
 func (m *mixer) Updated(examples int) {
 	m.backlog.noteUpdate()
-	m.counter.updated(uint64(examples))
+	m.counter.noteUpdate(uint64(examples))
 }
 
 // Replaced implements Mixer.
@@ -243,7 +243,7 @@ func (m *mixer) Replaced() { m.modelChanges.Add(1) }
 // Stats implements Mixer.
 func (m *mixer) Stats() Stats {
 	s := m.history.stats()
-	s.Unshared = m.counter.unshared()
+	s.Unshared = m.counter.unsharedExamples()
 	s.Delay, s.Sustained = m.backlog.delays()
 	return s
 }

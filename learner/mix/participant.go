@@ -273,7 +273,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	}
 	p.sentIDs = nil
 	p.counter.planRound(0)
-	p.stragglers.received()
+	p.stragglers.noteResult()
 	examples, took := p.counter.noteMixed(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.noteShared()
@@ -293,7 +293,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
 	if again && !t.After.Draining {
-		p.counter.updated(0)
+		p.counter.noteUpdate(0)
 	}
 	if incomplete && !t.After.Draining {
 		p.counter.planRound(followUpDelay)

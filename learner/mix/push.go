@@ -83,7 +83,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
 	if err == nil && len(otherNodes(list, m.Self)) > 0 {
 		m.FinishUpdates(ctx)
-		if updates, _ := m.counter.state(); updates > 0 {
+		if updates, _ := m.counter.unsharedUpdates(); updates > 0 {
 			err = m.exchangeOnce(ctx)
 		}
 	}
@@ -94,7 +94,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 
 // Status implements Mixer.
 func (m *pushMixer) Status(set func(key, value string)) {
-	updates, last := m.counter.state()
+	updates, last := m.counter.unsharedUpdates()
 	set("push_mixer.count", fmt.Sprint(updates))
 	set("push_mixer.ticktime", fmt.Sprint(last.Unix()))
 }

@@ -62,8 +62,8 @@ func newCounter(t trigger) *mixScheduler {
 	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
-// updated counts one update that has the given number of examples, and wakes the mixer if that matters.
-func (c *mixScheduler) updated(examples uint64) {
+// noteUpdate counts one update that has the given number of examples, and wakes the mixer if that matters.
+func (c *mixScheduler) noteUpdate(examples uint64) {
 	c.mu.Lock()
 	c.updates++
 	wasYoung := c.examples.isYoung()
@@ -131,15 +131,15 @@ func (c *mixScheduler) reset() {
 	c.examples = exampleCounts{all, all, all, all}
 }
 
-// unshared returns the number of examples that no MIX covers yet.
-func (c *mixScheduler) unshared() uint64 {
+// unsharedExamples returns the number of examples that no MIX covers yet.
+func (c *mixScheduler) unsharedExamples() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.examples.all - c.examples.covered
 }
 
-// state returns the number of updates that no MIX has shared yet, and when the last MIX ended.
-func (c *mixScheduler) state() (updates uint64, last time.Time) {
+// unsharedUpdates returns the number of updates that no MIX has shared yet, and when the last MIX ended.
+func (c *mixScheduler) unsharedUpdates() (updates uint64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.updates - c.covered, c.last
@@ -177,7 +177,7 @@ func (c *mixScheduler) isDue() bool {
 	if c.prompt {
 		return c.timeUntilCheck() <= 0
 	}
-	updates, last := c.state()
+	updates, last := c.unsharedUpdates()
 	if c.wantsRound() {
 		updates = max(updates, 1)
 	}

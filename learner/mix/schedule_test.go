@@ -77,14 +77,14 @@ func TestPromptCounter(t *testing.T) {
 	if c.isDue() || c.timeUntilCheck() != checkInterval {
 		t.Error("due without an update")
 	}
-	c.updated(1)
+	c.noteUpdate(1)
 	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("not due at the first update")
 	}
 	c.noteSent(time.Now())
 	c.noteMixed(true)
 	<-c.wakeups
-	c.updated(1)
+	c.noteUpdate(1)
 	if len(c.wakeups) != 1 || c.isDue() || c.timeUntilCheck() <= 0 {
 		t.Error("due right after a MIX, or the mixer is not to look again")
 	}
@@ -98,7 +98,7 @@ func TestYoungModelsMixSooner(t *testing.T) {
 		// rounds counts those in ten seconds with 1,000 examples each. A round takes 10 ms.
 		rounds := func() (n int) {
 			for range 1000 {
-				c.updated(10)
+				c.noteUpdate(10)
 				began, due := time.Now(), c.isDue()
 				time.Sleep(10 * time.Millisecond)
 				if due {
@@ -123,21 +123,21 @@ func TestCounter(t *testing.T) {
 	c := newCounter(trigger{count: 3})
 	expect := func(step string, want uint64) {
 		t.Helper()
-		if got, _ := c.state(); got != want {
+		if got, _ := c.unsharedUpdates(); got != want {
 			t.Errorf("after %s: %d updates, want %d", step, got, want)
 		}
 	}
-	c.updated(1)
+	c.noteUpdate(1)
 	if !wait.Woken(c.wakeups) {
 		t.Error("the first update does not wake a resting mixer")
 	}
-	c.updated(1)
+	c.noteUpdate(1)
 	expect("two updates", 2)
 	if len(c.wakeups) != 0 || c.isDue() {
 		t.Error("two updates are enough")
 	}
 	c.noteSent(time.Now())
-	c.updated(1)
+	c.noteUpdate(1)
 	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("three updates are not enough")
 	}

@@ -54,8 +54,8 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	}
 }
 
-// received is called when this node receives a result. The master of that round now looks after the stragglers.
-func (s *stragglers) received() {
+// noteResult is called when this node receives a result. The master of that round now looks after the stragglers.
+func (s *stragglers) noteResult() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.leading {

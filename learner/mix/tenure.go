@@ -68,7 +68,7 @@ func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time)
 			select {
 			case served := <-t.requests:
 				requested = append(requested, served)
-			case <-time.After(min(pause, facts.left())):
+			case <-time.After(min(pause, facts.timeLeft())):
 				continue
 			case <-m.counter.wakeups:
 				continue

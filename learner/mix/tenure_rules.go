@@ -31,8 +31,8 @@ type tenureFacts struct {
 
 // continues reports whether the master may keep the lock for another round.
 func (f tenureFacts) continues() bool {
-	return f.plain && f.complete && !f.contested && f.left() > 0
+	return f.plain && f.complete && !f.contested && f.timeLeft() > 0
 }
 
-// left returns the time after which the tenure ends, unless there is another round.
-func (f tenureFacts) left() time.Duration { return min(tenureIdle-f.idle, maxTenure-f.age) }
+// timeLeft returns the time after which the tenure ends, unless there is another round.
+func (f tenureFacts) timeLeft() time.Duration { return min(tenureIdle-f.idle, maxTenure-f.age) }
