@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"hash/crc64"
 	"maps"
 	"slices"
@@ -89,7 +90,7 @@ func (g *Graph) mergeNode(c nodeCopy) {
 		n = g.nodes.get(c.id)
 		n.properties, n.changed = c.properties, c.changed
 		g.listEdges(c.id)
-	case c.changed > n.changed:
+	case supersedes(c.changed, c.properties, n.changed, n.properties):
 		g.changes++
 		n.properties, n.changed = c.properties, c.changed
 	}
@@ -97,11 +98,22 @@ func (g *Graph) mergeNode(c nodeCopy) {
 		switch mine := g.edges.get(e.id); {
 		case mine == nil && !g.removed.after(e.id, e.changed):
 			g.createEdge(e) //nolint:errcheck // it fails if neither end is here
-		case mine != nil && e.changed > mine.changed:
+		case mine != nil && supersedes(e.changed, e.properties, mine.changed, mine.properties):
 			g.changes++
 			mine.properties, mine.changed = e.properties, e.changed
 		}
 	}
+}
+
+// supersedes reports whether the properties theirs, which were set at the time changed, replace those in own. Contents break
+// a tie, or servers would keep different copies for good. A time of 0 is unknown, and replaces nothing.
+func supersedes(changed uint64, theirs properties, ownChanged uint64, own properties) bool {
+	if changed != ownChanged || changed == 0 {
+		return changed > ownChanged
+	}
+	return slices.CompareFunc(theirs, own, func(a, b pair) int {
+		return cmp.Or(cmp.Compare(a.key, b.key), cmp.Compare(a.value, b.value))
+	}) > 0
 }
 
 // edgeRemoved applies the removal of an edge on another server, unless it was

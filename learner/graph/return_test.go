@@ -134,6 +134,32 @@ func TestReturn(t *testing.T) {
 	}
 }
 
+// The correction of a wrong clock can give different changes the same time.
+func TestCopiesWithEqualTimesAgree(t *testing.T) {
+	m := newMoving(t, 3)
+	for range 6 {
+		m.must(t, "0", "create_node", 1)
+	}
+	m.must(t, "3", "create_edge", 1, "3", edgeOf(nil, "3", "6")) // 7
+	for _, text := range []string{"old", "young"} {
+		m.must(t, "3", "update_node", 2, "3", props(text))
+		m.must(t, "3", "update_edge", 2, "3", int64(7), edgeOf(props(text), "3", "6"))
+		if text == "old" {
+			m.leave(0)
+		}
+	}
+	for _, e := range m.Engines {
+		e.(*Graph).changeTimes(func(stamp uint64) uint64 { return min(stamp, 2) })
+	}
+
+	m.back(t, 0)
+
+	for _, owner := range m.nodes[:2] {
+		owner.want(list{props("young"), list{}, list{int64(7)}}, "get_node", "3", true)
+		owner.want(edgeOf(props("young"), "3", "6"), "get_edge", "3", int64(7), true)
+	}
+}
+
 // A substitute's copy with outdated edges does not bring back a node that was removed.
 func TestOutdatedSubstitute(t *testing.T) {
 	m := newMoving(t, 3)
