@@ -90,7 +90,7 @@ type Index struct {
 	originals    *sparse.Store
 	unlearner    unlearner.Unlearner // nil for none
 	env          engine.Env
-	keys         owning.Keys    // that this node owns; during a replay, those that it owned when the change was made
+	keys         owning.Keys       // that this node owns; during a replay, those that it owned when the change was made
 	stamps       *stamps.Corrector // nil unless the node is in a cluster
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the

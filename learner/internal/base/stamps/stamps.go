@@ -132,7 +132,9 @@ func (cor *Corrector) Loaded() {
 }
 
 // MayBeAhead is a cheap test that holds whenever Ahead does. It needs no lock.
-func (cor *Corrector) MayBeAhead() bool { return !cor.scanned.Load() || isAhead(cor.latest.Load(), cor.now()) }
+func (cor *Corrector) MayBeAhead() bool {
+	return !cor.scanned.Load() || isAhead(cor.latest.Load(), cor.now())
+}
 
 // Ahead reports whether there are stamps from the future, as this server's clock has it. The model is locked for reading.
 func (cor *Corrector) Ahead() bool {
