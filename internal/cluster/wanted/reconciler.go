@@ -42,7 +42,10 @@ type Saves interface {
 type SavesEraser interface{ EraseSaves(typ, name string) error }
 
 // Reconciler makes the servers on one machine match the record. Set its fields, and then call Run.
-type Reconciler struct {
+type Reconciler = Keeper
+
+// Keeper is the declared name of Reconciler, which cannot change: it is the type of the released field visor.Options.Wanted.
+type Keeper struct {
 	// Machine describes this machine to the others.
 	Machine Machine
 
