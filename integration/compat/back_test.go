@@ -117,7 +117,7 @@ func TestWayBack(t *testing.T) {
 		machine = up(upgraded)
 		expect(`{"before":1}`)
 		upgraded.run(t, "call", gateway, "mail", "train", `[["after", {"x": 2}]]`)
-		follow(upgraded, "model export mail latest.jubatus --without_zones")
+		follow(upgraded, "model export mail latest.jubatus --without-zones")
 		machine.stop(t, syscall.SIGTERM)
 
 		up(old)
