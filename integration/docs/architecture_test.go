@@ -156,7 +156,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	_, comment, _ := strings.Cut(harness.ReadFile(t, "learner/options.go"), "# Packages")
+	_, comment, _ := strings.Cut(harness.ReadFile(t, "learner/doc.go"), "# Packages")
 	comment, _, _ = strings.Cut(comment, "# Locks")
 	names := slices.Collect(maps.Keys(imports))
 	for folder := range groups {
