@@ -54,7 +54,10 @@ func (s *source) open(ctx context.Context, accept string) (_ io.ReadCloser, err 
 	if err != nil {
 		return nil, fmt.Errorf("%q is not an address such as localhost:9199", s.addr)
 	}
-	r.Host = "localhost" // servers refuse unknown names, because of browsers
+
+	// Servers refuse unknown names, because of browsers. Without the port, they would take this command for a reverse proxy.
+	r.Host = net.JoinHostPort("localhost", r.URL.Port())
+
 	r.Header.Set("Accept", accept)
 	if s.server.Token != "" {
 		r.Header.Set("Authorization", "Bearer "+s.server.Token)
