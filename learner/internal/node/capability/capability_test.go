@@ -30,7 +30,7 @@ func TestCapabilitiesOfEngines(t *testing.T) {
 		{"clustering/", "Dropper"},
 		{"graph/", ""},
 		{"nearest_neighbor/", "Dropper"},
-		{"recommender/", "Bounded Coverer Dropper Evaluated"},
+		{"recommender/", "Bounded Coverer Dropper Evaluated Leftovers"},
 		{"regression/adaptive", "Bounded Counter Evaluated Scorer Waiting PacksArrays"},
 		{"regression/", "Evaluated Scorer Waiting"},
 		{"stat/keys", "Coverer Emptiness"},
