@@ -196,7 +196,8 @@ func (s situation) majorityLost() bool {
 		if a == nil && slices.Contains(s.startList, w) {
 			return false
 		}
-		if a != nil && a.belongsTo(s.record.Ensemble) && (a.Record.Permanent || s.canLead(a)) {
+		inSameEnsemble := a != nil && a.belongsTo(s.record.Ensemble)
+		if inSameEnsemble && (a.Record.Permanent || s.canLead(a)) {
 			return false
 		}
 	}
@@ -217,7 +218,11 @@ func (s situation) canLead(a *Answer) bool {
 		}
 		voters++
 		votes = votes || m.ID == a.Record.Member
-		if o := s.answers[m.Address]; o == nil || o.Data && o.belongsTo(s.record.Ensemble) && o.Record.Member == m.ID {
+
+		// A voter that does not answer may still have its data.
+		other := s.answers[m.Address]
+		isSameMember := other != nil && other.belongsTo(s.record.Ensemble) && other.Record.Member == m.ID
+		if other == nil || isSameMember && other.Data {
 			left++
 		}
 	}

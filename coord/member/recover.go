@@ -265,7 +265,14 @@ func (s *Survey) chooseSurvivor(left map[string]remainingData, destroyed []strin
 	where := ""
 	for _, address := range slices.Sorted(maps.Keys(left)) {
 		r := left[address]
-		if r.record != nil && !r.isReplaced(left) && (where == "" || best.logEnd.isBefore(r.logEnd) || r.logEnd == best.logEnd && r.isLocal) {
+		if r.record == nil || r.isReplaced(left) {
+			continue
+		}
+
+		// The latest log has the most acknowledged writes. Of equal ones, only a local one can be recovered here.
+		isLater := where == "" || best.logEnd.isBefore(r.logEnd)
+		winsTie := r.logEnd == best.logEnd && r.isLocal
+		if isLater || winsTie {
 			best, where = r, address
 		}
 	}

@@ -183,7 +183,10 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 			return errors.New("the slot's directory was removed")
 		}
 		progress, err := h.installReplacement()
-		if !progress && err == nil && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
+
+		// The request in asked is only consumed if a step follows, so that it is not lost.
+		isIdle := !progress && err == nil
+		if isIdle && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
 			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
 		}
 		switch {

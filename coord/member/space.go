@@ -54,7 +54,9 @@ func (u databaseUsage) accepts(write int) bool {
 // compaction. afterWhile is set for the occasional check that needs no growth. etcd's own compaction always keeps the
 // last keepRevisions.
 func (u databaseUsage) needsCompaction(afterWhile bool) bool {
-	return u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8 || afterWhile && u.inUse >= u.quota/8
+	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8
+	isOccasionalDue := afterWhile && u.inUse >= u.quota/8
+	return hasGrown || isOccasionalDue
 }
 
 // isSparse reports whether the file would become much smaller if it was

@@ -21,8 +21,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// participant is a node's side of every round, whoever leads it. It sends its diff and receives the mixed one, and
-// gives and adopts whole models.
+// participant is a node's side of every round, also of those that it leads. It sends its diff and receives the mixed
+// one, and gives and adopts whole models.
 type participant struct {
 	*mixer
 	mixables []engine.Mixable

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// hourly returns versions from 1 to n, each kept that many hours after start by a clock that has the given error then.
+// hourly returns the versions 1 to n, which are kept one hour apart after start. wrong gives the clock's error for each.
 func hourly(n uint64, wrong func(number uint64) time.Duration) (all []Entry) {
 	for number := uint64(1); number <= n; number++ {
 		at := start.Add(time.Duration(number)*time.Hour + wrong(number))

@@ -85,7 +85,10 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 
 		s.dates.compact = s.hasCompactDates(t, i)
 
-		covered := s.hasDates() && want.Dates.All != cell.ISOOnly || s.dates.compact && want.Dates.All == cell.YearFirst
+		// Dates without separators look like numbers, so only the notation that begins with the year applies to them.
+		coversDates := s.hasDates() && want.Dates.All != cell.ISOOnly
+		coversCompact := s.dates.compact && want.Dates.All == cell.YearFirst
+		covered := coversDates || coversCompact
 		if want.Dates.All == cell.Excel {
 			covered = s.likeSerials() && cell.NamesTime(name)
 		}

@@ -57,5 +57,6 @@ func (c *Converter) hasIDs(number int) bool {
 
 	// A model with a label finds out what a repeated id is worth. In any other, its size counts as much as any number.
 	unique := float64(len(different)) >= usual*float64(values)
-	return len(different) >= many && (unique || named && c.Label < 0)
+	distortsUnlabeled := named && c.Label < 0
+	return len(different) >= many && (unique || distortsUnlabeled)
 }

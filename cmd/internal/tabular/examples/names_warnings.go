@@ -54,6 +54,9 @@ func (k *Knowledge) hasAutoWith(methods ...string) bool {
 	}
 
 	method, named := cfg.Member("method")
+	hasMethod := named && slices.Contains(methods, method.Str)
+
 	converter, own := cfg.Member("converter")
-	return named && slices.Contains(methods, method.Str) && (!own || converter.Str == "auto")
+	isAuto := !own || converter.Str == "auto" // auto is the default
+	return hasMethod && isAuto
 }

@@ -84,7 +84,8 @@ func TestIdentityOfACluster(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			start := func(run string, fake *coordtest.Fake) *rig {
 				c := clusterIn(t, fake)
-				if c.Member.Epochs = epochs; epochs {
+				c.Member.Epochs = epochs
+				if epochs {
 					if err := c.Member.Connect(t.Context()); err != nil {
 						t.Fatal(err)
 					}
