@@ -88,7 +88,7 @@ type balancer struct {
 	client     *http.Client
 }
 
-// startBalancer starts a program with its shipped configuration. Only addresses and paths are replaced.
+// startBalancer starts a program with its shipped configuration. Only addresses, paths and one timeout are replaced.
 func (c surrounded) startBalancer(t *testing.T, name string) balancer {
 	own, dir, addr := certtest.New(t).Node(t, name), t.TempDir(), porttest.Addr(t)
 	replacements := []string{"/etc/jubatus-balancer", dir, "bind :443", "bind " + addr, "listen 443", "listen " + addr}
@@ -104,7 +104,10 @@ func (c surrounded) startBalancer(t *testing.T, name string) balancer {
 	})
 
 	if name == "nginx" {
-		startNginx(t, addr, shipped("nginx-balancer.conf"))
+		// On a fast machine, all three restarts end before nginx has tried the first gateway again.
+		// A longer fail_timeout makes that happen on every machine.
+		config := strings.ReplaceAll(shipped("nginx-balancer.conf"), "fail_timeout=3s", "fail_timeout=1h")
+		startNginx(t, addr, config)
 	} else {
 		config := harness.WriteFile(t, "haproxy.cfg", "global\n    maxconn 200\n"+shipped("haproxy.cfg"))
 		startListening(t, addr, exec.Command("haproxy", "-db", "-f", config))
