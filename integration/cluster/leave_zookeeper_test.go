@@ -58,11 +58,11 @@ func (e savedEngine) allAnswers(c harness.Client) map[string]goldentest.Value {
 	return all
 }
 
-// chapter9 returns the command in the manual's move from the original that begins with a text, adapted to a cluster.
-func chapter9(t *testing.T, beginning string, replacements ...string) string {
+// migrationCommand returns the command of the guide for users of Jubatus 1.1 that begins with a text, adapted to a cluster.
+func migrationCommand(t *testing.T, beginning string, replacements ...string) string {
 	t.Helper()
-	_, section, _ := strings.Cut(harness.ReadFile(t, "docs/manual/9-upgrade.md"), "\n## Move from the original Jubatus\n")
-	found := regexp.MustCompile(`(?m)^\$ (` + regexp.QuoteMeta(beginning) + `.*)$`).FindStringSubmatch(section)
+	guide := harness.ReadFile(t, "docs/guides/jubatus-1.1.md")
+	found := regexp.MustCompile(`(?m)^\$ (` + regexp.QuoteMeta(beginning) + `.*)$`).FindStringSubmatch(guide)
 	if found == nil {
 		t.Fatalf("the manual has no command %q", beginning)
 	}
@@ -79,7 +79,7 @@ type movingModel struct {
 // save saves the model as the manual says, and returns the file of each server.
 func (m *movingModel) save(t *testing.T, user *harness.ManualReader) (files []string) {
 	t.Helper()
-	user.Enter(t, chapter9(t, "jubactl -c save", "graph", m.typ, "friends", m.Name))
+	user.Enter(t, migrationCommand(t, "jubactl -c save", "graph", m.typ, "friends", m.Name))
 	for _, s := range m.Servers {
 		dir := s.Args[slices.Index(s.Args, "-d")+1]
 		files = append(files, filepath.Join(dir, fmt.Sprintf("%s_%s_move.jubatus", s.ID(t), m.typ)))
@@ -90,7 +90,7 @@ func (m *movingModel) save(t *testing.T, user *harness.ManualReader) (files []st
 // replace starts a server in place of one that has stopped, as the manual says.
 func (m *movingModel) replace(t *testing.T, i int, file string) {
 	t.Helper()
-	args := strings.Fields(chapter9(t, "jubagraph -n", "/tmp/192.168.0.1_9199_graph_move.jubatus", file, "graph", m.typ, "friends", m.Name,
+	args := strings.Fields(migrationCommand(t, "jubagraph -n", "/tmp/192.168.0.1_9199_graph_move.jubatus", file, "graph", m.typ, "friends", m.Name,
 		"--daemon", "-s 0 -i 0"))
 	m.Servers[i] = new(harness.Group).Start(t, args[0], m.Servers[i].Addr, args[1:]...)
 	m.Servers[i].Active(t)
@@ -133,7 +133,7 @@ func TestLeaveZooKeeper(t *testing.T) {
 	}
 	join := ""
 	for _, m := range x.Machines {
-		join = harness.NextMachine.FindStringSubmatch(m.Run(t, "sh", "-c", chapter9(t, "jubatus up --gateway-port")+" "+join))[1]
+		join = harness.NextMachine.FindStringSubmatch(m.Run(t, "sh", "-c", migrationCommand(t, "jubatus up --gateway-port")+" "+join))[1]
 	}
 	compare := func(t *testing.T, m *movingModel, at *harness.Machine, name string) {
 		t.Helper()
@@ -141,8 +141,8 @@ func TestLeaveZooKeeper(t *testing.T) {
 		equal(t, name, m.want, m.allAnswers(gateway.Client(t, name)))
 	}
 
-	user.Enter(t, chapter9(t, "jubatus cluster backup --zookeeper"))
-	first.Run(t, "sh", "-c", chapter9(t, "jubatus cluster restore"))
+	user.Enter(t, migrationCommand(t, "jubatus cluster backup --zookeeper"))
+	first.Run(t, "sh", "-c", migrationCommand(t, "jubatus cluster restore"))
 	for i, m := range models {
 		m.want = m.allAnswers(m.Proxy.Client(t, m.Name))
 		compare(t, m, x.Machines[i%3], m.Name)
@@ -156,7 +156,7 @@ func TestLeaveZooKeeper(t *testing.T) {
 		t.Run(m.typ, func(t *testing.T) {
 			t.Parallel()
 			name := m.Name + "-saved"
-			create := chapter9(t, "jubatus model create friends", "friends", name, "graph", m.typ) + " --servers 1"
+			create := migrationCommand(t, "jubatus model create friends", "friends", name, "graph", m.typ) + " --servers 1"
 			if out := first.Run(t, "sh", "-c", create); strings.Contains(out, "warning") {
 				t.Error(out)
 			}

@@ -51,17 +51,17 @@ func install(t testing.TB, coordination func(testing.TB, *harness.Network) []str
 // entry is a command and what it prints.
 type entry struct{ text, output string }
 
-// consoleBlock returns the commands of the nth block of docs/operations.md that begins with
+// consoleBlock returns the commands of the nth block of docs/guides/jubatus-1.1.md that begins with
 // the cluster's list. Every command contains the location of the coordination service.
 func consoleBlock(t testing.TB, x *harness.Installation, n int) (entries []entry) {
 	t.Helper()
-	text, err := os.ReadFile(harness.Path("docs/operations.md"))
+	text, err := os.ReadFile(harness.Path("docs/guides/jubatus-1.1.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```console\n(\\$ export JUBATUS_CLUSTER=.*?)```").FindAllStringSubmatch(string(text), -1)
 	if len(blocks) <= n {
-		t.Fatalf("%d blocks in docs/operations.md", len(blocks))
+		t.Fatalf("%d blocks in docs/guides/jubatus-1.1.md", len(blocks))
 	}
 	variable := map[string]string{"--cluster": "JUBATUS_CLUSTER", "--zookeeper": "ZK"}[x.Location[0]]
 	for line := range strings.Lines(blocks[n][1]) {

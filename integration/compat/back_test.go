@@ -78,7 +78,7 @@ func expectAnswersOrLaterFormat(t *testing.T, old program, engine, dir string) {
 func TestWayBack(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	manual := string(readFile(t, root, "docs/manual/9-upgrade.md"))
+	manual := string(readFile(t, root, "docs/guides/upgrade.md"))
 
 	eachReleaseSince(t, earliestWayBack, func(t *testing.T, old program) {
 		upgraded := program{current(t).path, old.home}

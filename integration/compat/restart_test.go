@@ -123,7 +123,7 @@ func (f *fleet) awaitAgents(t *testing.T) {
 	})
 }
 
-// upgrade restarts the agents and proxies with another program, as docs/operations.md says.
+// upgrade restarts the agents and proxies with another program, as docs/guides/jubatus-1.1.md says.
 func (f *fleet) upgrade(t *testing.T, to program) {
 	f.path = to.path
 	replace := func(old *process, signal syscall.Signal) *process {

@@ -41,20 +41,25 @@ func testReadme(t *testing.T, s shelltest.Shell) {
 
 	text := harness.ReadFile(t, "README.md")
 	var output, etcdctl, zookeeper string
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(text, -1) {
-		switch commands := block[1]; {
-		case strings.Contains(commands, "etcdctl"):
-			etcdctl += commands
-		case strings.Contains(commands, "--zookeeper"):
-			zookeeper += commands
+	for _, block := range blocksOf(text) {
+		switch {
+		case block.language == "console":
+			for _, step := range stepsOf(block.text) {
+				if printed := paste(t, s, machines[0], step.command); !sameOutput(printed, step.output, block.comment) {
+					t.Errorf("%s\nsays\n%s\nwant\n%s", step.command, printed, step.output)
+				}
+			}
+		case block.language != "sh":
+		case strings.Contains(block.text, "etcdctl"):
+			etcdctl += block.text
+		case strings.Contains(block.text, "--zookeeper"):
+			zookeeper += block.text
 		default:
-			output += followReadme(t, s, machines, commands)
+			output = followReadme(t, s, machines, block.text, output)
 		}
 	}
-	answer := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(text)[1]
-	for _, want := range []string{"nothing was lost", answer, "iris answers, with 3 servers", "https://"} {
-		pattern := strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") // as in the manual
-		if !regexp.MustCompile(pattern).MatchString(output) {
+	for _, want := range []string{"nothing was lost", "tickets answers, with 3 servers", "https://"} {
+		if !strings.Contains(output, want) {
 			t.Errorf("the commands do not answer %q:\n%s", want, output)
 		}
 	}
@@ -63,7 +68,7 @@ func testReadme(t *testing.T, s shelltest.Shell) {
 		need.Tools(t, "python3")
 		client := harness.Path("rpc/python")
 		program := regexp.MustCompile("(?s)```python\n(.*?)```").FindStringSubmatch(text)[1]
-		if got := machines[0].Run(t, "env", "PYTHONPATH="+client, "python3", "-B", "-c", program); strings.TrimSpace(got) != "setosa" {
+		if got := machines[0].Run(t, "env", "PYTHONPATH="+client, "python3", "-B", "-c", program); strings.TrimSpace(got) != "shipping" {
 			t.Errorf("the program prints %q", got)
 		}
 	})
@@ -71,7 +76,7 @@ func testReadme(t *testing.T, s shelltest.Shell) {
 		need.Tools(t, "etcdctl")
 		keys := paste(t, s, machines[0], etcdctl)
 		for _, m := range machines {
-			if !strings.Contains(keys, "/iris/nodes/"+m.IP+"_") {
+			if !strings.Contains(keys, "/tickets/nodes/"+m.IP+"_") {
 				t.Errorf("etcdctl lists no server on %s:\n%s", m.IP, keys)
 			}
 		}
@@ -80,14 +85,14 @@ func testReadme(t *testing.T, s shelltest.Shell) {
 		ensemble := harness.Forward(t, zktest.Start(t).Addr())
 		paste(t, s, machines[0], strings.ReplaceAll(zookeeper, "localhost:2181", ensemble))
 		poll.Until(t, "the proxy reaches the server", func() bool {
-			return strings.Contains(paste(t, s, machines[0], "curl localhost:9190/v1/iris/get_config"), "petal_width")
+			return strings.Contains(paste(t, s, machines[0], "curl localhost:9190/v1/tickets/get_config"), "queue")
 		})
 	})
 }
 
 // followReadme runs the commands of a block on the first machine, and the one
-// that joins a cluster on all others. It returns their output.
-func followReadme(t *testing.T, s shelltest.Shell, machines []*harness.Machine, block string) (output string) {
+// that joins a cluster on all others. It appends their output to that of the earlier blocks.
+func followReadme(t *testing.T, s shelltest.Shell, machines []*harness.Machine, block, output string) string {
 	t.Helper()
 	const join = "--join ADDRESS/TOKEN"
 	first := machines[0]

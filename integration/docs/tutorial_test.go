@@ -25,12 +25,18 @@ func TestTutorial(t *testing.T) {
 	need.CI(t)
 	need.Tools(t, "bash", "curl", "cut")
 	t.Parallel()
-	page := manualBlocks.FindAllStringSubmatch(harness.ReadFile(t, "docs/tutorial.md"), -1)
-	if len(page) != 5 {
-		t.Fatalf("the tutorial has %d blocks, want 5", len(page))
+	page := blocksOf(harness.ReadFile(t, "docs/tutorial.md"))
+	if len(page) != 9 {
+		t.Fatalf("the tutorial has %d blocks, want 9", len(page))
 	}
-	// The fourth block downloads the original's script. originalClient makes the same kinds of calls.
-	file, config, starts, calls, listing := page[0][1], page[0][3], page[1][3], page[2][3], page[4][3]
+
+	// The other blocks need an interactive shell, or download the original's script.
+	// originalClient makes the same kinds of calls as that script.
+	config := page[1]
+	starts := page[2].text
+	calls := page[3].text
+	listing := page[6].text
+
 	const cluster, zookeeper = "--cluster=localhost:2379", "--zookeeper=localhost:2181"
 	for _, location := range []string{cluster, zookeeper} {
 		name, _, _ := strings.Cut(location, "=")
@@ -42,7 +48,7 @@ func TestTutorial(t *testing.T) {
 				zktest.StartAt(t, 2181)
 			}
 			s := &terminal{dir: t.TempDir(), bin: harness.StartNetwork(t, 0).Bin}
-			if err := os.WriteFile(filepath.Join(s.dir, file), []byte(config), 0o600); err != nil {
+			if err := os.WriteFile(filepath.Join(s.dir, config.file), []byte(config.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			s.play(t, strings.ReplaceAll(starts, cluster, location))
@@ -69,10 +75,9 @@ type terminal struct{ dir, bin string }
 // play enters the commands of a block, and compares their outputs.
 func (s *terminal) play(t *testing.T, block string) {
 	t.Helper()
-	for _, step := range strings.Split("\n"+block, "\n$ ")[1:] {
-		command, want, _ := strings.Cut(step, "\n")
-		if got := s.enter(t, command); strings.TrimSpace(got) != strings.TrimSpace(want) {
-			t.Errorf("%s\nsays\n%s\nwant\n%s", command, got, want)
+	for _, step := range stepsOf(block) {
+		if got := s.enter(t, step.command); strings.TrimSpace(got) != strings.TrimSpace(step.output) {
+			t.Errorf("%s\nsays\n%s\nwant\n%s", step.command, got, step.output)
 		}
 	}
 }
