@@ -228,7 +228,7 @@ func TestKafkaPage(t *testing.T) {
 	need.Tools(t, "kcat")
 	t.Parallel()
 	c := kafkatest.Start(t)
-	page := strings.NewReplacer("localhost:9092", c.Addr, "views", c.Topic(t, 3).Name, "clicks", c.Topic(t, 2).Name, "\\\n", "").Replace(harness.ReadFile(t, "docs/kafka.md"))
+	page := strings.NewReplacer("localhost:9092", c.Addr, "views", c.Topic(t, 3).Name, "clicks", c.Topic(t, 2).Name, "\\\n", "").Replace(harness.ReadFile(t, "docs/guides/kafka.md"))
 	blocks := harness.Consoles.FindAllStringSubmatch(page, -1)
 	s := harness.Shell{Bin: harness.ShellLinks(t), Dir: t.TempDir()}
 	for _, command := range regexp.MustCompile(`(?m)^\$ (.*)`).FindAllStringSubmatch(blocks[0][1], -1) {
