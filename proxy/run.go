@@ -29,6 +29,10 @@ func (p *Proxy) Run(ctx context.Context) error {
 		cancel()
 		p.spawn(func() { p.pairs.Follow(p.ctx, c) })
 	}
+	if p.routes != nil {
+		p.awaitModels(ctx)
+	}
+
 	l, err := p.listen()
 	if err != nil {
 		return err
@@ -76,6 +80,25 @@ func (p *Proxy) Run(ctx context.Context) error {
 		// Only Shutdown closes the listener, so this is an error of the
 		// operating system.
 		return daemon.Fatal(p.log, "RPC server: "+err.Error(), err)
+	}
+}
+
+// awaitModelsLimit is how long a starting gateway keeps its port closed while it does not know the models.
+const awaitModelsLimit = 5 * time.Second
+
+// awaitModels waits until a gateway has looked for the cluster's models once, but at most for awaitModelsLimit.
+//
+// Until then, the gateway would answer every call with an error. A load balancer without health checks, such as nginx,
+// passes that error to its client, while it tries another gateway if the port is still closed.
+func (p *Proxy) awaitModels(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, awaitModelsLimit)
+	defer cancel()
+
+	for {
+		_, err := p.models.List()
+		if err == nil || !wait.Sleep(ctx, firstPause) {
+			return
+		}
 	}
 }
 
