@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	jubatus "github.com/jubatus/jubatus-go/rpc/client"
@@ -93,6 +94,10 @@ func TestWindowBesideIdleServers(t *testing.T) {
 		train(s.Addr, "usual", 1)
 		train(s.Addr, "usual", 500)
 	}
+
+	// Each server measures the ages of its examples when it answers, and the servers do not answer at the same
+	// moment. So the others must have been idle for longer than their answers can be apart.
+	time.Sleep(2 * time.Second)
 	train(g.Servers[0].Addr, "new", 500)
 
 	for _, url := range []string{
