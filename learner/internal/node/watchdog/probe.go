@@ -130,9 +130,6 @@ func describe(err error) string {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno.Error()
 	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return "no answer within " + health.ProbeLimit.String()
-	}
 	return err.Error()
 }
 
