@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
@@ -268,6 +269,17 @@ func TestAwait(t *testing.T) {
 				t.Errorf("the advice is %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+func TestAdviceWithoutAVersion(t *testing.T) {
+	for lacking, want := range map[string]string{
+		"":                 "",
+		"the disk is full": "The replaced model is not a version, because the disk is full\n",
+	} {
+		if got := Advice("spam", versions.Undo{Lacking: lacking}); got != want {
+			t.Errorf("with the cause %q, the advice is %q, want %q", lacking, got, want)
+		}
 	}
 }
 

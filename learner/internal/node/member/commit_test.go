@@ -232,6 +232,25 @@ func TestLeave(t *testing.T) {
 		}
 	})
 
+	simulate(t, "raises the floor for a server without a disk", func(t *testing.T, r *rig) {
+		r.useNoDisk()
+		r.start(peer)
+		r.leave(nil)
+		if now := r.stored(); now.Has(r.id()) || len(now.Floor) == 0 {
+			t.Errorf("the manifest is %s, want a floor, and a roster without the server", now.Text())
+		}
+	})
+
+	simulate(t, "does nothing before the mixer runs", func(t *testing.T, r *rig) {
+		r.mixer.Running = func() bool { return false }
+		r.start(peer)
+		r.leave(nil)
+		r.expectEvents("", "finish", "mix")
+		if !r.stored().Has(r.id()) {
+			t.Error("the server has left the roster")
+		}
+	})
+
 	simulate(t, "stays if it cannot record that it is leaving", func(t *testing.T, r *rig) {
 		r.must(r.Member.Open())
 		r.start(peer)

@@ -121,6 +121,13 @@ func TestOffline(t *testing.T) {
 		}
 	})
 
+	simulate(t, "a directory whose card cannot be removed", func(t *testing.T, r *rig) {
+		r.must(os.MkdirAll(filepath.Join(r.Member.Dir, cardName, "content"), 0o700))
+		if Detach(r.Member.Dir) == nil {
+			t.Error("Detach has succeeded, although the directory still has a card")
+		}
+	})
+
 	simulate(t, "the service turns out to have another cluster", func(t *testing.T, r *rig) {
 		r.leaveCard(sameCard)
 		r.Member.Offline()

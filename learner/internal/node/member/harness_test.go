@@ -155,6 +155,12 @@ func (r *rig) newMember(dir string) *Member {
 	})
 }
 
+// useNoDisk takes the server's state directory away. It must be called before attach.
+func (r *rig) useNoDisk() {
+	r.Member = r.newMember("")
+	r.mixer.Disk = nil
+}
+
 func (r *rig) attach() { r.Attach(r.mixer, r.options) }
 
 // start makes the server a serving member, followed by peers. It forgets the events up to then.

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -45,6 +46,14 @@ func TestMemberCachesTheManifest(t *testing.T) {
 		r.expectError("Read", err, membership.ErrForeign)
 		if got := r.Member.Cached().Cluster; got != "cluster" {
 			t.Errorf("the cached manifest is of %q", got)
+		}
+	})
+
+	simulate(t, "or the floor of a cluster that has none", func(t *testing.T, r *rig) {
+		r.change(func(m *manifest.Manifest) { *m = manifest.Manifest{Legacy: true, Epoch: manifest.Epoch{Number: 5}} })
+		r.read()
+		if got := r.Member.Cached(); !got.Legacy || got.Epoch.Number != 5 {
+			t.Errorf("the cached record is %+v, want a legacy one of epoch 5", got)
 		}
 	})
 
@@ -137,4 +146,11 @@ func TestMemberCachesTheManifest(t *testing.T) {
 			t.Errorf("after the repair, the card is %+v (%v), want all changes", c, err)
 		}
 	})
+}
+
+func TestNilWatcherMakesTheCall(t *testing.T) {
+	_, err := Watcher(nil).Call(t.Context(), "", func(context.Context) ([]byte, error) { return nil, errInjected })
+	if !errors.Is(err, errInjected) {
+		t.Errorf("Call returned %v, want the call's error", err)
+	}
 }

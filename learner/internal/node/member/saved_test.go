@@ -137,6 +137,16 @@ func TestLoadSaved(t *testing.T) {
 		r.expectModel("saved")
 	})
 
+	simulate(t, "does without its own copy if that is unusable", func(t *testing.T, r *rig) {
+		r.start(peer)
+		r.save(r.ctx, 1, ownFile, "bad")
+		r.savePeer(1, succeed)
+		r.must(r.loadSaved(false))
+		if epoch := r.stored().Epoch; epoch.Cause != "load "+saveID {
+			t.Errorf("the epoch is %+v, want that of the load", epoch)
+		}
+	})
+
 	simulate(t, "prefers a later save under another name", func(t *testing.T, r *rig) {
 		r.start()
 		r.save(r.ctx, 1, ownFile, "earlier")
@@ -202,6 +212,15 @@ func TestLoadSavedChangesNothing(t *testing.T) {
 		})
 	}
 
+	simulate(t, "if the only file has an unusable model", func(t *testing.T, r *rig) {
+		r.start()
+		r.save(r.ctx, 1, ownFile, "bad")
+		if err := r.loadSaved(false); err == nil || errors.As(err, new(*saverecord.MissingError)) {
+			t.Errorf("LoadSaved returned %v, want the error that a standalone server would return", err)
+		}
+		r.expectNoNewEpoch()
+	})
+
 	for _, tc := range []struct {
 		name   string
 		before func(*rig)       // the load
@@ -266,6 +285,11 @@ func TestStagingForAnotherMaster(t *testing.T) {
 		{"a file with the time of the save", func(r *rig) error { return byTime(r, 0, "other") }, true},
 		{"not a file with another time", func(r *rig) error { return byTime(r, time.Minute, "other") }, false},
 		{"not a file that another server loads", func(r *rig) error { return byTime(r, 0, "other/"+ownFile) }, false},
+		{"no file for a truncated request", func(r *rig) error {
+			argument := mpack.AppendRaw(mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), 7), saveID)
+			_, err := r.handle("stage_model", mpack.AppendInt(argument, time.Now().Unix()))
+			return err
+		}, false},
 		{"no file by its time while starting", func(r *rig) error {
 			restart(r)
 			return byTime(r, 0, "other")

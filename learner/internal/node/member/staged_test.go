@@ -56,6 +56,9 @@ func TestLoadBackup(t *testing.T) {
 	}{
 		{"settles the model after the switch", func(*rig) {}, "backup", "retire previous, switch, settle"},
 		{"settles it before, if it can", (*rig).useScratch, "settled", "settle scratch, retire previous, switch by renaming"},
+		{"settles it after the switch if the engine needs no scratch copy", func(r *rig) {
+			r.Scratch = func(*modelfile.File) (engine.Engine, error) { return nil, nil }
+		}, "backup", "retire previous, switch, settle"},
 		{"does not settle it before the ring is known", func(r *rig) {
 			r.useScratch()
 			r.Divided, r.Quiesce = true, func(context.Context) {}
@@ -186,6 +189,19 @@ func TestStagedModel(t *testing.T) {
 		r.model, r.refusesSwitch = "learned since", true
 		r.must(r.follow())
 		r.expectModel("learned since")
+	})
+
+	simulate(t, "stays in memory on a server without a disk", func(t *testing.T, r *rig) {
+		t.Chdir(t.TempDir())
+		r.useNoDisk()
+		r.start()
+		r.must(r.stageBackup(7, fileWith("backup")))
+		if files, err := os.ReadDir("."); err != nil || len(files) != 0 {
+			t.Errorf("the working directory has %v (%v), want no file", files, err)
+		}
+
+		r.must(r.loadBackup(7, nil))
+		r.expectModel("backup")
 	})
 
 	simulate(t, "is not written to a disk without room for it", func(t *testing.T, r *rig) {

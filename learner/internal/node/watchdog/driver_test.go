@@ -85,6 +85,25 @@ func TestOnlyOneServerDecidesAtATime(t *testing.T) {
 	})
 }
 
+func TestClaimIsReleasedAfterAFailedAttempt(t *testing.T) {
+	simulate(t, func(t *testing.T, r *rig) {
+		r.client.keepsNodes = true
+		r.client.beforeClaim = func() { r.putDisk(peerA, health.Hung) } // so that the server claims, but does not withdraw
+		r.start()
+		r.hangDisk()
+		pass(8 * time.Second)
+		if !r.exists(claimNode) {
+			t.Fatal("there is no claim, although it cannot be deleted")
+		}
+
+		r.client.keepsNodes = false
+		pass(2 * time.Second)
+		if r.exists(claimNode) {
+			t.Error("the claim remains, so no other server can withdraw")
+		}
+	})
+}
+
 func TestShortFaultsDoNotAddUp(t *testing.T) {
 	for _, keepsReport := range []bool{false, true} {
 		simulate(t, func(t *testing.T, r *rig) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -74,6 +75,11 @@ func TestNilWatchdogPassesCallsOn(t *testing.T) {
 	}
 }
 
+func TestNilWatchdogHasNoMetrics(t *testing.T) {
+	var w *Watchdog
+	w.Metrics(func(*metrics.Metric, float64, ...string) { t.Error("a metric was reported") })
+}
+
 func TestCheckProbesThePeers(t *testing.T) {
 	simulate(t, func(t *testing.T, r *rig) {
 		r.serve(self, r.Watchdog)
@@ -103,7 +109,9 @@ func TestCheckProbesThePeers(t *testing.T) {
 		}
 		r.start()
 		r.dropped.Store(true)
-		expect("while packets are dropped", 2)
+		if got, want := expect("while packets are dropped", 2), rpc.ErrTimeout.Error(); got != want {
+			t.Errorf("the failure is %q, want %q", got, want)
+		}
 		r.refused.Store(true)
 		pass(3 * time.Second)
 		if got, want := expect("while connections are refused", 2), syscall.ECONNREFUSED.Error(); got != want {
@@ -169,6 +177,19 @@ func TestCheckWaitsForTheDisk(t *testing.T) {
 		r.check(t.Context())
 		if got := r.report().Disk; got != health.Slow {
 			t.Errorf("after the check, the disk is %q, want %q", got, health.Slow)
+		}
+	})
+}
+
+func TestCheckOfAHealthyServerEndsEarly(t *testing.T) {
+	simulate(t, func(t *testing.T, r *rig) {
+		r.Member.Dir = t.TempDir()
+		r.start()
+
+		began := time.Now()
+		r.check(t.Context())
+		if waited := time.Since(began); waited >= probePeriod {
+			t.Errorf("the check has waited %v, although the peers and the disk answer at once", waited)
 		}
 	})
 }
