@@ -44,7 +44,7 @@ func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, 
 	return aside.Dir, err
 }
 
-// Retire is like SetAside, and keeps the directory as keep says.
+// Retire is like SetAside, but the retention keep decides for how long the directory stays.
 func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
 	if c.isUntouched() {
 		return aside, nil
@@ -84,13 +84,14 @@ func (c *checkpointer) setAsideUpTo(keep replica.Retention, cut func() (checkpoi
 	return aside, c.pruneAsides(kind.prefix, kind.kept, filepath.Base(aside.Dir))
 }
 
-// pruneAsides deletes the oldest directories whose names begin with prefix, until kept are left. newest is the name of the one that
-// was just made.
+// pruneAsides deletes the oldest directories whose names begin with prefix, until only kept of them are left. newest is
+// the name of the directory that was just made.
 func (c *checkpointer) pruneAsides(prefix string, kept int, newest string) error {
 	entries, err := os.ReadDir(c.Dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
 
-	// Names after newest are from a clock that was ahead. They count as the oldest, or they would displace all later models.
+	// Names that sort after newest were made while the clock was ahead. Treat them as the oldest, or they would
+	// displace all later models.
 	future := slices.IndexFunc(entries, func(e os.DirEntry) bool { return e.Name() > newest })
 	if future >= 0 {
 		entries = slices.Concat(entries[future:], entries[:future])

@@ -32,8 +32,8 @@ var adjustableKeys = map[string][]string{
 }
 
 // modelStaysValid reports whether a model of type typ stays valid when its configuration changes from before to after.
-// The adjustable parameters and keys may change. So may the declarations that "jubatus learn" infers from each run's
-// data, and the options of the recommender "items".
+// The adjustable parameters and keys may change. So may the column declarations, which "jubatus learn" infers from its
+// input each time, and the options of the recommender "items".
 func modelStaysValid(typ string, before, after *config.Value) bool {
 	p, a := fixedParts(typ, before)
 	q, b := fixedParts(typ, after)
@@ -49,7 +49,8 @@ func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 		parameter = parameter.Without(name)
 	}
 	if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
-		parameter = nil // so that a configuration without parameters can get some
+		// Treat an empty "parameter" as absent, so that a configuration without one can gain adjustable parameters.
+		parameter = nil
 	}
 	return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 }
@@ -127,7 +128,7 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 	return next, r.checkpoints.writeAt(next)
 }
 
-// canOpen reports whether the engine can load the checkpoint f and replay the journal after it, once it uses the
+// canOpen reports whether the engine can load the checkpoint f and replay the journal after it, once it uses the column
 // declarations in f.
 func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
@@ -137,8 +138,9 @@ func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
 }
 
-// redeclare gives a restored model the declarations with which it continues. If these differ from the journal's, it
-// writes a checkpoint before the record next, so that a later replay uses the right ones for each record.
+// redeclare gives a restored model the column declarations to use from now on. If they differ from those with which the
+// journal was written, it writes a checkpoint before the record next, so that a later replay uses the right
+// declarations for each record.
 func (r *restorer) redeclare(next uint64) error {
 	changed, err := r.useRestoredDeclarations()
 	if err != nil {

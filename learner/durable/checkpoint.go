@@ -29,7 +29,7 @@ type snapshot struct {
 	// model is the packed model, and state is the rest of what a replay needs, such as random generators.
 	model, state []byte
 
-	// config is the text of the configuration, with the model's declarations.
+	// config is the text of the configuration, with the model's column declarations.
 	config string
 }
 
@@ -48,7 +48,8 @@ func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, err error) {
 	s = snapshot{checkpointInfo: x, start: time.Now()}
 	defer func() {
-		if p := recover(); p != nil { // the server can continue without checkpoints
+		// Turn a panic into an error, because the server can continue without checkpoints.
+		if p := recover(); p != nil {
 			err = fmt.Errorf("panic while the model was copied: %v", p)
 		}
 		c.copyBytes.Store(int64(cap(s.model)))
@@ -69,7 +70,8 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 // writeSnapshot writes s to disk as the latest checkpoint.
 func (c *checkpointer) writeSnapshot(s snapshot) error {
 	defer c.copyBytes.Store(0)
-	// Like the journal, the first checkpoint of a new server may use the space that later ones leave free.
+	// CheckSpace keeps a reserve of disk space free. A new server's small first checkpoint may use that reserve, as the
+	// journal does.
 	if c.last.Load() != nil || s.size > smallModelBytes {
 		if err := saves.CheckSpace(c.Dir, s.size); err != nil {
 			return err
@@ -105,8 +107,8 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	}
 }
 
-// saveWithoutJournal writes a checkpoint of a model that the journal does not lead to. It skips one record number, so
-// that the records before and after it are never replayed together. The gate is shut.
+// saveWithoutJournal writes a checkpoint of a model that replaying the journal would not reproduce. It skips one record
+// number, so that the records before and after it are never replayed together. The caller has shut the gate.
 func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
 	s, err := c.copyModel(checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
@@ -126,7 +128,8 @@ func (c *checkpointer) writeAt(next uint64) error {
 	if err != nil {
 		return err
 	}
-	s.paused = 0 // no call has waited
+	// The store is not in use, so no call has waited for the copy.
+	s.paused = 0
 	return c.writeSnapshot(s)
 }
 
@@ -167,7 +170,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 		return "", fmt.Errorf("checkpoint %d in %s cannot be loaded: %w", next, c.Dir, err)
 	}
 
-	// A time in the future would postpone all further checkpoints until it has come.
+	// Do not accept a time in the future, which would postpone all further checkpoints until then.
 	at := wallclock.Anchor(time.Unix(f.System.Time, 0), c.Now())
 	c.last.Store(&checkpointInfo{next: next, at: at, size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
 	return o.Cluster, nil
@@ -181,7 +184,8 @@ func (c *checkpointer) beginReplay() (done func(read int64)) {
 		last.heapBytes = measureMemory().used
 	}
 	return func(read int64) {
-		last.journalBytes = -read // the journal counts its bytes from 0, so these lie before
+		// The reopened journal counts its bytes from 0, so the checkpoint lies at a negative offset.
+		last.journalBytes = -read
 		c.last.Store(&last)
 	}
 }
@@ -203,7 +207,7 @@ type Origin struct {
 	Foreign bool
 	Shared  changes.Model
 
-	// since is the value of recorder.epochStart.
+	// since is the number of the first journal record since the model was last cleared or replaced.
 	since uint64
 }
 
@@ -212,7 +216,7 @@ func (o *Origin) append(b []byte) []byte {
 	return o.Shared.Append(mpack.AppendUint(mpack.AppendBool(b, o.Foreign), o.since))
 }
 
-// read reads the beginning of a checkpoint's state. That of the engine follows.
+// read decodes o from the beginning of a checkpoint's state, and leaves r at the engine's state, which follows.
 func (o *Origin) read(r *mpack.Reader) error {
 	d := mpack.Decode(r)
 	d.Tuple(&o.Cluster, &o.Foreign, &o.since, o.Shared.Read)

@@ -61,10 +61,10 @@ type checkpointInfo struct {
 	// inAllCheckpoints is the part of mixed that the previous checkpoint has too, or nil if that is not known.
 	inAllCheckpoints changes.Set
 
-	// modelName is the changes.Model.Name of the model.
+	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
 	modelName uint64
 
-	// detours is the number of recorder.detours that the checkpoint includes.
+	// detours is how many of the changes that cannot be replayed (recorder.detours) the checkpoint includes.
 	detours uint64
 }
 
@@ -78,8 +78,8 @@ const (
 	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which updates wait for checkpoints to 1/pauseShare of all time.
 	pauseShare = 40
-	// idleSlowdown is by what factor the worker checks less often while the last checkpoint is current. The next record
-	// wakes it.
+	// idleSlowdown multiplies the worker's polling interval while the last checkpoint has the present model. The next
+	// journal record restores the normal interval.
 	idleSlowdown = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
@@ -102,8 +102,8 @@ func (c *checkpointer) start(ctx context.Context) {
 	c.worker.Go(func() { c.runWorker(ctx) })
 }
 
-// stop ends the worker and writes a last checkpoint. A failure of that is only an error if the journal does not have
-// the model either.
+// stop ends the worker and writes a last checkpoint. If the write fails, stop returns an error only if the journal
+// cannot restore the model either.
 func (c *checkpointer) stop() error {
 	c.cancel()
 	c.worker.Wait()
@@ -204,7 +204,8 @@ func (c *checkpointer) hasMixed() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixed)
 }
 
-// hasDetoured reports whether the journal may not lead from the last checkpoint to the present model.
+// hasDetoured reports whether the model has changed since the last checkpoint in a way that replaying the journal may
+// not reproduce.
 func (c *checkpointer) hasDetoured() bool { return c.last.Load().detours != c.rec.detours.Load() }
 
 // checkpoint writes a checkpoint if anything has changed since the last one. The caller holds writing.
@@ -236,7 +237,7 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	return c.rec.gate.exclude(ctx, do)
 }
 
-// cut begins a segment of the journal, for a checkpoint with all changes before it.
+// cut begins a new segment of the journal, and describes a checkpoint that would have all changes before that segment.
 func (c *checkpointer) cut(ctx context.Context) (x checkpointInfo, err error) {
 	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.cut(c.last.Load().next); return err })
 	return x, err
@@ -249,14 +250,15 @@ func (c *checkpointer) runExclusively(ctx context.Context, do func() error) erro
 	return c.rec.gate.exclude(ctx, do)
 }
 
-// adoptAndCheckpoint is like runExclusively for a function, adopt, that installs another server's model. The journal
-// does not lead to that model, so it is copied at once, and written as a checkpoint in the background.
+// adoptAndCheckpoint calls adopt, which installs another server's model, while no checkpoint is being written and no
+// call changes the model. The journal cannot reproduce the new model, so it is copied at once, and written as a
+// checkpoint in the background.
 func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() error) error {
 	c.writing.Lock()
 	var s snapshot
 	var failed error
 	defer func() {
-		// This goroutine inherits the lock writing, so stop waits for it.
+		// This goroutine takes over the lock c.writing, so c.stop waits until it has finished.
 		go func() {
 			defer c.writing.Unlock()
 			if s.model != nil {
@@ -273,7 +275,8 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 		}
 		var m memoryUsage
 		if m, failed = c.checkMemory(); failed == nil {
-			s, failed = c.cutAndCopy(m) // cheap now, because no client calls this server yet
+			// Copying delays no client now, because none calls this server yet.
+			s, failed = c.cutAndCopy(m)
 		}
 		return nil
 	})

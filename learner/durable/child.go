@@ -35,22 +35,23 @@ var errModelReplaced = errors.New("another model was loaded")
 func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 	last := c.last.Load()
 
-	// Check the space first, before calls have to wait or a process is started. A best-effort journal stops as well, or
-	// it would fill the disk.
+	// Check the disk space first, before calls have to wait or a process is started. If there is too little, also
+	// suspend a best-effort journal, which would otherwise fill the disk.
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		c.rec.suspend(err)
 		return err
 	}
 
-	// The child stops before an unfinished MIX, and might find nothing to replay until there.
+	// The child process stops its replay where an unfinished MIX began, which might leave it nothing to replay.
 	c.awaitMix(ctx)
 
-	// A model from the original has no name, by which the child's result could be verified.
+	// The child's result is verified by its model version, which a model from the original Jubatus does not have.
 	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().suitsChild(written, m) {
 			err := c.checkpointInChild(ctx, last, m)
 			switch {
-			case c.last.Load() != last: // a checkpoint was written, or another model was loaded meanwhile
+			// Nothing is left to do if a checkpoint was written, or another model was loaded meanwhile.
+			case c.last.Load() != last:
 				return nil
 			case ctx.Err() != nil:
 				return err
@@ -62,7 +63,7 @@ func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 
-	// Another checkpoint was written meanwhile, as of an adopted model, which may be too large to copy again.
+	// Stop if another checkpoint was written meanwhile, as for an adopted model, which may be too large to copy again.
 	if c.last.Load() != last {
 		return nil
 	}
@@ -153,8 +154,8 @@ func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo
 	return x, journal.Link(c.Dir, last.next, x.next, dir)
 }
 
-// runChild runs the child process and waits for it. It stops the child if that is too slow, or if the model is replaced
-// meanwhile.
+// runChild runs the child process and waits for it. It stops the child if the journal grows too much meanwhile, or if
+// the model is replaced.
 func (c *checkpointer) runChild(ctx context.Context, last *checkpointInfo) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -40,7 +40,8 @@ func (d *directory) chooseAndLock() error {
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return errors.New("another server is choosing its directory")
 	}
-	if err == nil { // continue without this lock, because a full disk may have no room for its file
+	// After any other error, continue without the lock, because a full disk may have no room for the lock file.
+	if err == nil {
 		defer choosing.Close()
 	}
 	own := d.rank(d.Dir)
@@ -50,7 +51,8 @@ func (d *directory) chooseAndLock() error {
 	}
 	held, err := lockDir(d.Dir, os.O_CREATE)
 	if err != nil {
-		return d.createAndLock() // fails in the same way, with a clear message
+		// createAndLock fails in the same way, and has a clear error message.
+		return d.createAndLock()
 	}
 	switch own {
 	case member.Foreign:
@@ -94,9 +96,9 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// inheritFree takes over the directory of a server that is not running. It prefers one in the roster, and then the one
-// that was written last. swap is set if this server has a directory that is not in the roster, which it only exchanges
-// for one that is.
+// inheritFree takes over the directory of a server that is not running. It prefers a directory that is in the roster,
+// and then the most recently written. swap is set if this server already has a directory that is not in the roster; it
+// is then only exchanged for one that is.
 func (d *directory) inheritFree(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
@@ -147,8 +149,8 @@ func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 	return all, err
 }
 
-// retire moves the whole directory to a sibling that no server uses. It returns that path, and for how long it stays.
-// The first such sibling is never deleted, while the others displace each other.
+// retire moves the whole directory to a sibling that no server uses. It returns the new path, and a phrase for the log
+// that says how long it is kept. The first such sibling is never deleted, while later ones displace each other.
 func (d *directory) retire() (path, until string, err error) {
 	first := d.Dir + retiredSuffix
 	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {
@@ -170,7 +172,8 @@ func (d *directory) retire() (path, until string, err error) {
 // replaceWithEmpty retires the directory, whose model does not fit the configuration as reason says, and creates an
 // empty one.
 func (d *directory) replaceWithEmpty(reason *configError) error {
-	defer d.lock.Close() // the lock of the retired directory
+	// This unlocks the old directory, although d.lock is replaced below.
+	defer d.lock.Close()
 	old, until, err := d.retire()
 	if err == nil {
 		err = d.createAndLock()

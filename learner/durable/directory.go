@@ -32,7 +32,8 @@ func Prepare(dir string) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
-	f, err := lockDir(folder, os.O_CREATE) // some network file systems have no locks
+	// Check that locking works, because some network file systems have no locks.
+	f, err := lockDir(folder, os.O_CREATE)
 	if err != nil && !errors.Is(err, unix.EWOULDBLOCK) {
 		return err
 	}

@@ -194,7 +194,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 }
 
 // Restore only restores the model from the directory. The store cannot be opened afterwards.
-// Text then has the model's declarations.
+// Text then has the column declarations with which the model was learned.
 func (s *Store) Restore(ctx context.Context) error {
 	err := s.restoreOffline(ctx, toRead)
 	s.Text = s.recorder.declarations.Present().Text
@@ -233,8 +233,8 @@ func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.clear(ctx, epoch) })
 }
 
-// ClearOutdated clears the model if that of the cluster was cleared or replaced while this server was
-// away, as far as the floor shows that. Only an engine.Keeper needs that.
+// ClearOutdated clears the model if Options.Floor shows that the cluster's model was cleared or replaced while this
+// server was away. Only an engine.Keeper needs this, because it keeps its data when it adopts another server's model.
 func (s *Store) ClearOutdated(ctx context.Context) error {
 	if !s.replica.Rejoin.Keeps || s.Floor == nil {
 		return nil

@@ -22,18 +22,22 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 	if reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
-	if r.declarations.Variable() { // the server may have another configuration when it replays the records after this one
-		c.N = 0 // so that earlier releases ignore the text
+	// Record the column declarations, because the server may have another configuration when it replays the records
+	// that follow.
+	if r.declarations.Variable() {
+		// With an argument count of 0, earlier releases ignore the text in Args.
+		c.N = 0
 		c.Args = []byte(r.declarations.Present().Text)
 	}
 	r.epochStart = r.journal.Stats().Next
 	r.record(c)
 }
 
-// replayClear restores the epoch and the declarations from c, the record with the given number, which recordClear has
-// written. The engine has already been cleared. The model is locked.
+// replayClear restores the epoch and the column declarations from c, the record with the given number, which
+// recordClear has written. The engine has already been cleared. The model is locked.
 func (r *recorder) replayClear(number uint64, c engine.Change) error {
-	learned := r.declarations.Present() // earlier releases record none, and keep these
+	// Earlier releases record no declarations with a clear, so the present ones are the default.
+	learned := r.declarations.Present()
 	if c.N == 0 && len(c.Args) > 0 {
 		var err error
 		if learned, err = r.declarations.Exactly(string(c.Args)); err != nil {
@@ -105,9 +109,12 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	r.replica.Adopt(replace)
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
-	case rejoin.Keeps && rejoin.Compare != nil: // the comparison with other servers finds out what was cleared
+	case rejoin.Keeps && rejoin.Compare != nil:
+		// Nothing is replayed or cleared here: the engine keeps its data, and finds out what was cleared when it
+		// compares them with those of other servers.
 	case rejoin.Keeps && r.bestEffort && r.joined.Load():
-		// A running server has missed no clear. Another one has only loaded its own part.
+		// Nothing is replayed or cleared here: this server has been running, so it has missed no clear. If the epoch
+		// differs, another server has only loaded its own part of the model.
 	case r.Shared.Clears != clears:
 		err = r.dropEarlierEpoch(ctx)
 	case !rejoin.Keeps:

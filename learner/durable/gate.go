@@ -34,7 +34,7 @@ type closeAttempt struct {
 	// limit is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
 	limit time.Time
 
-	// betweenParts is set if a call that is executed in parts should step outside between two of them.
+	// betweenParts is set if a call that is executed in parts should leave the gate between two parts.
 	betweenParts bool
 }
 
@@ -78,7 +78,7 @@ func (g *gate) yieldBetweenParts() {
 	}
 }
 
-// wait waits until the gate is open again, or a call may enter anyway.
+// wait blocks until the gate is open again, or the attempt has reached its time limit.
 func (c *closeAttempt) wait() {
 	limit := time.NewTimer(time.Until(c.limit))
 	defer limit.Stop()

@@ -67,8 +67,8 @@ func (m memoryUsage) fitsChild(size int64) bool {
 // estimateNextSize returns an upper estimate of the size of the checkpoint after c. written is the journal's total
 // number of bytes, and m the present memory.
 //
-// The model is assumed to grow at least as much as the heap has. It grows more if it repeats names that the heap
-// shares, which shows in the size of c or of the journal.
+// The checkpoint is assumed to grow at least as much as the heap has. It grows more if it repeats names that the heap
+// stores only once, which shows in the size of c or of the journal.
 func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
@@ -102,7 +102,8 @@ func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 // bufferSize returns how much memory to reserve for the next copy of the model. A copy that outgrows its buffer is
 // moved, which needs memory for both and keeps the garbage collector waiting.
 func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
-	if !m.limited() { // the heap may belong to other models
+	// Without a memory limit, do not estimate from the heap, which may also contain other models.
+	if !m.limited() {
 		return c.size + c.size/16
 	}
 	size := c.estimateNextSize(written, m)

@@ -32,7 +32,8 @@ func appendHead(b []byte, c *engine.Change) []byte {
 	b = mpack.AppendInt(b, c.Time)
 	b = mpack.AppendRaw(b, c.Method)
 	b = mpack.AppendUint(b, c.Call)
-	if c.N <= math.MaxInt8 { // larger numbers have no shorter form
+	// Force the uint8 form, which marks releases that record failures. Larger numbers have no shorter form anyway.
+	if c.N <= math.MaxInt8 {
 		b = append(b, uint8Code)
 	}
 	b = mpack.AppendUint(b, uint64(c.N))
@@ -72,8 +73,8 @@ func invalidRecord(content []byte) error {
 	return cmp.Or(format.Check("the record", version, recordVersion), errRecord)
 }
 
-// MIX changes the model as well. The journal has these changes as calls of get_diff and put_diff, so that it leads from
-// a checkpoint to the present model.
+// MIX changes the model as well. The journal records these changes as calls of get_diff and put_diff, so that replaying
+// it after a checkpoint reproduces the present model.
 //
 // A model that was taken from another server is not in the journal. Until there is a checkpoint of it, later results of
 // MIX do not fit the model that the journal leads to, so a replay skips them.
@@ -94,7 +95,7 @@ type mixRecord struct {
 	// before and after are the model's versions before and after the MIX.
 	before, after changes.Model
 
-	// calls are the calls for all servers that the MIX has carried.
+	// calls are the clients' calls for all servers that were distributed with the result of the MIX.
 	calls []engine.Change
 }
 
@@ -108,11 +109,13 @@ func readMixRecord(c engine.Change) (x mixRecord, err error) {
 	return x, d.Err()
 }
 
-// Carried returns the calls for all servers that c carries if it is the record of a MIX, and otherwise nil.
+// Carried returns the clients' calls for all servers that were distributed with the MIX whose record is c. It returns
+// nil if c is another kind of record.
 func Carried(c engine.Change) []engine.Change {
 	if c.Method != putDiff {
 		return nil
 	}
-	x, _ := readMixRecord(c) // the replay reports an invalid record
+	// The error can be ignored, because the replay reports an invalid record.
+	x, _ := readMixRecord(c)
 	return x.calls
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// recorder writes the journal, and knows whether that leads from a checkpoint to the present model.
+// recorder writes the journal, and tracks whether replaying it after a checkpoint reproduces the present model.
 type recorder struct {
 	*Options
 	replica      *replica.Replica
@@ -44,7 +44,7 @@ type recorder struct {
 	// journal and the following three fields are set by open.
 	journal *journal.Log
 
-	// runs are the earlier runs of the server that the journal still has.
+	// runs are the earlier lifetimes of the server's process whose records are still in the journal.
 	runs []run
 
 	// run is the id of the present run, and runStart the number of its first record.
@@ -67,21 +67,22 @@ type recorder struct {
 	// joined is set once this run has received the result of a MIX.
 	joined atomic.Bool
 
-	// imported is the result of Imported.
+	// imported is set while the model is one that a standalone server, or one of another cluster, has left in the
+	// directory.
 	imported atomic.Bool
 	// detours counts the changes of the model that cannot be replayed from the previous checkpoint. Each makes a new
 	// one necessary.
 	detours atomic.Uint64
-	// incomplete is set if adopt has failed: the model is not what the journal leads to, so there are
-	// no checkpoints until another model replaces it.
+	// incomplete is set if the replay into an adopted model has not succeeded. The model then lacks acknowledged
+	// changes, so no checkpoint is written until another model replaces it.
 	incomplete atomic.Bool
 
 	// unsaved is the error for changes while the present model is not on disk, or nil; see setUnsaved.
 	unsaved atomic.Pointer[error]
 }
 
-// open continues the journal of a restored model with the record next. sent and imported are the states of the flags
-// after the replay.
+// open continues the journal of a restored model with the record next. sent and imported are the initial values of
+// r.diffSent and r.imported.
 func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	r.runStart = next
 	r.diffSent.Store(sent)
@@ -183,7 +184,8 @@ func (r *recorder) Changed(c engine.Change) {
 	} else {
 		r.record(c)
 	}
-	if c.Method != "" { // only a change with a method is recorded under the model's lock
+	// afterLastUpdate may only change under the model's lock, which is not held for a change without a method.
+	if c.Method != "" {
 		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
 }
@@ -195,7 +197,8 @@ func (r *recorder) record(c engine.Change) {
 	}
 
 	wait.Wake(r.changed)
-	if c.Method == "" { // the model is not locked, so r.head and r.clock must not be used
+	// The model is not locked for a change without a method, so r.head and r.clock must not be used.
+	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendHead(nil, &c), c.Args)
 		return
@@ -234,13 +237,13 @@ func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
 	r.Committed(result, with, before, nil)
 }
 
-// Committed is like Mixed for a result that has carried calls. Their changes are in the same record,
-// because the model's version claims them.
+// Committed is like Mixed for a result that comes with clients' calls for all servers. The calls go into the same
+// record, because the model's new version counts them as applied.
 func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.joined.Store(true)
 
-	// Do not buffer the record, because results would fill the memory until the disk has space again.
+	// While the journal cannot be written, drop the record: buffered results of MIX would fill the memory.
 	if r.failure() != nil {
 		r.detours.Add(1)
 		return
@@ -306,7 +309,8 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {
-		r.record(engine.Change{}) // so that the new checkpoint gets another number
+		// Append an empty record, because checkpoints are named by record number and the new one needs its own.
+		r.record(engine.Change{})
 	}
 	r.Model.RLock()
 	write := r.Writes.Begin()
@@ -318,9 +322,9 @@ func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	return x, err
 }
 
-// noteCut is called at the point of a checkpoint, and returns the number of detours that it includes. A checkpoint does
-// not record a diff that was sent, so the result of that MIX cannot be replayed after it, and counts as a further
-// detour.
+// noteCut is called at the point of a checkpoint, and returns how many changes that cannot be replayed (r.detours) the
+// checkpoint includes. A checkpoint does not record that a diff was sent, so the result of a MIX in progress cannot be
+// replayed after it, and counts as one more such change.
 func (r *recorder) noteCut() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {

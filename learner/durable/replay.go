@@ -162,9 +162,11 @@ func (r *restorer) replayMix(c engine.Change) error {
 		return err
 	}
 
-	// The result was added to another model than the replay has, as after one was adopted, so it must be skipped.
+	// Skip the result if it was originally added to another model than the replay has built, as after an adoption.
 	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
-		if r.purpose == toRead { // the calls of clients that the MIX has carried still count
+		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
+		// no catch-up from another server follows.
+		if r.purpose == toRead {
 			return r.rec.replica.Replay(x.calls)
 		}
 		return nil
@@ -174,7 +176,8 @@ func (r *restorer) replayMix(c engine.Change) error {
 		if ok && err == nil {
 			err = r.rec.replica.Replay(x.calls)
 		}
-		if err != nil { // the model may now have a part of the result, just as after a live failure
+		// The model may now have a part of the result, so invalidate it, just as after a failure in a live MIX.
+		if err != nil {
 			r.Log.Warn("the model must be copied from another server: the result of a MIX cannot be added: " + err.Error())
 			r.rec.replica.Invalidate(0)
 		}
@@ -198,7 +201,8 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		return 0, err
 	}
 	defer v.Close()
-	if first := v.First(); from < first { // the floor had allowed deleting them, and was lowered since
+	// The first missing records are gone if the cluster's low-water mark allowed deleting them and was lowered since.
+	if first := v.First(); from < first {
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first
 	}
@@ -250,7 +254,7 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 		return nil
 	}
 
-	// The live server's model has these calls, so fail, and let the server copy that instead.
+	// The running server's model has these calls. Fail, so that the server writes the checkpoint from its own model.
 	if r.purpose == toCheckpoint {
 		return errors.New(losses[0].String())
 	}
@@ -261,7 +265,7 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	if r.purpose == toRead {
 		return nil
 	}
-	// This replaces a directory for the same checkpoint, of which the journal still has all.
+	// An earlier directory for the same checkpoint can be replaced, because the journal still has all its records.
 	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().next), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)

@@ -80,7 +80,8 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 		return 0, err
 	}
 	next, calls, replayed := list[len(damaged)], newSurvey(), r.checkpoints.beginReplay()
-	surveyed, err := journal.Read(r.Dir, next, calls.add) // removes incomplete records at the end
+	// This first read also removes incomplete records at the end of the journal.
+	surveyed, err := journal.Read(r.Dir, next, calls.add)
 	if err != nil {
 		return 0, err
 	}
@@ -201,7 +202,8 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 		return fmt.Errorf("the state directory %s belongs to %s, which did not stop properly: start it there again and stop it first", r.Dir, place)
 	}
 	r.Log.Info("the model is that of " + place)
-	if r.First != nil { // the cluster's model may replace it
+	// Keep the model's files, because the cluster's model may replace it.
+	if r.First != nil {
 		dir, err := r.checkpoints.linkState(unmergedPrefix+formatDirTime(r.Now()), next)
 		if err != nil {
 			return fmt.Errorf("keep the model of %s: %w", place, err)

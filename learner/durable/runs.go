@@ -37,7 +37,7 @@ func runsBefore(dir string, next uint64) ([]run, error) {
 	return runs, err
 }
 
-// firstMissingRecord returns the number of the first record of runs that the set has does not contain, if there is one.
+// firstMissingRecord returns the number of the first record in runs that is missing from the set has, if there is one.
 func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 	for _, r := range runs {
 		if n := has[r.id]; n < r.changes() {
@@ -79,7 +79,8 @@ func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, err
 	if r.Floor == nil {
 		return from, nil
 	}
-	if r.journal == nil { // the store is being opened, and does not know its runs yet
+	// While the store is being opened, it does not know its runs yet, so all records must stay.
+	if r.journal == nil {
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), floorLimit)

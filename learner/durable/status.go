@@ -38,7 +38,7 @@ func (s *Store) Ready() error {
 	return cmp.Or(s.blockedError(), s.restorer.progressError())
 }
 
-// blockedError returns why Open waits, or nil.
+// blockedError returns the disk error because of which Open is waiting, or nil.
 func (s *Store) blockedError() error {
 	if p := s.openError.Load(); p != nil && s.last.Load() == nil {
 		return *p

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// This file replaces the whole model. The journal does not lead to the new one, so it needs a checkpoint. If that
-// cannot be written, the server refuses updates until it can.
+// This file replaces the whole model. Replaying the journal cannot reproduce the new one, so it needs a checkpoint. If
+// that cannot be written, the server refuses updates until it can.
 
 // Replace calls commit with the model locked, and then writes a checkpoint. commit installs another model, which has
 // about size bytes.
@@ -25,8 +25,8 @@ func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func()
 	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
 }
 
-// Switch is like Replace for the switch s. If s asks for it, it first sets the old model aside, and returns where. A
-// failure of that does not prevent the switch.
+// Switch is like Replace, with the details in s. If s.Keep is set, it first sets the old model aside, and returns
+// where. A failure to do so does not prevent the switch.
 func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
 	if s.Keep != 0 {
 		c.flushForAside(ctx)
@@ -68,8 +68,8 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 	})
 }
 
-// adoptFile is like saveWithoutJournal, but turns the file at path, which already has the present model, into the
-// checkpoint.
+// adoptFile turns the file at path, which already has the present model, into a checkpoint. Like saveWithoutJournal, it
+// skips one record number.
 func (c *checkpointer) adoptFile(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
