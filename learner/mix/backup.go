@@ -87,7 +87,7 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 
 	d := mpack.Decode(new(mpack.NewReader(result)))
 	d.Map()
-	d.Raw() // the node's identity
+	d.Raw() // skip the key, which is the node's identity
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
 		if key, value := d.String(), d.String(); key == missedKey {
 			missed = strings.Split(value, ",")
@@ -155,7 +155,8 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
 func translateUnsupported(err error) error {
-	if outcome.Has(err, outcome.NoMethod) { // put_part exists, but not the method that it calls
+	// The error means that put_part exists, but not the method that it was asked to call.
+	if outcome.Has(err, outcome.NoMethod) {
 		return ErrMixer
 	}
 	return err

@@ -36,7 +36,7 @@ func (m *linear) catchUp(ctx context.Context) error {
 }
 
 // copyFromDonor is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if all
-// their models are below the cluster's floor.
+// their models lack changes that the cluster's low-water mark requires.
 func (m *linear) copyFromDonor(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
@@ -116,8 +116,8 @@ func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err er
 	})
 }
 
-// declarationsOf returns the declarations for the model that was just copied from the node from. If that node has
-// replaced its model since, they may not fit, but the copy is then outdated and will be replaced, too.
+// declarationsOf returns the column declarations for the model that was just copied from the node from. If that node
+// has replaced its model since, they may not fit, but the copy is then outdated and will be replaced, too.
 func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {
@@ -137,7 +137,7 @@ func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.
 }
 
 // activeEpoch returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole model, because
-// released servers describe theirs in no other call without side effects.
+// servers of earlier releases have no other call that reports the epoch without side effects.
 func (m *linear) activeEpoch(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
@@ -149,7 +149,8 @@ func (m *linear) activeEpoch(ctx context.Context) uint64 {
 	for _, id := range otherNodes(actives, m.Self) {
 		model, err := m.transfers.call(ctx, pool, id.Addr(), "get_model", compactDiff, nil)
 		if err != nil {
-			continue // that node has stopped, or runs the original
+			// The node has stopped, or runs the original Jubatus, so try the next one.
+			continue
 		}
 		if described, _, err := readModel(model); err == nil && described != nil {
 			return described.Clears

@@ -46,7 +46,7 @@ func newEncoder(mixables []engine.Mixable) encoder {
 func newZstd() *zstd.Encoder {
 	e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
-		panic(err) // an option is wrong
+		panic(err) // only an invalid option above can cause this
 	}
 	return e
 }

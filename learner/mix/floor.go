@@ -33,12 +33,15 @@ func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f ch
 // newer than theirs, so that no server uses them again.
 func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.Model, error) {
 	r, err := manifest.Store{Coordinator: c, Type: typ, Name: name}.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		if !m.Legacy || m.Epoch.Config == "" || fits(m.Epoch.Config) { // in a cluster with a manifest, entering an epoch handles this
+		// Only a legacy cluster whose configuration no longer fits needs a change here. A cluster with a manifest
+		// handles a new configuration when it enters an epoch.
+		if !m.Legacy || m.Epoch.Config == "" || fits(m.Epoch.Config) {
 			return m, nil
 		}
 		actives, err := coord.FetchNodes(ctx, c, coord.ActivesPath(typ, name))
 		m.Floor, m.Epoch.Config = nil, config
-		if len(actives) == 0 { // otherwise, others have a new model already
+		// Begin a new epoch only if no server is active. Active servers have a new model already.
+		if len(actives) == 0 {
 			m.Epoch.Number = max(m.Epoch.Number+1, NewGeneration(time.Now()).Clears)
 		}
 		return m, err

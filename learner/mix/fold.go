@@ -60,6 +60,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 			}
 		}
 		switch {
+		// A part of an invalid diff is in the sums, so start again without that node.
 		case partial:
 		case added == 0:
 			return nil, nil
@@ -103,7 +104,8 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 		return false, err
 	}
 	defer recoverAsError(&err)
-	partial = true // stays set if a fold panics
+	// Set partial in advance, so that it is returned if a fold panics.
+	partial = true
 	for i, f := range a.folds {
 		if parts[i] == nil {
 			continue
@@ -118,7 +120,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	return false, nil
 }
 
-// append appends the mixed diff, without its trailing parts.
+// append appends the mixed diff to b, except for the diffs of mixables that earlier releases lack; see appendTrailing.
 func (a *accumulator) append(b []byte, compact bool) []byte {
 	folds := a.folds[:countLeading(a.mixables)]
 	b = mpack.AppendArrayHeader(b, len(folds))
@@ -132,7 +134,8 @@ func (a *accumulator) append(b []byte, compact bool) []byte {
 	return b
 }
 
-// appendTrailing appends the trailing parts of the mixed diff, if it has any.
+// appendTrailing appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable), if
+// there are any.
 func (a *accumulator) appendTrailing(b []byte) []byte {
 	folds := a.folds[countLeading(a.mixables):]
 	if len(folds) > 0 {
@@ -186,8 +189,8 @@ func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bo
 	return accepted, touched, err
 }
 
-// modelVersions returns the versions of the mixables that are not trailing. The model must be locked
-// for reading.
+// modelVersions returns the version of each of mixables, except for those that earlier releases lack (see
+// trailingMixable). The model must be locked for reading.
 func modelVersions(mixables []engine.Mixable) []uint64 {
 	mixables = mixables[:countLeading(mixables)]
 	vs := make([]uint64, len(mixables))
@@ -197,8 +200,8 @@ func modelVersions(mixables []engine.Mixable) []uint64 {
 	return vs
 }
 
-// requeueDiffs makes mixables send again in the next MIX what they have sent for one that has not included it. The
-// model must be locked for writing.
+// requeueDiffs makes mixables send their last diffs again in the next MIX, because the latest result does not include
+// them. The model must be locked for writing.
 func requeueDiffs(mixables []engine.Mixable) {
 	for _, m := range mixables {
 		if r, ok := m.(engine.Requeuer); ok {

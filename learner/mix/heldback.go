@@ -12,11 +12,12 @@ import (
 // round without new updates. This file makes sure that there is such a round, so that all nodes end up with the same
 // model.
 
-// followUpDelay is how long after the last round the follow-up round begins. Updates that come more often postpone it.
+// followUpDelay is how long after the last round a node requests another one, to share what was left out of the diffs.
+// Updates that come more often postpone it.
 const followUpDelay = 5 * time.Second
 
-// anyHeldBack reports whether, according to mixables, some node may have held back a part of its diff. The model is
-// locked.
+// anyHeldBack reports whether one of mixables says that some node may have left a part of its changes out of its diff.
+// The model is locked.
 func anyHeldBack(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
 		holder, ok := m.(interface{ HeldBack() bool })
@@ -32,7 +33,8 @@ func (m *linear) mixCompletely(ctx context.Context) error {
 	return m.mix(ctx)
 }
 
-// isHeldBack locks this node's model, and returns anyHeldBack for it.
+// isHeldBack reports whether some node may have left a part of its changes out of its diff, so that another round is
+// needed. It locks the model for reading.
 func (m *linear) isHeldBack() (held bool) {
 	m.withReadLock(func() { held = anyHeldBack(m.rounds.mixables) })
 	return held

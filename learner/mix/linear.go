@@ -33,10 +33,11 @@ type linear struct {
 	// sessions signals changes of the coordination session. Only the mixer's goroutine reads it.
 	sessions <-chan struct{}
 
-	// tenure is this node's latest tenure of the master lock, or nil.
+	// tenure is the latest period in which this node has kept the master lock between rounds, or nil.
 	tenure atomic.Pointer[tenure]
 
-	// lastRoundComplete is tenureFacts.complete for the latest round that this node has led. roundLock guards it.
+	// lastRoundComplete is set if the latest round that this node has led succeeded, and included a diff with a model
+	// version from every node. roundLock guards it.
 	lastRoundComplete bool
 }
 
@@ -94,13 +95,14 @@ func (m *linear) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, actives); err != nil {
 		return err
 	}
-	// Load the list, so that the view still has the nodes during an outage.
+	// Load the list of nodes now, so that the view has it cached during an outage of the coordination service.
 	if _, err := m.View.Nodes(ctx, coord.NodesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
 	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
 	if m.restoredUpdates() {
-		m.backlog.noteUpdate() // the age of the restored updates counts from now
+		// Updates that were restored from the journal count as waiting to be shared from now on.
+		m.backlog.noteUpdate()
 	}
 	if m.isHeldBack() {
 		m.counter.planRound(followUpDelay)
@@ -153,8 +155,8 @@ func (m *linear) Status(set func(key, value string)) {
 // node's is not current.
 func (m *linear) run() {
 	m.sessions = m.Coordinator.SessionChanges(m.ctx)
-	// A timer that is due at once would do, but under testing/synctest, Go 1.26 runs all of these in one
-	// context of the race detector, which crashes if two nodes select at the same time.
+	// A closed channel stands for "due now". A timer of zero duration would do, but under testing/synctest, Go 1.26
+	// runs all such timers in one context of the race detector, which crashes if two nodes select at the same time.
 	now := make(chan time.Time)
 	close(now)
 	for due := (<-chan time.Time)(now); ; {
@@ -178,7 +180,9 @@ func (m *linear) run() {
 			continue
 		}
 		pause := m.counter.timeUntilCheck()
-		if pause <= 0 && !m.needsLock() { // the node is draining, and makes its last MIX itself
+		// A MIX can be due without a need for the lock, as in a draining node, which makes its last MIX itself. Wait
+		// then, or this loop would spin.
+		if pause <= 0 && !m.needsLock() {
 			pause = checkInterval
 		}
 		if pause > 0 {
@@ -235,7 +239,8 @@ func (m *linear) doWhatIsDue(ctx context.Context) error {
 		if err == nil && followsClosely && m.isCurrent() {
 			return m.keepLock(ctx, began)
 		}
-		// A node that must catch up anyway has no use for a MIX without an admissible model.
+		// If the MIX only failed because all models are below the low-water mark, a node that is not current continues
+		// with catching up.
 		if err != nil && (m.isCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}
@@ -268,8 +273,8 @@ func (m *linear) mix(ctx context.Context) error {
 	return err
 }
 
-// mixWith leads one round of MIX. If seal is not nil, the round is part of a commit, and carries the calls that seal
-// returns.
+// mixWith leads one round of MIX. If seal is not nil, the round is part of a commit, and the calls that seal returns
+// are distributed with its result.
 func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err
@@ -284,7 +289,8 @@ func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.C
 	return r, err
 }
 
-// leadRound leads a round among the nodes in r.Nodes whose models are not below the floor, and fills in the rest of r.
+// leadRound leads a round among the nodes in r.Nodes whose models are not below the cluster's low-water mark, and fills
+// in the rest of r.
 func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
 	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err
@@ -304,7 +310,8 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
-	case errors.Is(err, membership.ErrEpoch): // ErrEpoch is temporary, so it must not be hidden among other reasons
+	// Return ErrEpoch alone: it is temporary, and must not be hidden among the other reasons in err.
+	case errors.Is(err, membership.ErrEpoch):
 		return membership.ErrEpoch
 	case err != nil:
 		return err

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// callLocal calls method, one of this node's own methods for MIX, without a connection. Its result must need no
-// release.
+// callLocal calls method, one of this node's own methods for MIX, without a connection. The method must return a
+// payload whose release is nil.
 //
 // The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
 // give up its lock. As in a call by another node, limit only applies until the method has locked the model.
@@ -43,7 +43,8 @@ func (t *transfers) callLocal(ctx context.Context, method string, argument []byt
 	}
 }
 
-// callSelf is like callLocal with the usual timeout, and gives up if the node withdraws meanwhile.
+// callSelf calls one of this node's own methods for MIX with the usual timeout. It gives up if the node withdraws from
+// the cluster meanwhile.
 func (m *mixer) callSelf(ctx context.Context, method string, argument []byte) ([]byte, error) {
 	return m.server.Watched.Call(ctx, m.Self.Addr(), func(ctx context.Context) ([]byte, error) {
 		return m.transfers.callLocal(ctx, method, argument, m.CallTimeout())

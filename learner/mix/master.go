@@ -33,7 +33,8 @@ type master struct {
 
 // Try implements member.Master.
 func (m *master) Try(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) error {
-	// The mixer's goroutine may be keeping the lock, and ends its tenure when it finds a contender.
+	// The mixer's goroutine may be keeping the master lock between rounds. Count as a contender and wake it, so that it
+	// releases the lock.
 	m.contenders.Add(1)
 	m.counter.wake()
 	err := m.roundLock.LockContext(waiting)
@@ -54,8 +55,8 @@ type task struct {
 	delegable bool
 }
 
-// try acquires the master lock and runs t, unless that is no longer needed. waiting limits the wait for the lock, and
-// working the task. The lock is released even if the task panics. The caller holds roundLock.
+// try acquires the master lock and runs t, unless t is no longer needed. The context waiting limits the wait for the
+// lock, and working limits the task. The lock is released even if the task panics. The caller holds roundLock.
 func (m *master) try(waiting, working context.Context, t task) (err error) {
 	defer recoverAsError(&err)
 	if m.Prompt && t.needed() {
@@ -117,7 +118,8 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 		defer cancel()
 		if err := m.lock.Unlock(free); err != nil {
 			m.Log.Warn("error in mix thread: " + err.Error())
-			m.counter.wake() // the mixer's next step releases the lock, unless the session ends first
+			// Wake the mixer, whose next step tries again to release the lock.
+			m.counter.wake()
 		}
 	}()
 	return do(ctx)
@@ -139,7 +141,8 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 		err = nil
 	}
 	if !got {
-		m.counter.wake() // the mixer's next step deletes the lock's node, if this attempt could not
+		// Wake the mixer, whose next step deletes this attempt's entry in the lock's queue if it was left behind.
+		m.counter.wake()
 	}
 	return got, err
 }
@@ -201,7 +204,8 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 		return nil, err
 	}
 	if draining {
-		// This node cannot wait, and its own entry may have been deleted.
+		// A draining node cannot wait for missing nodes, and its own entry may have been deleted, so use all known
+		// nodes.
 		return union(list, append(slices.Clone(known), m.Self)), nil
 	}
 	if !slices.Contains(list, m.Self) {

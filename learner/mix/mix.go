@@ -68,8 +68,8 @@ type Settings struct {
 	// AcceptLoss lets the cluster continue with the newest model that is left, even if that lacks changes which its
 	// servers once had on disk.
 	AcceptLoss bool
-	// FloorPeriod is the minimum time between two raises of the floor by one node. Each lets the servers delete old
-	// records of their journals. Zero means one minute.
+	// FloorPeriod is the minimum time between two raises of the cluster's low-water mark by one node. Each raise lets
+	// the servers delete old records of their journals. Zero means one minute.
 	FloorPeriod time.Duration
 
 	// Prompt makes the linear mixer share updates at once, at most once a
@@ -227,7 +227,8 @@ func (m *mixer) Stop() {
 		m.counter.planRound(0)
 		m.transfers.close()
 		m.conns.close()
-		m.roundLock.Lock() // waits for the current round and prevents others
+		// Wait for the current round, and never unlock, so that no other round starts.
+		m.roundLock.Lock()
 	})
 }
 
@@ -261,7 +262,7 @@ func (m *mixer) setActive(active bool) <-chan struct{} {
 
 func (m *mixer) activePath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
 
-// withReadLock calls f with the model held for reading.
+// withReadLock calls f with the model locked for reading.
 func (m *mixer) withReadLock(f func()) {
 	m.Model.RLock()
 	defer m.Model.RUnlock()
@@ -301,7 +302,7 @@ func skipIntegerArgument(req *rpc.Request) error {
 	return err
 }
 
-// unusedArgument is the params [0], for calls of such methods.
+// unusedArgument is the encoded params [0], for the original's methods that require an integer and ignore it.
 var unusedArgument = []byte{0x91, 0x00}
 
 // readArguments returns a reader for the arguments of req, and their number. It fails if there are fewer than n.

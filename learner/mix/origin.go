@@ -16,7 +16,7 @@ import (
 // The payloads of the original are plain arrays.
 
 // diffOrigin is what a node receives with a mixed diff: whose diffs are in it, and the version that results from it.
-// The original sends neither, and the first release only the former.
+// The original sends neither, and the first release only whose diffs are in it.
 type diffOrigin struct {
 	// includesOwn is set if this node's diff is in the mixed diff.
 	includesOwn bool
@@ -24,10 +24,10 @@ type diffOrigin struct {
 	// result describes the model after the MIX. It is nil if the master has not sent that.
 	result *changes.Result
 
-	// calls are the calls for all servers that a commit carries.
+	// calls are the clients' calls for all servers that a commit distributes with the result.
 	calls []engine.Change
 
-	// positions are the furthest positions in topics that the nodes have reported.
+	// positions are the furthest read positions in message topics that the nodes have reported.
 	positions positions.Map
 }
 
@@ -46,7 +46,8 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 // readOrigin reads what appendOrigin has written, from the point of view of node. If args has nothing of the kind, the
 // master is the original's, and node's diff counts as included.
 func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
-	reached, _ := positions.ReadTrailer(args.Rest()) // every MIX carries all positions, so the next one repairs an error
+	// An error can be ignored, because every MIX repeats all topic positions.
+	reached, _ := positions.ReadTrailer(args.Rest())
 	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {
 		from.includesOwn = string(d.Raw()) == self || from.includesOwn
@@ -66,13 +67,14 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	return from
 }
 
-// chooseBaseModel returns the newest model that f allows among those in described, and the nodes in from whose diffs
-// can be added to it.
+// chooseBaseModel returns the newest model version in described that f allows, and the nodes in from whose diffs can be
+// added to that model.
 //
 // These are the nodes with that model, and those that describe none. They also include nodes that have missed a MIX and
 // have no journal: these could not replay their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
-	model.Foreign = true // every other model is newer than a foreign one
+	// Start with a model of unknown version (Foreign), than which every other one is newer.
+	model.Foreign = true
 
 	// Count the nodes that have each model, by its name.
 	nodes := map[uint64]int{}
@@ -86,7 +88,9 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 		}
 		newer := d.Of.Newer(model)
 		if n, m := nodes[d.Of.Name], nodes[model.Name]; n != m && d.Of.Rivals(model) {
-			newer = n > m // only a few nodes received the result of a MIX whose master failed
+			// Prefer the model that more nodes have. Rival models arise if a master fails after only a few nodes have
+			// received its result.
+			newer = n > m
 		}
 		if newer {
 			model = d.Of

@@ -35,11 +35,11 @@ type participant struct {
 
 	stragglers stragglers
 
-	// sentIDs has the ids of the diffs that were sent since the last result. exchange guards it, and the following two
-	// fields.
+	// sentIDs has the ids of the diffs that were sent since the last result. The lock exchange guards sentIDs and the
+	// following two fields.
 	sentIDs []uint64
 
-	// sentOwn is the set of this node's changes that the model and the last of these diffs contain together.
+	// sentOwn is the set of this node's changes that were in the model or in the diff when the last diff was sent.
 	sentOwn changes.Set
 
 	// sentInSession is the coordination session in which the last diff was made.
@@ -173,8 +173,9 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		}
 	})
 
-	// The master may end after only some nodes have received its result. A node with stragglers leads a round anyway
-	// when these answer. Until then, two nodes that miss each other's results would cause rounds in turn.
+	// Plan another round, because the master may die after only some nodes have received its result. Do not if nodes
+	// have missed this node's last round: it leads a round anyway when they answer, and until then, two nodes that miss
+	// each other's results would cause rounds in turn.
 	if len(p.stragglers.list()) == 0 {
 		p.counter.planRound(p.CallTimeout())
 	}
@@ -248,7 +249,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		case changes.Ignore:
 			err = errRepeated
 
-		// The result lacks this node's diff, so that must be sent again in the next round.
+		// With changes.Add, the result lacks this node's diff, which must be sent again in the next round.
 		case changes.Add:
 			requeueDiffs(p.mixables)
 			fallthrough
@@ -289,7 +290,8 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
 	t = p.server.Status.Step(event)
-	if err != nil || touched && !accepted { // the model lacks a part of the result
+	// After a failure, or if only some mixables have accepted the result, the model lacks a part of it.
+	if err != nil || touched && !accepted {
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
 	if again && !t.After.Draining {
@@ -316,7 +318,8 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	if verdict == changes.Add && p.hasEarlierDiff(from) {
 		return changes.Refuse
 	}
-	if verdict == changes.Add && from.includesOwn { // the diff was sent without a description
+	// The master lists this node as a contributor, but its diff was sent without an id by which Judge could find it.
+	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}
 	return verdict

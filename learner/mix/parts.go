@@ -49,16 +49,16 @@ const (
 	// smaller than 1 MiB, because connections reuse buffers of that size. That is twice as
 	// fast as 2 MiB (BenchmarkTransfer).
 	partSize = 1<<20 - 1<<10
-	// smallPart is the size up to which it is cheaper to copy a part.
+	// smallPart is the size up to which copying a part into the reply is cheaper than attaching it.
 	smallPart = 64 << 10
 	// maxTransfers is how many calls in parts a node answers at a time, except for those
 	// that need only one part.
 	maxTransfers = 64
 	// transferExpiry is how long a node waits for the next request of a transfer.
 	transferExpiry = 30 * time.Second
-	// transferPause is the longest time between such requests.
+	// transferPause is the longest time that a caller lets pass between two requests of a transfer.
 	transferPause = 3 * time.Second
-	// workingInterval is how often a node answers that it is still working.
+	// workingInterval is how often a node answers a waiting caller that the method is still running.
 	workingInterval = 500 * time.Millisecond
 )
 
@@ -77,9 +77,9 @@ type partsMethod struct {
 	// do executes the method. It calls working once it has the model and no longer waits for other nodes. From then on,
 	// the caller waits for as long as it takes.
 	do func(argument []byte, working func()) (payload, error)
-	// long is set if a call may take longer than the time limit of a request, such as when
-	// one has taken a while. Only then does it run in a goroutine of its own, because that
-	// makes a MIX with small diffs a tenth more expensive (BenchmarkRound).
+	// long is set if a call may take longer than the time limit of a request, for example because an earlier call was
+	// slow. Only then does the method run in a goroutine of its own, which makes a MIX with small diffs a tenth more
+	// expensive (BenchmarkRound).
 	long atomic.Bool
 }
 
@@ -266,7 +266,8 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	}
 	part := x.rest[:min(uint64(len(x.rest)), uint64(t.size), size)]
 	x.rest = x.rest[len(part):]
-	if x.result.mapped { // the transfer may expire while the part is being sent
+	// Copy the part, because the transfer may expire and unmap the file while the part is being sent.
+	if x.result.mapped {
 		part = slices.Clone(part)
 	}
 	out = mpack.AppendUint(mpack.AppendArrayHeader(out, 2), uint64(len(x.result.bytes)))
@@ -400,7 +401,8 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 				return nil, err
 			}
 			if result == nil && uint64(len(part)) <= size {
-				result = &partBuffer{size, slices.Clip(part)} // nothing else uses the reply
+				// The first part needs no copy, because nothing else uses the reply.
+				result = &partBuffer{size, slices.Clip(part)}
 			} else if result == nil {
 				return nil, errParts
 			} else if err := result.add(part); err != nil {
@@ -441,8 +443,9 @@ func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method stri
 	if err != nil {
 		return nil, err
 	}
-	// A node that was only starting has all methods now. Without its description, its changes would be
-	// missing from the version vector, and would count again when it replays them.
+	// Try the call in parts again: the node may only have been starting, and has all methods now. Without the version
+	// that this call adds, the node's changes would be missing from the version vector, and would count again when it
+	// replays them.
 	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err
 	}

@@ -108,7 +108,8 @@ func (m *pushMixer) run() {
 			first = first && err != nil
 			if err != nil && m.ctx.Err() == nil {
 				m.Log.Warn("error in mix process: " + err.Error())
-				wait.Sleep(m.ctx, checkInterval) // do not retry at once because of updates
+				// Back off here, because new updates can end the wait below at once.
+				wait.Sleep(m.ctx, checkInterval)
 			}
 		}
 		select {
@@ -174,7 +175,8 @@ func (m *pushMixer) activate(ctx context.Context) error {
 	select {
 	case <-m.setActive(true):
 	case <-ctx.Done():
-	case <-time.After(time.Second): // do not wait longer: the presence keeps trying in the background
+	case <-time.After(time.Second):
+		// Stop waiting. The presence keeps trying in the background to list the node.
 	}
 	return nil
 }

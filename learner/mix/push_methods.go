@@ -54,7 +54,8 @@ func (m *pushMixer) receive(rows []byte, working func()) error {
 		return err
 	}
 	m.counter.reset()
-	m.backlog.noteShared() // a peer pulls before it pushes
+	// A peer pulls before it pushes, so it has this node's rows now.
+	m.backlog.noteShared()
 	return nil
 }
 

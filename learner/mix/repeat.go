@@ -30,7 +30,8 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if !accepted {
 				return false, err
 			}
-			reached, _ := positions.ReadTrailer(b) // every MIX carries all positions, so the next one repairs an error
+			// An error can be ignored, because every MIX repeats all topic positions.
+			reached, _ := positions.ReadTrailer(b)
 			stored.Positions.Merge(reached)
 			return true, nil
 		},

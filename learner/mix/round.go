@@ -64,7 +64,7 @@ type roundPlan struct {
 	// certain returns an error unless this node is still the master.
 	certain func(context.Context) error
 	// seal, unless it is nil, is called before the result is distributed. It may add to the result's description, and
-	// returns the calls that the result should carry.
+	// returns the calls to distribute with the result.
 	seal func(roundResult) []engine.Change
 }
 
@@ -73,7 +73,7 @@ type roundResult struct {
 	// from lists the nodes whose diffs are in the result.
 	from []coord.Identity
 
-	// diffs has the descriptions of these diffs, as far as they have one.
+	// diffs has the descriptions of the diffs in the result. Diffs of the original and of the first release have none.
 	diffs []changes.Diff
 
 	// result describes the model after the round. It is nil if no diff had a description.
@@ -132,7 +132,7 @@ func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilte
 
 // collect fetches the diffs of the nodes in list, and combines the valid ones that belong to the newest model. It
 // returns their sum, their nodes and that model. mixed is nil if there are none. It adds each diff's description to
-// described. A node that sends one can also receive the compact format.
+// described. A node that sends a description can also receive the compact format.
 func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
@@ -226,7 +226,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 	}
 }
 
-// getDiffFrom fetches the diff of the node at addr. All but its first part waits until turn is closed.
+// getDiffFrom fetches the diff of the node at addr. After the first part, it waits until turn is closed.
 func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
 	return r.transfers.fetch(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
@@ -256,7 +256,7 @@ func newEncodedResult(e encoder, mixed *accumulator, origin []byte, compact, ori
 		r.compact = e.encodeResult(append(mixed.append(nil, true), origin...))
 	}
 	if original {
-		const header = 6 // the most bytes before the diff
+		const header = 6 // the maximum size of the array and raw headers before the diff
 		b := mixed.append(make([]byte, header, header+mixed.largest+mixed.largest/16+len(origin)+64), false)
 		r.size = len(b) - header
 		b = append(b, origin...)

@@ -41,7 +41,7 @@ type mixScheduler struct {
 	planned *time.Timer
 }
 
-// exampleCounts counts examples as mixScheduler counts updates.
+// exampleCounts counts all examples, those that a MIX has shared (covered), and those up to the last diff (sent).
 type exampleCounts struct {
 	all, covered, sent uint64
 
@@ -75,7 +75,7 @@ func (c *mixScheduler) noteUpdate(examples uint64) {
 	}
 	c.mu.Unlock()
 
-	// A mixer without updates has no timer.
+	// The first update must wake the mixer, because it sets no timer while there are no updates.
 	if unshared == 1 || sooner {
 		c.wake()
 	}
@@ -122,7 +122,7 @@ func (c *mixScheduler) lastRound() time.Time {
 	return c.pace.began
 }
 
-// reset marks all updates so far as covered.
+// reset marks all updates so far as shared.
 func (c *mixScheduler) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -131,7 +131,7 @@ func (c *mixScheduler) reset() {
 	c.examples = exampleCounts{all, all, all, all}
 }
 
-// unsharedExamples returns the number of examples that no MIX covers yet.
+// unsharedExamples returns the number of examples that no MIX has shared yet.
 func (c *mixScheduler) unsharedExamples() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -165,7 +165,7 @@ func (c *mixScheduler) planRound(delay time.Duration) {
 	}
 }
 
-// wantsRound reports whether there are updates that no MIX covers, or a round has been requested.
+// wantsRound reports whether there are updates that no MIX has shared, or a round has been requested.
 func (c *mixScheduler) wantsRound() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -217,10 +217,11 @@ func (t trigger) isDue(updates uint64, since time.Duration) bool {
 
 // These constants pace the rounds of a node that shares its updates promptly.
 const (
-	// roundGap is the minimum time between the starts of two rounds, unless the model is young.
+	// roundGap is the minimum time between the starts of two rounds, unless a large share of the node's examples is
+	// unshared (see exampleCounts.isYoung).
 	roundGap = time.Second
 
-	// roundShare limits the time spent on rounds to 1/roundShare, as far as maxShareDelay allows.
+	// roundShare limits the time spent on rounds to 1/roundShare of all time, as far as maxShareDelay allows.
 	roundShare = 5
 
 	// headStart is how much earlier than the others the node that led the last
@@ -240,7 +241,7 @@ type pace struct {
 }
 
 // timeUntilRound returns how long after now a node with updates may start a round. It is 0 or less if it may start at
-// once. young is the result of exampleCounts.isYoung.
+// once. young is set if a large share of the node's examples is unshared, which allows shorter gaps.
 func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0

@@ -18,7 +18,8 @@ import (
 // shows it that, and without updates there would be none. So the master pings such nodes, and leads a round when one
 // answers.
 
-// missedKey is the key in a node's status that lists the addresses of its stragglers, separated by commas.
+// missedKey is the key in a master's status that lists the addresses of the nodes that missed its latest round,
+// separated by commas.
 const missedKey = "missed_last_mix"
 
 // stragglers are the registered nodes that have missed the latest round, if this node has led it.
@@ -54,7 +55,8 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	}
 }
 
-// noteResult is called when this node receives a result. The master of that round now looks after the stragglers.
+// noteResult is called when this node receives a result. If another node has led that round, it is now responsible for
+// the stragglers, so this node forgets them.
 func (s *stragglers) noteResult() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,7 +88,8 @@ const pingPause = time.Second
 // and still fail in every round, so the pauses double, and the rounds end after about two minutes.
 func isRetryDue(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
-// awaitStragglers requests rounds for the stragglers, until there are none or the mixer stops.
+// awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when
+// there are no such nodes, or the mixer stops.
 func (m *linear) awaitStragglers() {
 	for answers := uint(0); wait.Sleep(m.ctx, pingPause); {
 		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
@@ -108,14 +111,14 @@ func (m *linear) awaitStragglers() {
 	}
 }
 
-// answersPing reports whether the node id answers a call of a method that no node has.
+// answersPing reports whether the node id is reachable. It calls a method that does not exist, and expects that error.
 func (m *linear) answersPing(id coord.Identity) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, pingPause)
 	defer cancel()
 	pool := m.newPool()
 	defer pool.Close()
 
-	// A link with a wrong MTU carries only small messages.
+	// Pad the ping, so that it fails on a link with a wrong MTU, which delivers only small messages.
 	padding := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), make([]byte, 10_000))
 	_, err := pool.Call(ctx, id.Addr(), 0, "__ping__", padding)
 	return errors.Is(err, rpc.ErrMethodNotFound)

@@ -41,10 +41,12 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 		return nil
 	}
 
-	// Other servers delete a marked node whose keeper does not know it, so the mark comes last.
+	// Store the tenure before this server's address is written into the lock's node. Other servers delete a node with
+	// an address if the server there does not know the tenure.
 	m.tenure.Store(t)
 	defer close(t.ended)
-	defer m.counter.wake() // the tenure may have ended because other work is due
+	// Wake the mixer afterwards, because the tenure may have ended for other work that is due.
+	defer m.counter.wake()
 	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.node, []byte(m.Self.Addr())); err != nil {
 		return err
 	}

@@ -53,7 +53,8 @@ func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error)
 	for requests := t.requests; ; {
 		select {
 		case requests <- served:
-			requests = nil // the keeper has the request, so only wait for its round
+			// The keeper has the request now, so do not send it again, and only wait for the round.
+			requests = nil
 		case <-served:
 			return true, nil
 		case <-t.ended:
@@ -90,7 +91,8 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	m.conns.release(pool, err == nil)
 
 	if keeperEnded(answer, err) {
-		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name) // otherwise, its session's end deletes it
+		// If the deletion fails, the node still disappears when the keeper's session ends.
+		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name)
 	}
 }
 

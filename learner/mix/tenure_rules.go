@@ -7,15 +7,16 @@ import "time"
 const (
 	// tenureIdle is the longest time between two rounds of a tenure. Rounds that are further apart begin none.
 	tenureIdle = 5 * time.Second
-	// maxTenure ends a tenure in any case, for programs that only try the lock and so leave no trace in it.
+	// maxTenure limits how long a master keeps the lock, for the sake of programs that only try the lock without
+	// queuing, which the master cannot notice.
 	maxTenure = time.Minute
 )
 
 // tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
 // a tenure.
 type tenureFacts struct {
-	// plain is set if the server needs the lock only for rounds. Commits and copies of a model take a new
-	// node, because other servers may delete that of a tenure.
+	// plain is set if the server needs the lock only for rounds. For a commit or a copy of a model, it locks again,
+	// because other servers may delete the lock's node of a tenure.
 	plain bool
 	// complete is set if every registered server has sent a described diff of the current model. Servers of
 	// the original and of the first release send no descriptions. They do not queue for the lock, so they

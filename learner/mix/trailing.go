@@ -8,16 +8,19 @@ import (
 // Nodes refuse a payload whose array has another number of diffs than they expect. So the diffs of mixables that an engine has
 // gained since a release are in a later object, [trailingMarker, diff…], which that release ignores.
 
-// trailingMixable is a mixable whose diff is in that later object. It must follow all other mixables of its engine. If
-// a result lacks its diff, because an earlier release has led the MIX, it sends the same changes again in the next one.
+// trailingMixable is a mixable that earlier releases lack. Its diff is sent in a separate object after the array of
+// diffs, which they ignore. It must follow all other mixables of its engine. If a result lacks its diff, because an
+// earlier release has led the MIX, it sends the same changes again in the next one.
 type trailingMixable interface {
 	engine.Requeuer
 	Trailing()
 }
 
+// trailingMarker is the first element of the object with the diffs that earlier releases ignore.
 const trailingMarker = "jubatus diffs"
 
-// countLeading returns how many of mixables precede the first trailing one.
+// countLeading returns how many of mixables precede the first trailingMixable. Their diffs form the array that all
+// releases read.
 func countLeading(mixables []engine.Mixable) int {
 	for i, m := range mixables {
 		if _, ok := m.(trailingMixable); ok {
@@ -27,13 +30,13 @@ func countLeading(mixables []engine.Mixable) int {
 	return len(mixables)
 }
 
-// appendTrailingHeader begins the object with n trailing diffs.
+// appendTrailingHeader appends to b the header of the object that has the diffs of n trailingMixables.
 func appendTrailingHeader(b []byte, n int) []byte {
 	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1+n), trailingMarker)
 }
 
-// splitDiffs splits payload into one diff for each of mixables. The diff of a trailing mixable is nil if payload lacks
-// it.
+// splitDiffs splits payload into one diff for each of mixables. The diff of a trailingMixable is nil if payload lacks
+// it, as that of an earlier release does.
 func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
 	n := countLeading(mixables)
 	parts, err := splitArray(payload, n, errShape)

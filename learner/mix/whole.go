@@ -80,7 +80,8 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if err != nil {
 		return payload{}, err
 	}
-	content, release, err := files.Map(path) // a copy in the heap would count as a part of the model
+	// Map the file, because a copy in the heap would count as memory of the model.
+	content, release, err := files.Map(path)
 	if err != nil {
 		return payload{}, err
 	}
@@ -120,8 +121,9 @@ func mappedModel(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// adoptModel installs another node's model by calling commit, unless that model is below the floor. described is its
-// version, or nil if that is not known. If the node has a journal, its changes that the new model lacks are replayed.
+// adoptModel installs another node's model by calling commit, unless that model is below the cluster's low-water mark.
+// described is the model's version, or nil if that is not known. If this node has a journal, its changes that the new
+// model lacks are replayed.
 func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
@@ -135,7 +137,8 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 			if described == nil {
 				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
 			}
-			if described.Foreign { // the original counts no epochs, so a lower one does not mean that it was cleared
+			// The original Jubatus counts no epochs, so keep this node's: another number would look like a clear.
+			if described.Foreign {
 				described.Clears = max(described.Clears, p.replica.Version().Clears)
 			}
 			p.replica.Replace(commit, *described)
@@ -152,7 +155,8 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 	} else if replaced && err == nil {
 		p.backlog.clear()
 	}
-	if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX
+	// After a failed replay, the model lacks changes, so it must not take part in a MIX.
+	if err != nil && replaced {
 		p.changeModel(func() { p.replica.Invalidate(member.NewName()) })
 	}
 	if err != nil {
@@ -193,8 +197,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadGeneration loads file in a cluster without a manifest. It returns the model's version, which is as unless that
-// would not be newer than the old one.
+// loadGeneration loads the model in file, in a cluster without a manifest. It returns the model's new version, which is
+// based on the parameter as, with an epoch that is later than the old model's.
 func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()
