@@ -24,8 +24,9 @@ import (
 // The record contains the configurations of all changes that are under way. If they do not fit, each moves to a node
 // of its own, and the record has the path of that node instead. Such a reference stays until the change is complete.
 //
-// The name of the node begins with the version of the record's node that its writer is about to replace. Once the
-// record is past that version, no writer can add a reference to the node. If there is none then, it is garbage.
+// A configuration's node is named VERSION-SHA256, where VERSION is the version of the record's node that the writer is
+// about to replace. Once the record is past that version, no writer can add a reference to the configuration's node. If
+// the record does not refer to that node then, it can be deleted.
 
 const (
 	// configsPath is the parent node of the configurations that the record refers to. Their names are VERSION-SHA256.
@@ -102,7 +103,7 @@ func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, er
 		return nil, nil, err
 	}
 
-	// Only if the configurations were not the problem is the oldest history of replacements given up.
+	// If the record is still too large without its configurations, drop the oldest entries of the lineages until it fits.
 	for text = r.Text(); len(text) > maxRecordBytes; text = r.Text() {
 		if !r.shortenLineages() {
 			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
@@ -187,7 +188,8 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	if err := coord.CreateDirs(ctx, c, coord.Root, configsPath); err != nil {
 		return err
 	}
-	// An attempt that has run out of time may have created many. Sending them again could take as long.
+	// An earlier attempt that timed out may have created many of the nodes. Skip those, or this attempt could time out
+	// too.
 	existing, err := c.Children(ctx, configsPath)
 	if err != nil {
 		return err
@@ -204,11 +206,12 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	return nil
 }
 
-// usableBefore180 reports whether releases before 1.8.0 can still read and change the record stored. If so, references
-// must wait until all machines are upgraded. A restore by such a release can leave a record that is too large to
-// change, and only references make that cluster usable again.
+// usableBefore180 reports whether releases before 1.8.0 can still read and change the record whose text is stored. If
+// so, references must wait until all machines are upgraded. A restore by such a release can leave a record that is too
+// large to change, and only references make that cluster usable again.
 func usableBefore180(stored []byte) bool {
-	r, _ := Parse(stored) // the caller has parsed it before
+	// The caller has already parsed stored, so this cannot fail.
+	r, _ := Parse(stored)
 	return len(stored) <= maxRecordBytes && r.Version < referencesVersion
 }
 

@@ -34,7 +34,8 @@ func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Rep
 
 // ByHealth returns the machines in all with Degraded and Stalled set according to reports, and the degraded ones last.
 func ByHealth(all []Machine, reports health.Reports) []Machine {
-	// If most disks are slow, the cluster is overloaded, and changes have to wait for them.
+	// If most machines report a hung disk, the cluster is merely overloaded. No machine then counts as stalled, so
+	// changes wait for all of them.
 	stalls := func(m Machine) bool { return slices.ContainsFunc(reports.OfAgents(), m.Sent) }
 	overloaded := 2*countMatching(all, stalls) > len(all)
 
@@ -72,7 +73,8 @@ func (m Machine) isNamed(name string) bool {
 // Excused counts, for each of machines, the servers of m that cannot register because of a fault. Changes of the model
 // do not wait for excused servers. registered and reports must be those of m.
 func (m Model) Excused(machines []Machine, registered manifest.Servers, reports health.Reports) map[string]int {
-	// A report can outlast the withdrawal, so ignore it if its server has registered again.
+	// A server's report that it has withdrawn can remain after the server is back, so ignore the reports of registered
+	// servers.
 	withdrawn := slices.DeleteFunc(reports.Withdrawn(), func(r health.Report) bool {
 		return slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.Identity == r.Server })
 	})

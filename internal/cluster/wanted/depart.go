@@ -36,8 +36,9 @@ type Gateway interface {
 	Stay()
 }
 
-// revocationDelay is longer than a removed machine can still read the record after its certificate was revoked. In that
-// time, the record no longer lists it as leaving, which it must not mistake for a canceled removal.
+// revocationDelay is an upper bound on how long a removed machine can still read the record after its certificate was
+// revoked. The record no longer lists the machine as leaving then, so the machine waits this long before it concludes
+// that its removal was canceled.
 const revocationDelay = time.Minute
 
 // updateGateway keeps clients away while this machine is drained, and admits them again if its removal is canceled.
@@ -84,8 +85,8 @@ func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (id
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
-// forgettableMembers returns the result of Members, unless that is the whole roster. Forgetting the last member would
-// let the model start again empty.
+// forgettableMembers returns the ids of the unregistered servers of the departing machine that the roster of m can
+// drop. It returns none if they are the whole roster, because the model would then start again empty.
 func (d Departure) forgettableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
@@ -130,6 +131,7 @@ func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Ma
 		var failed error
 		switch d := r.Leaving[name]; {
 		case len(r.Staying(machines)) == 0:
+			// No connected machine could take over from the departing one, so the removal waits.
 		case d.Drained || d.Gone:
 			failed = p.advanceRemoval(ctx, r, name, machines)
 		case slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name && m.Stalled }):
@@ -203,8 +205,8 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 	if err != nil {
 		next.Obstacle = err.Error()
 	}
-	// Released is stored one round before the revocation, so that a command on the machine itself can read it before it
-	// loses its access.
+	// Store Released one round before the certificate is revoked, so that a command that runs on the departing machine
+	// can still read that result.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
 		if done, err = p.rostersHaveForgotten(ctx, r, d, staying); err != nil {

@@ -16,7 +16,7 @@
 // memory. Every write is a compare-and-swap, and is dropped if the entry from which it was planned has changed. Another
 // machine can therefore take over as the planner at any time.
 //
-// The placement is what should run. The roster in a model's manifest lists the servers that have its data. A server is added to the placement
-// before another one is removed, and it leaves the roster only by handing over its data, or when the others are known to have
-// them (evict.go).
+// The placement is what should run. The roster in a model's manifest lists the servers that have its data. A server is
+// added to the placement before another one is removed, and it leaves the roster only by handing over its data, or when
+// the other servers are known to have that data (evict.go).
 package wanted

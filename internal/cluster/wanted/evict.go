@@ -27,13 +27,13 @@ type Holdings struct {
 	Reports health.Reports
 }
 
-// awayMembers returns the ids of the members on machine that have no session.
+// awayMembers returns the ids of the servers in the roster that are on machine and have no session.
 func (h Holdings) awayMembers(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countWithdrawn counts the members without a session on the degraded ones among machines.
+// countWithdrawn counts the servers in the roster that have no session and are on one of machines that is degraded.
 func (h Holdings) countWithdrawn(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
@@ -55,7 +55,8 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		case !machine.Sent(r):
 		case h.Reports.Shared(r):
 			unknown = slices.DeleteFunc(unknown, func(id string) bool { return id == r.ID })
-		case r.Acknowledged != nil: // it has unshared updates, even if it is no longer a member
+		case r.Acknowledged != nil:
+			// The server has updates that no other server has. That counts even if the roster no longer lists it.
 			return false
 		}
 	}
@@ -69,15 +70,17 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 		return false
 	}
 
-	// Servers without copies elsewhere keep their sessions.
+	// A server never withdraws if no other machine has a copy of its data: the model is fixed, or all its servers are on
+	// this machine.
 	neverWithdraw := m.Fixed() || placed == totalServers(m.Machines)
 	return neverWithdraw || !h.Dispensable(machine)
 }
 
 // machineToEvict returns a degraded machine from which the withdrawn servers of m should be evicted now.
 //
-// That is only necessary if the machine is leaving, or if another server is to leave and cannot hand its rows to them.
-// Otherwise, they stay until the fault has ended, because only their reports keep new servers off their machine.
+// Eviction is only necessary if the machine is leaving, or if a surplus server cannot hand its rows to the withdrawn
+// ones. Otherwise, these stay until the fault has ended, because only their health reports keep new servers off the
+// machine.
 func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 	if !f.hasEnoughServers(m, c) {
 		return Machine{}, false
@@ -113,8 +116,8 @@ func (f fleet) movesRows(m Model) bool {
 	return f.ownsRows && working > m.Servers
 }
 
-// advanceEviction takes the next step for the servers that machineToEvict and shouldForgetAbsent select. If done is
-// set, the planner must make no other change to m in this round.
+// advanceEviction takes the next step to drop the servers of m on degraded or absent machines, if they block a change
+// and other servers have their data. If done is set, the planner must make no other change to m in this round.
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}

@@ -78,18 +78,21 @@ func (f Files) Link(file, path string) error {
 		return err
 	}
 
-	// The link has the original's age, and deleteUnneeded would take an old file for abandoned.
+	// A hard link has the modification time of the original. Reset it, or deleteUnneeded could delete the file as
+	// abandoned.
 	return os.Chtimes(f.Path(file), time.Time{}, time.Now())
 }
 
-// deleteUnneeded deletes the files that are not in needed. A file that was not in before either is deleted only when it
-// is abandoned, because it may be an upload whose source is not recorded yet.
+// deleteUnneeded deletes the files that are not in needed. before lists the files that were needed at the previous
+// call. A file in neither list may be an upload whose source is not recorded yet, so it is kept for abandonedFileAge.
 func (f Files) deleteUnneeded(needed, before []string) {
-	entries, _ := os.ReadDir(string(f)) // most machines have no directory
+	// The directory does not exist on most machines, and then there is nothing to delete.
+	entries, _ := os.ReadDir(string(f))
 	for _, e := range entries {
 		info, err := e.Info()
 		if err == nil && !slices.Contains(needed, e.Name()) && (slices.Contains(before, e.Name()) || time.Since(info.ModTime()) >= abandonedFileAge) {
-			_ = os.Remove(f.Path(e.Name())) // the next call tries again
+			// A file that cannot be removed now is left for a later call.
+			_ = os.Remove(f.Path(e.Name()))
 		}
 	}
 }

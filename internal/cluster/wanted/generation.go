@@ -15,7 +15,8 @@ type generation struct {
 	// id changes when the name gets another model, or the model is restored.
 	id string
 
-	// hasFallback is set if the model had a Fallback when it was last read.
+	// hasFallback is set if the model had a Fallback when it was last read, which shows that its configuration was being
+	// changed.
 	hasFallback bool
 
 	// config is the stored configuration. It is empty until it has been read for this generation.
@@ -29,7 +30,8 @@ type generation struct {
 func (g generation) withModel(m Model, now time.Time) generation {
 	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
 
-	// A fallback stays until the servers of all connected machines run with the new configuration.
+	// The configuration has changed if a Fallback has appeared. A Fallback stays until all servers run with the new
+	// configuration, so a second change in that time shows only in NextConfig.
 	reconfigured := next.hasFallback && (!g.hasFallback || m.NextConfig != "")
 	if g.id != "" && (next.id != g.id || reconfigured) {
 		next.config, next.changedAt = "", now
@@ -49,8 +51,9 @@ func (g generation) withConfig(config string, now time.Time) generation {
 // followGenerations updates the generations after the record has been read. A machine that was frozen or cut off may have
 // missed an update and the end of its fallback, so it compares the configurations in each new session.
 //
-// version is that of the record's node. If it has not grown, an earlier snapshot was restored. Servers then keep running,
-// because they would lose their models with its configurations.
+// version is the version of the record's node. If a configuration differs although version has not grown, the
+// coordination data were restored from an earlier snapshot. Servers then keep running, because a restart with the
+// snapshot's configuration would lose their models.
 func (r *reconcileLoop) followGenerations(ctx context.Context, record Record, version int64) error {
 	session := r.c.Session().ID
 	advanced := version > r.readVersion

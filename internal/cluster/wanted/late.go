@@ -40,8 +40,8 @@ func (s suspects) names() map[string]bool {
 
 // lateStarts maps the id of a model to the time since which this suspected machine has put off starting its servers.
 //
-// The first server of an empty model is the only one in its roster, so all later ones wait for it, even if they
-// cannot reach it.
+// The first server of an empty model is the only one in its roster, so all later servers wait for it, even if they
+// cannot reach it. It should therefore not run on a suspected machine.
 type lateStarts map[string]time.Time
 
 // shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the

@@ -11,8 +11,8 @@ import (
 )
 
 // forgetDeleted deletes the coordination nodes that this machine's servers of deleted models leave behind, once those
-// servers have exited. If the machine was absent during the deletion, they have started again and recreated these
-// nodes.
+// servers have exited. If the machine was absent during the deletion, its servers have started again and recreated
+// these nodes.
 func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []Server) error {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
@@ -41,7 +41,8 @@ func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []
 
 // deleteLeftovers deletes the coordination nodes of the cluster typ/name, unless that name is in use again.
 func deleteLeftovers(ctx context.Context, c coord.Coordinator, typ, name string) error {
-	// The list comes first, so that it cannot have the manifest of a model that is created after the checks.
+	// List the nodes before checking that the name is unused. In the other order, the list could include the manifest of
+	// a model that is created in between.
 	dir := coord.ClusterPath(typ, name)
 	children, err := c.Children(ctx, dir)
 	if err != nil {

@@ -17,11 +17,13 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	r := versions.Replacement{Time: wallclock.Limit(e.Began(), now), Model: m.ID, Epoch: e.Number}
 	last := m.Lineage.Latest()
 	switch {
-	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0): // no version is older than this epoch
+	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0):
+		// No version was archived before this epoch, so the lineage's first entry needs no time or cause.
 		r.Time = time.Time{}
 	case m.Restored != "" && m.Loaded == nil && e.Cause == manifest.Backup && e.Began().After(last.Time):
 		r.Cause = versions.Restore
-	case last.Model != "" && last.Model != m.ID: // release 1.4.0 has promoted the model without recording that
+	case last.Model != "" && last.Model != m.ID:
+		// The lineage ends with another model, so this one was promoted by release 1.4.0, which does not record promotions.
 		r.Time, r.Cause = now, versions.Promote
 	case e.Cause == manifest.Clear:
 		r.Cause = versions.Clear

@@ -21,8 +21,9 @@ import (
 // users and backups call the models NAME and NAME@challenger. The name of a new model cannot contain @.
 
 const (
+	// secondClusterSuffix turns NAME into NAME@2, the other of the two clusters in which the models called NAME can run.
 	secondClusterSuffix = "@2"
-	// ChallengerSuffix follows a model's name in that of its challenger.
+	// ChallengerSuffix is appended to a model's name to form the name by which users know its challenger.
 	ChallengerSuffix = "@challenger"
 )
 
@@ -153,7 +154,8 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 // FamilyID returns an id that stays the same from the creation of a name to its deletion, through all promotions.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
-// fillInFamilies gives each cluster NAME@2 that lacks a Family the one of the cluster NAME.
+// fillInFamilies sets the Family of each model in a cluster NAME@2 that has none to the FamilyID of the model in the
+// cluster NAME.
 func (r Record) fillInFamilies() {
 	for cluster, m := range r.Models {
 		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {

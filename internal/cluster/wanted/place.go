@@ -42,7 +42,8 @@ type fleet struct {
 	// replaceAfter is how long a machine may be absent before others take over its servers.
 	replaceAfter time.Duration
 
-	// The remaining fields describe the model that is being placed. excused is the result of Model.Excused.
+	// The remaining fields describe the model that is being placed. excused counts, for each machine, its servers that
+	// cannot register because of a fault.
 	excused map[string]int
 	// withdrawn counts the members on degraded machines that are away, even if they are no longer placed there.
 	withdrawn int
@@ -76,7 +77,8 @@ func (f fleet) countPlaced(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// countWorking is like countPlaced, but leaves out the excused servers.
+// countWorking returns how many servers of m on connected machines are not kept from registering by a fault, and how
+// many of these are on machines that are not leaving.
 func (f fleet) countWorking(m Model) (connected, staying int) {
 	connected, staying = f.countPlaced(m)
 	for name, n := range f.excused {
@@ -164,7 +166,7 @@ func (m *Model) dropSurplus(leaving map[string]Departure) {
 // removed.
 //
 // A machine that was replaced stays in the result until the roster has forgotten its servers. If it returns before
-// that, they may have the only copy of the model.
+// that, these servers may have the only copy of the model.
 func placeServers(m Model, f fleet, c census) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
@@ -180,8 +182,8 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
 		case f.gone[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
-			// A removal does not wait for the servers of other machines. planner.rostersHaveForgotten waits for those
-			// of this one.
+			// The operator has given up this machine, so drop it even while servers on other machines are away. Its removal
+			// still waits, in planner.rostersHaveForgotten, until the roster has dropped its own servers.
 			delete(next, name)
 		}
 	}

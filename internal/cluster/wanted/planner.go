@@ -42,7 +42,8 @@ type planner struct {
 	// absentSince maps each absent machine to the time at which it was first missed.
 	absentSince map[string]time.Time
 
-	// forgottenAt maps the id of a model to the time at which advanceEviction found its first step complete.
+	// forgottenAt maps the id of a model to the time at which its roster was first seen without the servers that are
+	// being evicted. They leave the placement evictionDelay later.
 	forgottenAt map[string]time.Time
 }
 
@@ -71,7 +72,8 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 
-		// The record of another cluster must be adopted first, and storeChanges then does nothing else.
+		// A record that was restored from another cluster must be adopted before anything else. storeChanges drops all
+		// changes in that round, so planning more would be wasted.
 		foreign := r.Authority != p.Authority
 		if len(changes) > 0 && (foreign || time.Since(began) >= batchTime) {
 			break
@@ -159,7 +161,8 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 		}
 	}
 
-	// A load needs every server that is placed, so also avoid machines that were degraded recently.
+	// Loading the source file needs every placed server, so also keep new servers off machines that were degraded
+	// recently.
 	if m.Source != nil {
 		f.degraded = p.suspects.names()
 	}
@@ -261,7 +264,8 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 // beginTrial lets a challenger receive updates, and notes the epochs of both models.
 func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Model) error {
 	if current := r.Models[Rival(name)]; current.Paused() || current.Source != nil && current.Source.File == current.Restored {
-		return nil // both models are being restored
+		// The current model is paused or still being restored, so its epoch is not final. A later round begins the trial.
+		return nil
 	}
 	var epochs [2]uint64
 	for side, cluster := range Clusters(name) {
@@ -271,7 +275,10 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 		}
 		epochs[side] = now.Epoch.Number
 	}
-	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0 // release 1.4.0 does not record Answered
+
+	// Release 1.4.0 does not record Answered. Assume that a challenger that already receives updates in the cluster NAME
+	// was the current model before.
+	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0
 	m.Trial.Noted, m.Trial.Epochs = true, epochs
 	m.Receives = true
 	return nil
@@ -308,8 +315,8 @@ func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids f
 	return err
 }
 
-// storeChanges writes changes to the record, in which nil deletes a model. It skips each change whose model differs
-// from that in before, from which it was planned, so that it never overwrites a user's command.
+// storeChanges writes changes to the record, in which nil deletes a model. before is the record from which the changes
+// were planned. A model that has changed since then is skipped, so that a user's command is never overwritten.
 func (p *planner) storeChanges(ctx context.Context, before Record, changes map[string]*Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
 		if r.Authority != before.Authority || !maps.Equal(r.Leaving, before.Leaving) {
@@ -341,7 +348,7 @@ func (p *planner) storeChanges(ctx context.Context, before Record, changes map[s
 // storeNextConfig makes m.NextConfig the stored configuration of the cluster.
 //
 // A new model, or one that starts from a file, must not continue an earlier model with the same name, so the cluster's
-// nodes are deleted first. With a file, its servers are on hold until that is loaded.
+// nodes are deleted first. If there is a file, the servers execute no client calls until it is loaded.
 func storeNextConfig(ctx context.Context, s manifest.Store, m Model) error {
 	c := s.Coordinator
 	config, err := ConfigText(ctx, c, m.NextConfig)
@@ -380,7 +387,8 @@ func deleteCluster(ctx context.Context, c coord.Coordinator, typ, name string) e
 	return deleteTree(ctx, c, coord.ClusterPath(typ, name))
 }
 
-// resetCluster is like deleteCluster for a model that begins again. It keeps the record of saves, because their files stay.
+// resetCluster deletes the configuration and the nodes of a cluster whose model starts over. It keeps the node that
+// lists the model's saves, because the saved files stay.
 func resetCluster(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	if err := coord.DeleteConfig(ctx, c, typ, name); err != nil && !errors.Is(err, coord.ErrNoNode) {
 		return err

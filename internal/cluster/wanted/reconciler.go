@@ -235,7 +235,8 @@ type reconcileLoop struct {
 	// lateStarts tracks the models that this machine lets other machines start first.
 	lateStarts lateStarts
 
-	// deletedModels has the deleted models whose servers have run here since, and may have left nodes behind.
+	// deletedModels is the set of the deleted models whose servers this machine has still run after the deletion. These
+	// servers may have recreated coordination nodes.
 	deletedModels map[activity.Cluster]bool
 }
 
@@ -291,7 +292,8 @@ func (rec *Reconciler) claimSaves(record Record) {
 			continue
 		}
 
-		// Servers of release 1.4.0 save the models of a second cluster elsewhere, so each claim may find more.
+		// Claim a cluster NAME@2 again each time: servers of release 1.4.0 write its saves to another directory, in which
+		// new files may have appeared.
 		done := rec.claimedFamilies[name] == m.FamilyID() && Side(name) == 0
 		if done || rec.claimModelSaves(name, m) {
 			claimed[name] = m.FamilyID()
@@ -300,8 +302,8 @@ func (rec *Reconciler) claimSaves(record Record) {
 	rec.claimedFamilies = claimed
 }
 
-// claimModelSaves calls Saves.Claim for m, and reports whether that succeeded. It only logs a failure, so that a model
-// can still be deleted when the disk is full.
+// claimModelSaves assigns the directory for the saves of the cluster name to m, and reports whether that succeeded. It
+// only logs a failure, so that a model can still be deleted when the disk is full.
 func (rec *Reconciler) claimModelSaves(name string, m Model) bool {
 	if rec.Saves == nil {
 		return true
@@ -356,7 +358,8 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 
 // startServers executes the Start step s for the model m, unless servers on other machines should become active first.
 func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error {
-	// A count above the placed one restarts a server that has not finished leaving.
+	// If s.Count exceeds the placement, the step restarts a server that has not finished leaving. That server cannot
+	// leave while another owner of rows is away, so put it back into the placement instead.
 	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.lacksOwner(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
@@ -441,7 +444,8 @@ func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
 	return err
 }
 
-// isForgotten reports whether s has withdrawn, and was not in the roster of m when that was last read.
+// isForgotten reports whether the server s has withdrawn from its cluster because of a fault, and the cached roster of
+// m no longer lists it.
 func (r *reconcileLoop) isForgotten(s Server, m Model) bool {
 	known, counted := r.planner.rosters.known[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {

@@ -61,10 +61,10 @@ type Departure struct {
 	// Drained is set once the machine runs no server, and has no state directory that a roster still needs.
 	Drained bool `json:"drained,omitempty"`
 
-	// Released is set once it has no member of the ensemble either, so that only its certificate is left.
+	// Released is set once the machine has no member of the ensemble either, so that only its certificate is left.
 	Released bool `json:"released,omitempty"`
 
-	// Obstacle says why its member of the ensemble cannot be moved yet.
+	// Obstacle says why the machine's member of the ensemble cannot be moved yet.
 	Obstacle string `json:"obstacle,omitempty"`
 }
 
@@ -105,8 +105,8 @@ type Model struct {
 	Receives bool `json:"receives,omitempty"`
 	// Trial is zero unless the model is a challenger.
 	Trial Trial `json:"trial,omitzero"`
-	// Family is the ID of the first model that had the name, if promotions have led from that to this one. Parse sets it for the
-	// records of release 1.4.0.
+	// Family is the ID of the first model that had this name. It stays the same when challengers are promoted, and is
+	// empty in that first model. Parse fills it in for records of release 1.4.0.
 	Family string `json:"family,omitempty"`
 	// Versions describes the model's history. It is zero for a challenger, and for a model that has never kept a
 	// version.
@@ -132,7 +132,8 @@ type Trial struct {
 	Version  uint64 `json:"version,omitempty"`
 }
 
-// Versions describes the version history of a model's name. Each machine with a server of the model has a full copy.
+// Versions describes a model's history of archived versions. The history belongs to the name, so it passes to a
+// challenger that is promoted. Each machine with a server of the model has a full copy.
 type Versions struct {
 	ID string `json:"id"`
 	versions.Policy
@@ -149,7 +150,8 @@ type Fallback struct {
 	Keeps bool `json:"keeps,omitempty"`
 }
 
-// Source is a model file or a backup on one machine. The model's servers are on hold until it is loaded.
+// Source is a model file or a backup on one machine. It is to be loaded into the model's servers, which are on hold
+// during the load: they suspend client calls.
 type Source struct {
 	// File is the file's random name in Files. It is also the value of the manifest's Hold during the load.
 	File string `json:"file"`
@@ -178,7 +180,8 @@ type Source struct {
 	// Broken is set if the servers must restart because they cannot use their present model.
 	Broken bool `json:"broken,omitempty"`
 
-	// Restarted is set after such a restart. The source then no longer replaces anything.
+	// Restarted is set once the servers were restarted because of Config or Broken. They then have no model that the
+	// source replaces.
 	Restarted bool `json:"restarted,omitempty"`
 	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`
@@ -188,7 +191,7 @@ type Source struct {
 	Error string `json:"error,omitempty"`
 }
 
-// rollsBack reports whether the source is that of a rollback, or the first version of a new model.
+// rollsBack reports whether the source is loaded for a rollback, or as the first version of a new model.
 func (s Source) rollsBack() bool { return s.Rollback || s.Version != 0 }
 
 // Paused reports whether no server of the model may run now.
@@ -309,8 +312,8 @@ type parseResult struct {
 	record Record
 }
 
-// lastParsed saves most of the time of Parse: all parts of an agent read the record after each change, and a backup
-// reads it several times for each model.
+// lastParsed caches the last result of Parse. The same text is parsed often: all parts of an agent read the record
+// after each change, and a backup reads it several times for each model.
 var lastParsed atomic.Pointer[parseResult]
 
 func decodeRecord(text []byte) (Record, error) {
@@ -431,19 +434,19 @@ type Machine struct {
 
 	// Joined is when the machine joined the cluster.
 	Joined time.Time `json:"joined"`
-	// Release is the version of its program. Release 1.3.0 does not record it.
+	// Release is the version of Jubatus that the machine runs. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
 
 	// Slot is the slot that the machine offers to the ensemble.
 	Slot string `json:"slot,omitempty"`
 
-	// MaxServers limits the number of its servers. Zero means DefaultMaxServers.
+	// MaxServers limits the number of servers on the machine. Zero means DefaultMaxServers.
 	MaxServers int `json:"max_servers,omitempty"`
 
 	// Degraded is set if the machine is stalled, or one of its servers has withdrawn. Only MachinesByHealth sets it.
 	Degraded bool `json:"-"`
 
-	// Stalled is set if its agent is blocked by a hung disk, and so cannot start or stop servers.
+	// Stalled is set if the machine's agent is blocked by a hung disk, and so cannot start or stop servers.
 	Stalled bool `json:"-"`
 }
 

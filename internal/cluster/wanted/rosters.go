@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// awayPeriod is how often the roster of a model is read while a member is away.
+	// awayPeriod is how often the roster of a model is read while a server in that roster has no session.
 	awayPeriod = 2 * reconcilePeriod
-	// modelsPerAwayPeriod is the number of models above which that period grows with them. Otherwise, the absence of
-	// a machine with a hundred servers would cost each of the others hundreds of requests a second.
+	// modelsPerAwayPeriod limits the rate of these reads: the interval is one awayPeriod for each modelsPerAwayPeriod
+	// models. Otherwise, the absence of a machine with a hundred servers would cost each other machine hundreds of
+	// requests a second.
 	modelsPerAwayPeriod = 32
 )
 
@@ -105,9 +106,10 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 	return servers, record.Manifest, err
 }
 
-// readStopped returns the ids of the members that have no session. It returns none while one of this machine's servers,
-// own, has no session, because that running server may be such a member. It bypasses the view, which may not show yet
-// that the server has withdrawn.
+// readStopped returns the ids of the servers in the roster of s that have no session. own lists the servers that run on
+// this machine. If one of those belongs to the model and has no session, it returns none, because that running server
+// could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a server has
+// withdrawn.
 func readStopped(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {

@@ -17,15 +17,17 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file loads the source files that this machine has. While the manifest has a hold, servers acknowledge no update,
-// so a load can be repeated after any failure. Clearing the hold commits the load.
+// This file loads the source files that this machine has. A hold is the name of a file in the manifest's field Hold.
+// While one is set, servers acknowledge no update, so a load can be repeated after any failure. Clearing the hold
+// commits the load.
 //
 // A source that replaces a model is staged first, while the old model still answers. The hold covers only the switch,
 // in which the servers set the old model aside. Afterwards, the old model is archived as a version if possible.
 
 // Transfer moves data between a file and the servers of a cluster.
 type Transfer interface {
-	// Hold returns the hold that the server at addr currently obeys for the cluster name, or "" if it has none.
+	// Hold returns the name of the file for whose load or save the server at addr has suspended client calls to the
+	// cluster name, or "" if it has not.
 	Hold(ctx context.Context, addr, name string) (string, error)
 	// Save writes the cluster's model to the file at path, and Load replaces the model by that file. Both fail unless
 	// the manifest's Hold equals hold.
@@ -50,10 +52,11 @@ const (
 	// sourcePeriod is how often runSources checks the cached record while this machine has a source.
 	sourcePeriod = 100 * time.Millisecond
 
-	// sourceRetryDelay is how long it waits after a failed attempt.
+	// sourceRetryDelay is how long runSources waits after a failed attempt to load a source.
 	sourceRetryDelay = 5 * time.Second
 
-	// holdTimeout is how long servers have to confirm a hold. It is longer than a session's timeout.
+	// holdTimeout is how long servers have to confirm that they have suspended or resumed client calls. It is longer than
+	// a session's timeout.
 	holdTimeout = 15 * time.Second
 )
 
@@ -67,7 +70,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 	failed := map[string]time.Time{}
 	waiting := map[string]Model{}
 
-	// used lists the source files of the previous pass.
+	// used lists the source files that the record named for this machine in the previous iteration.
 	var used []string
 	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
 		r := rec.record.Load()
@@ -97,7 +100,9 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 			case err != nil && ctx.Err() == nil:
 				failed[m.ID] = time.Now()
 				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
-				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() }) // if this fails, the log still has the error
+
+				// Store the error for the user's command. If that fails too, the log still has it.
+				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
 			}
 		}
 		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {
@@ -200,12 +205,13 @@ func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Mod
 	})
 }
 
-// beginReplacement stages a source that replaces a model, puts the servers on hold, and continues with the load. hold
-// is the manifest's present Hold.
+// beginReplacement stages a source that replaces a model, makes the servers suspend client calls, and continues with
+// the load. hold is the manifest's present Hold.
 func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
 
-	// Check first that all servers answer. Otherwise, clients would be on hold until a failed server's session expires.
+	// Check first that all servers answer. Otherwise, client calls would be suspended until a failed server's session
+	// expires.
 	if err := rec.awaitHold(ctx, s, hold); err != nil {
 		return err
 	}
@@ -237,7 +243,8 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 		return err
 	}
 
-	// A restore has replaced the record meanwhile, so nothing else would clear the hold.
+	// The source is no longer in the record, which a restore has replaced meanwhile. Clear the manifest's Hold here, or
+	// client calls would stay suspended.
 	if begun.Source == nil {
 		return setHold(ctx, s, file, "", false)
 	}
@@ -256,12 +263,12 @@ func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Mod
 	return rec.finishSource(ctx, s, m, failed)
 }
 
-// loadSource loads the source of m into its servers, which are on hold, and then clears the hold. After a failure,
-// pending reports whether the hold is still set.
+// loadSource loads the source of m into its servers, which have suspended client calls, and then clears the manifest's
+// Hold, so that they resume. After a failure, pending reports whether Hold is still set.
 func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
-	// Wait until all servers have confirmed the hold, so that the old model contains every acknowledged update. This
+	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. This
 	// also keeps an unreachable server from becoming an owner of rows, after which it could not withdraw.
 	if failed = rec.awaitHold(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
@@ -277,10 +284,11 @@ func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model
 	return !undone, errors.Join(failed, err)
 }
 
-// finishSource removes the source of m from the record after its hold was cleared, and stores the result for the user's
-// command. failed is why the load did not happen, or nil.
+// finishSource removes the source of m from the record after the manifest's Hold was cleared, and stores the result for
+// the user's command. failed is why the load did not happen, or nil.
 func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
-	// A failure is harmless: a server that does not answer now reads the manifest before it serves again.
+	// Wait until the servers have resumed client calls. A failure is harmless: a server that does not answer now reads
+	// the manifest before it serves again.
 	_ = rec.awaitHold(ctx, s, "")
 	now, err := s.Read(ctx)
 	if err != nil {
@@ -346,8 +354,9 @@ func (m *Model) endSource(failed error) {
 	m.Source = nil
 }
 
-// abandonSource clears the hold of source if the servers still have their whole old model, and reports whether they do.
-// Once a load has begun a new epoch, it can only be completed.
+// abandonSource gives up source if the servers still have their whole old model, and reports whether they do. It then
+// clears the manifest's Hold, so that they resume client calls. Once a load has begun a new epoch, it can only be
+// completed.
 func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
@@ -360,7 +369,8 @@ func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undon
 }
 
 // allRegistered reports whether exactly the servers of m that are placed on connected machines have registered. It does
-// not wait for excused servers, which get the new model when they rejoin, like those of an absent machine.
+// not wait for servers that a fault keeps from registering. They get the new model when they rejoin, like the servers
+// of an absent machine.
 func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
 	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
@@ -393,7 +403,7 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 		err = rec.Transfer.Save(ctx, s, file, rec.Files.Path(file))
 	}
 
-	// Clear the hold, so that the model answers until the next attempt.
+	// Clear the manifest's Hold, so that the model answers until the next attempt.
 	if err != nil {
 		return errors.Join(err, setHold(ctx, s, file, "", false))
 	}
@@ -403,7 +413,8 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	})
 }
 
-// setHold changes the manifest's Hold to the value to, and sets Replacing, if Hold currently equals from.
+// setHold sets the manifest's Hold, the file for whose load or save the servers suspend client calls, to the value to,
+// and its Replacing to replacing. It does nothing unless Hold currently equals from.
 func setHold(ctx context.Context, s manifest.Store, from, to string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == from {
@@ -414,7 +425,8 @@ func setHold(ctx context.Context, s manifest.Store, from, to string, replacing b
 	return err
 }
 
-// awaitHold waits until every registered server obeys hold, for at most holdTimeout. An empty hold means none.
+// awaitHold waits, for at most holdTimeout, until every registered server has suspended client calls for the load or
+// save of the file named hold. If hold is empty, it waits until they have all resumed.
 func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
@@ -432,7 +444,7 @@ func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold str
 
 // changeSource applies change to the model name in the record, unless it no longer has the ID and the source of before.
 func changeSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
-	// The step may have been cut short, so its result must not be recorded.
+	// If ctx has ended, the caller's work on the source may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (rec *Reconciler) watchDisk(ctx context.Context, presence *coord.Presence, 
 
 // probeDisk writes a file to the disk, and publishes a health report for as long as that write hangs.
 func (rec *Reconciler) probeDisk(presence *coord.Presence) {
-	// The report is named like that of a server, because readers ignore other names.
+	// Name the report's node HOST_PORT, like that of a server, because readers ignore other names.
 	host, port, _ := net.SplitHostPort(rec.Machine.Agent)
 	path := health.Path + "/" + host + "_" + port
 	report := health.Report{Machine: rec.Machine.Name, Disk: health.Hung}
@@ -69,7 +69,9 @@ func (rec *Reconciler) probeDisk(presence *coord.Presence) {
 		defer close(reported)
 		presence.Keep(path, report.Text())
 	})
-	_ = files.Probe(filepath.Dir(string(rec.Files))) // only its duration matters
+
+	// The error is ignored, because only the duration of the write shows whether the disk hangs.
+	_ = files.Probe(filepath.Dir(string(rec.Files)))
 
 	if !hung.Stop() {
 		<-reported

@@ -96,13 +96,15 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping || s.Outdated }):
 			continue
 		case failed >= 0 && m.Fallback != nil && (m.Fallback.Keeps || servers[failed].Others == 0):
-			// If the new configuration empties the model and other servers already run with it, reverting would not
-			// restore it.
+			// A server does not start with the new configuration. Revert only if the learned model fits both configurations,
+			// or if no other server runs with the new one. Otherwise, the model has already been emptied, and reverting would
+			// not restore it.
 			step.Verb, step.ID = Revert, servers[failed].ID
 		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
 		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
-			continue // the server's values have not been exported yet
+			// A surplus server of a fixed model must run until its data have been exported to a file, or they would be lost.
+			continue
 		case len(servers) > want:
 			last := servers[len(servers)-1]
 			if i := slices.IndexFunc(servers, func(s Server) bool { return s.Forgotten }); i >= 0 {
@@ -110,7 +112,8 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 			}
 			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < startupPatience
 			if last.Others < m.Servers || joining {
-				continue // the server may have the only copy of the model, or updates to share
+				// Do not retire the server yet. It may have the only copy of the model, or updates that it has not shared.
+				continue
 			}
 			step.Verb, step.ID = Retire, last.ID
 		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= startupPatience }):
@@ -126,8 +129,8 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 // logDecoration matches the text that a server's log puts around the cause of a fatal error.
 var logDecoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
 
-// Reason returns one line that says why a process has exited: the last error in its output, or else how, its exit
-// status.
+// Reason returns one line that says why a process has exited: the last error in output, or else how, which describes
+// the exit status.
 func Reason(how, output string) string {
 	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
 		return logDecoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
