@@ -201,7 +201,8 @@ func (s *Survey) planChange(add, remove []string) ([]string, error) {
 			gone = append(gone, v.Address)
 		}
 	}
-	// If all are replaced, the new ones join before the old ones are removed.
+	// Most of the voters that stay must be running. If none stays, there is nothing to check, because the new members
+	// join before the old ones are removed.
 	if len(gone) > 0 && len(stay) > 0 && 2*len(up) <= len(stay) {
 		return nil, fmt.Errorf("without %s there would be no majority: of %s only %d answer", joinAddresses(gone), joinAddresses(stay), len(up))
 	}
@@ -223,7 +224,8 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	}
 	var lacking []string
 	for _, m := range s.Ensemble.Members {
-		if !s.Answers[m.Address].runsMember(m.ID) { // Answers are from connections with TLS only
+		// The survey connects with TLS only, so a member that has answered is ready for TLS.
+		if !s.Answers[m.Address].runsMember(m.ID) {
 			lacking = append(lacking, m.Address)
 		}
 	}

@@ -17,21 +17,20 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 )
 
-// This file adds a member for a slot that joins an ensemble. Since members
-// refuse etcd's own call for that, the slot's process sends a request of ours to
-// one of them. Only a wanted slot gets a member, and only if its process has
-// really sent the request: the member asks the slot's address.
+// This file adds a member for a slot that joins an ensemble. Members refuse etcd's own call for that, so the slot's
+// process sends an HTTP join request to one of them. Only a wanted slot gets a member, and only if its process has
+// really sent the request, which the member checks by calling the slot back.
 
 // An application is the request with which a slot asks a voter to add a member for it.
 type application struct {
 	Slot     string `json:"slot"`
 	Ensemble ID     `json:"ensemble"`
 
-	// Token is a random value by which the slot recognizes its own application when the voter asks it to confirm.
+	// Token is a random value by which the slot recognizes its own request when the voter asks it to confirm.
 	Token string `json:"token"`
 }
 
-// An admission is a voter's answer to an application.
+// An admission is a voter's answer to a slot's request to join the ensemble.
 type admission struct {
 	Member ID `json:"member"`
 
@@ -42,10 +41,10 @@ type admission struct {
 	Open bool `json:"open"`
 }
 
-// applicationPath is the HTTP path at which a slot confirms its application.
+// applicationPath is the HTTP path at which a voter asks a slot to confirm that it has sent a join request.
 const applicationPath = slotPath + "/application"
 
-// confirmLimit is how long a voter waits for a slot to confirm its application.
+// confirmLimit is how long a voter waits for a slot to confirm that it has sent a join request.
 const confirmLimit = time.Second
 
 // addLimit is the timeout for adding a member, which takes several changes. It is
@@ -53,7 +52,7 @@ const confirmLimit = time.Second
 // the member that this one may have added.
 const addLimit = 4 * changeLimit
 
-// maxApplication is the largest size of an application.
+// maxApplication is the size limit for the body of a slot's request to join the ensemble.
 const maxApplication = 4 << 10
 
 // requestAdmission asks one voter of ensemble after the other to add a member for this slot, until one does.
@@ -99,7 +98,7 @@ func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
-// handleConfirmation tells a voter whether the token in r belongs to this slot's pending application.
+// handleConfirmation tells a voter whether the token in r belongs to this slot's pending request to join the ensemble.
 func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
 	if token := h.token.Load(); token == nil || *token != r.URL.Query().Get("token") {
 		http.Error(w, "there is no such application", http.StatusNotFound)
@@ -108,7 +107,7 @@ func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// verify asks a slot whether it has sent the application.
+// verify calls slot back, and returns an error unless it confirms that it has sent the join request a.
 func (a *application) verify(ctx context.Context, slot Slot, client *http.Client) error {
 	defer client.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(ctx, confirmLimit)
@@ -129,7 +128,7 @@ func (a *application) verify(ctx context.Context, slot Slot, client *http.Client
 	return nil
 }
 
-// handleApplication serves the HTTP request with which another slot applies for a member.
+// handleApplication serves the HTTP request with which another slot asks to join the ensemble.
 func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
 	var a application
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxApplication)).Decode(&a); err != nil {
@@ -159,7 +158,7 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
 
-	// Adding a member removes the slot's earlier one, so a forged or stale application must not get that far.
+	// Adding a member removes the slot's earlier one, so a forged or stale request must not get that far.
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
@@ -174,8 +173,8 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 		return nil, err
 	}
 
-	// Read the key again, because the ensemble may have opened since e was read. The slot's record must then be
-	// permanent from the start.
+	// Read openKey again, because the ensemble may have opened since e was read. The slot's record must then be permanent
+	// from the start.
 	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

@@ -21,8 +21,8 @@ import (
 // exists whether its member runs or not.
 const slotPath = "/jubatus/slot"
 
-// askLimit is the timeout of a request for an Answer, which takes up to
-// readLimit.
+// askLimit is the timeout for asking a slot for its state. It exceeds readLimit, which the slot's member may need to
+// answer.
 const askLimit = readLimit + 500*time.Millisecond
 
 // maxAnswer is the largest size of an Answer that is read.
@@ -140,10 +140,11 @@ func certExpiry(certs *cert.Folder) time.Time {
 	return certs.Certificate().NotAfter
 }
 
-// answerHandler returns a handler that serves the result of answer. It only adds the end of the log in f on request,
-// since that requires reading the whole log.
+// answerHandler returns a handler that serves the result of answer. It adds the last position of the write-ahead log in
+// f only if the query has "log", since that requires reading the whole log.
 func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
-	var reading sync.Mutex // one reader at a time, because a log takes megabytes of memory
+	// Only one request reads the log at a time, because that takes megabytes of memory.
+	var reading sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a := answer(r.Context())
 		if r.URL.Query().Has("log") {

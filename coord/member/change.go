@@ -106,7 +106,8 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, from string, to 
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
-	// The slot's record is behind if its process stopped during an earlier move.
+	// Prefer the address that the ensemble has stored for the member. from comes from the slot's record, which is
+	// outdated if the process stopped during an earlier move.
 	confirmed, err := c.Get(ctx, confirmedKeys+id.String())
 	if err != nil {
 		return err
@@ -145,7 +146,7 @@ func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 	return err
 }
 
-// removeMember removes member id and its confirmation.
+// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed its slot.
 func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err

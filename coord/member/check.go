@@ -154,7 +154,8 @@ func (s *Survey) checkLost() []Problem {
 			if a.Member == nil && a.Waits != "" {
 				stopped = append(stopped, Problem{address + " has no member: " + a.Waits, "remove the cause, and the member starts by itself"})
 			}
-		case a.Record != nil && a.Record.Ensemble == 0: // its machine may never have had a member
+		case a.Record != nil && a.Record.Ensemble == 0:
+			// The record names no ensemble, so this machine may never have had a member. Do not report its data as lost.
 		case a.Record != nil:
 			empty = append(empty, address)
 		default:
@@ -182,7 +183,8 @@ func (s *Survey) checkLost() []Problem {
 				"use the same list on every machine, and start a process on each",
 			})
 		}
-	case len(stopped) > 0 && data > len(silent)+len(empty): // a majority has its data, so there is nothing to recover
+	case len(stopped) > 0 && data > len(silent)+len(empty):
+		// Most slots still have their data, so do not advise a recovery.
 		problems = append(problems, Problem{noMajority, "repair what is named above"})
 	case data > 0:
 		lost := ""

@@ -38,7 +38,8 @@ type child struct {
 // startChild starts a member in a process of its own. That process also holds the
 // slot's lock, and ends when this one does.
 func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*child, error) {
-	self := "/proc/self/exe" // the program may have been replaced since
+	// Prefer /proc/self/exe, which still names this program after an upgrade has replaced its file.
+	self := "/proc/self/exe"
 	if _, err := os.Stat(self); err != nil {
 		if self, err = os.Executable(); err != nil {
 			return nil, fmt.Errorf("start the member: %w", err)
@@ -54,8 +55,8 @@ func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*ch
 		Args:       []string{processName, l.Slot.String(), "for", l.Process.Program, "pid", fmt.Sprint(l.Process.PID)},
 		Env:        childenv.Filter(os.Environ()),
 		ExtraFiles: []*os.File{lock, listener},
-		// In its own group, it does not receive Ctrl-C: this process still
-		// needs the member to leave the cluster.
+		// The member gets its own process group, so that Ctrl-C does not stop it. This process still needs the member while
+		// it leaves the cluster.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
 	out := &logRelay{logger: logger, quiet: &c.stopping}
@@ -175,8 +176,7 @@ func (r *logRelay) log(line []byte) {
 			r.lastError += ": " + cause
 		}
 	}
-	// Its errors become warnings, since the one that ends the member is logged
-	// as an error when it has ended.
+	// Log the member's errors as warnings. If one of them ends the member, it is logged as an error after the exit.
 	level = min(level, slog.LevelWarn)
 	if r.quiet.Load() || entry[reasonKey] != nil {
 		level = slog.LevelDebug

@@ -50,7 +50,10 @@ func verifyData(dir string) (err error) {
 	if !hasLog(dir) {
 		return nil
 	}
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // references in a damaged file may point beyond its end
+
+	// Offsets in a damaged database may point beyond the end of the mapped file. Turn that fault into a panic, which is
+	// recovered below.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = &damageError{fmt.Errorf("%v", cause)}
@@ -64,7 +67,8 @@ func verifyData(dir string) (err error) {
 	case err == nil, errors.Is(err, fs.ErrPermission):
 		return err
 	case errors.As(err, new(*os.PathError)) && !errors.Is(err, fs.ErrNotExist):
-		return err // an I/O error may be temporary, so it does not count as damage
+		// An I/O error may be temporary, so it does not count as damage.
+		return err
 	}
 	return &damageError{err}
 }
@@ -83,7 +87,9 @@ func verifyDatabase(path string, logged uint64) error {
 	return db.View(func(tx *bolt.Tx) error {
 		if info.Size() <= maxCheckedSize {
 			var first error
-			for err := range tx.Check() { // read all errors, or the goroutine that sends them would block
+
+			// Receive all errors, or the goroutine of Check that sends them would block forever.
+			for err := range tx.Check() {
 				if first == nil {
 					first = err
 				}

@@ -34,11 +34,10 @@ type situation struct {
 	// answers has the Answers of the slots that answered, by address. It only includes this slot while its member runs.
 	answers map[string]*Answer
 
-	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless this machine offers
-	// itself.
+	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is set.
 	voters int
 
-	// offers lists the slots that machines offer to the ensemble.
+	// offers lists the addresses of the slots that machines have made available for new members of the ensemble.
 	offers []string
 
 	// lost lists the slots that have had no running member for longer than Config.ReplaceAfter.
@@ -160,7 +159,8 @@ func (s situation) servingEnsemble() *Ensemble {
 		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		return nil // wait for the slot's own member, which will report its ensemble
+		// The data belong to an unknown ensemble. Join no other one: the slot's own member will report which it is.
+		return nil
 	}
 	if e := s.findServing(func(e *Ensemble) bool { return e.includes(s.self) }); e != nil {
 		return e
@@ -209,7 +209,8 @@ func (s situation) majorityLost() bool {
 // it is outdated.
 func (s situation) canLead(a *Answer) bool {
 	if a.Member == nil {
-		return a.Data // a member with data may lead once it runs
+		// The member is not running. If it has data, it may lead once it runs.
+		return a.Data
 	}
 	votes, voters, left := false, 0, 0
 	for _, m := range a.members() {

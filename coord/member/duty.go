@@ -109,8 +109,8 @@ func (s situation) removalTask(e *Ensemble, m Member) task {
 }
 
 // findWrongPeer returns a member for which any member has a wrong peer address, and the correct address. That happens
-// if a member was started before another's new address was known. Errors in e, this member's view, come first: a member
-// that the leader cannot reach receives no corrections of its own data.
+// if a member was started before another's new address was known. It checks e, the leader's own view, first: a member
+// that the leader cannot reach would not receive any other correction.
 func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {

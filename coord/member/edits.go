@@ -68,7 +68,8 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 
 // setsNumber reports whether r could come from Survey.SetVoters or etcd.AdvanceIDs, which write without a transaction.
 func setsNumber(r *pb.PutRequest) bool {
-	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63) // 63 bits leave room for further ids
+	// Accept only 63 bits, so that an id generator set to n is far from overflowing.
+	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63)
 	if err != nil || r.GetLease() != 0 {
 		return false
 	}

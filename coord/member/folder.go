@@ -217,7 +217,9 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	if old == "" {
 		return "", os.Mkdir(string(to), 0o700)
 	}
-	unused, err := old.waitLock(ctx) // a process with the old address may still be stopping
+
+	// Take the old folder's lock before renaming it, because a process with the old address may still be stopping.
+	unused, err := old.waitLock(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -241,8 +243,8 @@ func findAbandoned(dir string, ours func(Slot) bool) (found folder, err error) {
 		if r == nil || err != nil {
 			continue
 		}
-		// The name of the folder may be newer than the address in the record,
-		// which is the one that the ensemble has.
+		// Take the host from the folder's name, not from the record. After a move, the record keeps the old address until
+		// the ensemble has learned the new one.
 		host, _, _ := strings.Cut(name.Name(), "_")
 		info, err := os.Stat(f.path(recordFile))
 		if err == nil && !ours(Slot{Host: strings.ReplaceAll(host, "-", ":")}) && info.ModTime().After(newest) {

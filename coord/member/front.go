@@ -93,7 +93,7 @@ func (f *front) serve(l net.Listener) {
 	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
 	own, web, api := m.Match(startsWith(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
-	// Each returns when the listener is closed.
+	// Each of these goroutines ends when the listener is closed.
 	f.wg.Go(func() { _ = f.privileged.Serve(secretListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
 	f.wg.Go(func() { _ = f.grpc.Serve(api) })
@@ -138,7 +138,8 @@ func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerI
 	}
 	resp, err := handler(ctx, req)
 	if s, ok := resp.(*pb.StatusResponse); ok && err == nil {
-		s.DbSizeQuota = f.upkeep.quota // etcd's own quota is off
+		// Report the quota that upkeep enforces, because etcd's own is disabled.
+		s.DbSizeQuota = f.upkeep.quota
 	}
 	return resp, err
 }
@@ -228,7 +229,8 @@ func (f *front) isOpen() bool {
 
 // buildAnswer describes the slot and its member.
 func (f *front) buildAnswer(ctx context.Context) Answer {
-	record, _ := readRecord(string(f.launch.Folder)) // an unreadable record counts as permanent
+	// The error can be ignored: readRecord then returns a permanent record, so no slot founds a second ensemble.
+	record, _ := readRecord(string(f.launch.Folder))
 	s := &Status{
 		ID:      ID(f.server.MemberID()),
 		Leader:  f.server.Leader() == f.server.MemberID(),

@@ -73,7 +73,8 @@ func (g *tlsGate) run() {
 	for {
 		conn, err := g.Listener.Accept()
 		if err != nil && !errors.Is(err, net.ErrClosed) {
-			time.Sleep(10 * time.Millisecond) // too many open files, perhaps
+			// The error may be temporary, such as too many open files, so try again after a pause.
+			time.Sleep(10 * time.Millisecond)
 			continue
 		}
 		if err != nil {

@@ -81,7 +81,9 @@ func isTrusted(from net.Addr) bool {
 		return true
 	}
 	m := localAddresses{}
-	m.ownAddrs, _ = ownAddresses() // without them, only loopback addresses are known
+
+	// If the interfaces cannot be listed, only loopback addresses are trusted.
+	m.ownAddrs, _ = ownAddresses()
 	return m.hasAddr(hostOf(from))
 }
 

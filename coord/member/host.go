@@ -135,7 +135,8 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if config.SlotFlag != SlotNone {
 		h.wg.Go(func() { h.searchForSlots(config, err) })
 	}
-	// Later, and if machines offer themselves, the list only says where to look.
+	// Warn of an even number of slots only before the ensemble is founded, and only if it will not choose its members
+	// itself. Otherwise, the list only serves to find the ensemble.
 	if advice := Advice(config.Slots); advice != "" && h.Local() != "" && len(h.Known()) == 0 && !config.Offer {
 		config.Logger.Warn(advice)
 	}

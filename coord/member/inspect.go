@@ -74,7 +74,8 @@ func (r *Report) askEtcd(ctx context.Context, certs *cert.Folder) error {
 	defer client.Close()
 	status, err := client.Status(ctx, r.Slot.Addr())
 	if errors.Is(err, rpctypes.ErrUserEmpty) {
-		return nil // this etcd runs, but answers only authenticated users
+		// This etcd is running, but reports its status only to authenticated users.
+		return nil
 	} else if err != nil {
 		return err
 	}

@@ -145,7 +145,8 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 		return nil, err
 	}
 	for _, l := range local {
-		// Slots with a host name keep it when the machine's address changes.
+		// A folder only counts as abandoned if its slot has an IP address that this machine has lost. A host name stays
+		// valid when the address changes.
 		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.hasAddr(ip) }
 		from, err := claimFolder(ctx, c.Dir, l.Slot, ours)
 		if err != nil && !errors.Is(err, fs.ErrPermission) {
@@ -191,7 +192,8 @@ func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 // recordedSlots returns the slots that are missing from c.Slots, but that this machine has hosted for the same
 // ensemble. That happens if a process is started with an outdated list.
 func (c *Config) recordedSlots() (slots []Slot) {
-	entries, _ := os.ReadDir(c.Dir) // if it does not exist, there are no such slots
+	// If the directory does not exist, this machine has hosted no slot.
+	entries, _ := os.ReadDir(c.Dir)
 	listed := sortedAddresses(c.Slots)
 	for _, entry := range entries {
 		r, err := readRecord(filepath.Join(c.Dir, entry.Name()))

@@ -35,7 +35,9 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	for _, m := range members {
 		peers[m.ID] = now[m.ID]
 		if peers[m.ID] == "" && e != nil {
-			peers[m.ID] = m.Peer // the serving ensemble got this address from the member itself
+			// The member's slot has not answered. Use the address that the serving ensemble has, which the member itself has
+			// reported.
+			peers[m.ID] = m.Peer
 		}
 		if peers[m.ID] == "" {
 			peers[m.ID] = unknownPeer

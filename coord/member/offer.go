@@ -40,7 +40,9 @@ func (h *Host) Use(client *etcd.Client) {
 // keepOffer offers a slot in each session of the client.
 func (h *Host) keepOffer(c *etcd.Client, slot string) {
 	changes := c.SessionChanges(h.ctx)
-	offered := "" // the last session with the offer
+
+	// offered is the id of the last session in which the slot was offered.
+	offered := ""
 	var retry <-chan time.Time
 	for {
 		select {
@@ -66,11 +68,13 @@ func (h *Host) keepOffer(c *etcd.Client, slot string) {
 	}
 }
 
-// lookForMachines fills in the lost slots, the offers and the number of voters in s, which nextPlacement needs.
+// lookForMachines adds to s what is needed to choose members: the slots that have been down too long, the slots that
+// machines offer, and the number of voters.
 func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
-		h.downSince = nil // without a majority, this machine may be the one that is cut off
+		// Without a majority, this machine may be the one that is cut off, so do not count the other slots as down.
+		h.downSince = nil
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()

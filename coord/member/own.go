@@ -30,8 +30,9 @@ import (
 // newSecret returns a secret. Its first byte distinguishes it from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
-// startsWith returns a matcher for connections that begin with secret. It reads the whole length before it compares, so
-// that its timing does not reveal how much of a guess is right.
+// startsWith returns a cmux matcher for connections whose first bytes are secret. Apart from the fixed first byte, it
+// reads all len(secret) bytes and compares them in constant time, so that an attacker cannot guess the secret byte by
+// byte.
 func startsWith(secret string) cmux.Matcher {
 	return func(r io.Reader) bool {
 		got := make([]byte, len(secret))
@@ -43,7 +44,8 @@ func startsWith(secret string) cmux.Matcher {
 	}
 }
 
-// A secretListener accepts connections that startsWith has matched, and skips their secret.
+// A secretListener accepts connections that are known to begin with the member's secret, and discards that secret,
+// which has length bytes.
 type secretListener struct {
 	net.Listener
 	length int
@@ -53,7 +55,8 @@ type secretListener struct {
 func (l secretListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
-		_, err = io.CopyN(io.Discard, conn, int64(l.length)) // skip the bytes that the matcher has peeked at
+		// The matcher has only peeked at the secret. Discard it, so that gRPC does not read it.
+		_, err = io.CopyN(io.Discard, conn, int64(l.length))
 	}
 	return conn, err
 }

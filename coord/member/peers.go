@@ -85,7 +85,9 @@ func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder)
 	}
 	go func() {
 		defer close(p.done)
-		_ = p.http.Serve(newGate(port, certs, func() bool { return isEncrypted(server.Cluster().Members()) })) // until it is closed
+
+		// Serve returns when stop closes the server.
+		_ = p.http.Serve(newGate(port, certs, func() bool { return isEncrypted(server.Cluster().Members()) }))
 	}()
 	return p, nil
 }

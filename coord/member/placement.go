@@ -53,13 +53,15 @@ func (p placement) addedSlots(e *Ensemble) []string {
 func (s situation) nextPlacement(e *Ensemble) placement {
 	now := e.placement()
 	if e.Voters == 0 {
-		if s.voters > 0 { // this machine offers itself
+		// This machine offers its slot, so the ensemble begins to choose its members itself.
+		if s.voters > 0 {
 			now.voters = max(s.voters, roundDownToOdd(len(e.Wanted)))
 		}
 		return now
 	}
 	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.includes(m.Address) }) {
-		return now // a member is being removed, so wait for that
+		// A member is still being removed. Wait for that before the next change.
+		return now
 	}
 	steady, lost := 0, []string(nil)
 	for _, w := range e.Wanted {
@@ -67,11 +69,14 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 		case slices.Contains(s.lost, w):
 			lost = append(lost, w)
 		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
-			steady++ // a single voter promotes no learner until all wanted slots have one
+			// The slot runs a voter. A learner counts too while there is only one voter, which promotes none until all wanted
+			// slots have a member.
+			steady++
 		}
 	}
 	if steady+len(lost) < len(e.Wanted) {
-		return now // a slot is joining, or down for a short time
+		// A wanted slot is still joining, or has been down only briefly. Wait until it runs a voter or counts as lost.
+		return now
 	}
 	wanted, available := slices.Clone(e.Wanted), s.availableSlots(e)
 	size := roundDownToOdd(min(e.Voters, len(wanted)+len(available), len(wanted)+2))
@@ -94,7 +99,8 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	case size < len(wanted):
 		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offers, w) })
 		if i < 0 {
-			return now // machines that do not offer themselves keep their members
+			// No other wanted slot is offered by its machine, and only offered slots are removed automatically.
+			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)
 	case size == 1 && len(available) > 0 && s.needsLearner(e):

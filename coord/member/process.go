@@ -84,8 +84,12 @@ func Main() {
 	if len(os.Args) == 0 || os.Args[0] != processName {
 		return
 	}
-	signal.Ignore(syscall.SIGPIPE, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP) // stdin says when to stop
-	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)                     // Linux only; elsewhere the name is the program's
+
+	// Ignore signals: the member stops when the hosting process closes its standard input.
+	signal.Ignore(syscall.SIGPIPE, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+
+	// Set the name that ps and top show. That works only on Linux; elsewhere the process keeps the program's name.
+	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
 	logger := slog.New(slog.NewJSONHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	err := serveMember(os.Stdin, logger)
 	if err == nil {
@@ -111,7 +115,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	}
 	stop := make(chan struct{})
 	go func() {
-		// The process that started this one has closed the pipe, or has ended.
+		// The input ends when the hosting process closes the pipe or exits. Then stop, and exit anyway after stopLimit.
 		_, _ = io.Copy(io.Discard, in)
 		close(stop)
 		time.Sleep(stopLimit)
@@ -150,7 +154,9 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	front.serve(listener)
 	defer func() {
 		transferLeadership(etcd.Server)
-		front.stop() // clients use another member
+
+		// Disconnect the clients before etcd stops, so that they switch to another member.
+		front.stop()
 		upkeep.close()
 		etcd.Server.HardStop()
 		peers.stop()
@@ -170,7 +176,9 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 // or takes too long, the others elect a leader later.
 func transferLeadership(server *etcdserver.EtcdServer) {
 	done := make(chan struct{})
-	go func() { // ends with the server
+
+	// After a timeout, this goroutine keeps running, at most until the server stops.
+	go func() {
 		defer close(done)
 		_ = server.TryTransferLeadershipOnShutdown()
 	}()

@@ -154,7 +154,10 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 		return "", err
 	}
 	wanted := slices.DeleteFunc(slices.Clone(best.record.Wanted), func(w string) bool { return slices.Contains(sortedAddresses(destroyed), w) })
-	if address := best.slot.String(); !slices.Contains(wanted, address) { // that slot has only had a learner
+
+	// A slot that only had a learner is not among the wanted ones. Add it, because it gets the new ensemble's first
+	// voter.
+	if address := best.slot.String(); !slices.Contains(wanted, address) {
 		wanted = sortAddresses(append(wanted, address))
 	}
 	f := folderOf(config.Dir, best.slot)

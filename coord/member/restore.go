@@ -157,7 +157,8 @@ func (r *Record) initialCluster(slot Slot) string {
 // restoreDatabase makes a member's directory from a database.
 func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
-		SnapshotPath: database, SkipHashCheck: true, // a copied database has no hash; its pages are checked instead
+		// Skip the hash check, because a copied database has no hash. Its pages are checked instead.
+		SnapshotPath: database, SkipHashCheck: true,
 		Name: slot.String(), OutputDataDir: dir, PeerURLs: []string{peerURL(slot.peerAddr(), r.Encrypted)},
 		InitialCluster: r.initialCluster(slot), InitialClusterToken: r.Token,
 		RevisionBump: revisionsAhead, MarkCompacted: true,
@@ -202,8 +203,8 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// forgetFloors clears the floors of all clusters, so that servers may begin with any model. The servers that had the
-// changes which a floor in the backup demands may be lost.
+// forgetFloors clears the floor (low-water mark) of every cluster, so that servers may begin with any model. A floor in
+// the backup could require changes that only lost servers had.
 func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {

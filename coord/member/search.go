@@ -91,7 +91,8 @@ func (h *Host) contendFor(config Config, l localSlot) error {
 // searchForSlots repeats contendForSlots until it has succeeded with at least one slot. err is the result of the first
 // attempt. Meanwhile, it publishes any failure below unhostedPath.
 func (h *Host) searchForSlots(config Config, err error) {
-	config.Logger = slog.New(slog.DiscardHandler) // the first attempt has logged the names that are unknown
+	// The first attempt has already logged the host names that cannot be resolved, so do not repeat that.
+	config.Logger = slog.New(slog.DiscardHandler)
 	var presence *coord.Presence
 	defer func() {
 		if presence != nil {
@@ -107,7 +108,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 		if presence != nil && reason != "" {
 			presence.Keep(node, []byte(reason))
 		} else if presence != nil {
-			_ = presence.Remove(h.ctx, node) // it only fails when the host stops
+			// Remove fails only when the host stops, and Close is called then.
+			_ = presence.Remove(h.ctx, node)
 		}
 		if err == nil && h.Local() != "" {
 			return

@@ -24,8 +24,11 @@ func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool
 		h.failures, h.loggedFailure = 0, ""
 	}
 	written := s.record
-	if s.record == nil || s.record.Ensemble != m.Ensemble.ID { // the record was lost, is unreadable, or was never written
-		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self) // the slot may have moved meanwhile
+
+	// If the slot's record is missing, unreadable or names another ensemble, rebuild it from what the member reports.
+	if s.record == nil || s.record.Ensemble != m.Ensemble.ID {
+		// Record the address under which the ensemble knows the slot. If the slot has moved, a later task updates both.
+		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self)
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}
 	if updated := updateRecord(*s.record, m); !equalRecords(updated, written) {
@@ -56,7 +59,8 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 	}
 	defer c.Close()
 
-	// Without its leader, the ensemble would stop until an election has ended. So the successor does the removal.
+	// Removing the leader would stop the ensemble until an election has ended. So hand over the leadership, and leave the
+	// removal to the new leader.
 	if t.successor != 0 {
 		if err = c.transferLeadership(ctx, t.successor); err == nil {
 			return nil

@@ -37,7 +37,9 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	c.Dir = l.Folder.dataDir()
 	c.InitialClusterToken = l.Token
 	var initial []string
-	if len(l.Initial) == 0 { // not used when there is data, but validated
+
+	// etcd ignores the initial cluster if the member has data, but still requires a valid one.
+	if len(l.Initial) == 0 {
 		l.Initial = map[string]string{c.Name: peerURL(l.Slot.peerAddr(), certs != nil)}
 	}
 	for name, peer := range l.Initial {
@@ -58,19 +60,23 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	// a busy disk. Without its leader, the ensemble answers again after about a
 	// second.
 	c.TickMs, c.ElectionMs = 50, 500
-	c.PreVote = true // a member that was disconnected must not depose the leader
+
+	// PreVote keeps a member that was disconnected from deposing the leader when it returns.
+	c.PreVote = true
 	c.StrictReconfigCheck = true
 	c.MaxLearners = maxSlots
 
 	c.AutoCompactionMode = embed.CompactorModeRevision
 	c.AutoCompactionRetention = strconv.Itoa(keepRevisions)
 
-	// upkeep enforces the quota instead. etcd's own counts deleted data, and its alarm stays in force until an operator
-	// ends it.
+	// Disable etcd's quota, and let upkeep enforce one. etcd counts deleted data too, and its alarm stays in force until
+	// an operator ends it.
 	c.QuotaBackendBytes = -1
 	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntries, logEntries
 	c.MaxWalFiles = keptSegments
-	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond // writes wait for a batch, which may be large
+
+	// Compact in small batches, because writes wait for each batch, and its values may be large.
+	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond
 	// The leader compares the members' data, and stops all writes if they differ. The check at a
 	// member's start stays off: it would wait for every member that does not answer.
 	c.CorruptCheckTime = corruptCheckPeriod

@@ -28,9 +28,9 @@ const (
 	minPause = 50 * time.Millisecond
 	maxPause = time.Second
 
-	// restPeriod is the shortest pause while the ensemble does not want the slot.
-	// There may be a thousand such slots. The members ask the slot as soon as they
-	// want it, which ends the pause.
+	// restPeriod is the shortest pause between two decisions while the ensemble does not want the slot. It is long
+	// because there may be a thousand such slots. The members ask for a slot's state as soon as they want it, which ends
+	// the pause.
 	restPeriod = 30 * time.Second
 
 	// minFree is the disk space that a member needs to be started.
@@ -91,8 +91,7 @@ type slotHost struct {
 	// damage says why the slot's data cannot be used, or is empty.
 	damage string
 
-	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless this machine offers
-	// itself.
+	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is set.
 	voters int
 
 	// replaceAfter is how long a slot must be down before it is replaced.
@@ -116,7 +115,7 @@ type slotHost struct {
 	// asked is set if another slot has asked for this slot's state since the last decision.
 	asked atomic.Bool
 
-	// token is the token of the slot's pending application, or nil.
+	// token is the random value that identifies the slot's pending request to join an ensemble, or nil.
 	token atomic.Pointer[string]
 
 	mu sync.Mutex
@@ -157,7 +156,8 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, h.lock.file.Close()) }()
 	if r, _ := readRecord(string(h.folder)); r != nil && r.Encrypted && h.certs == nil {
-		return errUnencrypted // the ensemble was encrypted after this process had started
+		// The ensemble has switched to TLS since this process started, and this process has no certificates.
+		return errUnencrypted
 	}
 	if h.clientSocket, err = listen(ctx, h.listenAddr, h.Port); err != nil {
 		return err
@@ -184,7 +184,7 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 		}
 		progress, err := h.installReplacement()
 
-		// The request in asked is only consumed if a step follows, so that it is not lost.
+		// Clear h.asked only if a step is then taken. Otherwise, the wake-up by another slot's request would be lost.
 		isIdle := !progress && err == nil
 		if isIdle && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
 			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
@@ -233,7 +233,9 @@ func (h *slotHost) answerWithoutMember() error {
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
 		h.asked.Store(true)
-		record, _ := readRecord(string(h.folder)) // an unreadable record counts as permanent
+
+		// The error can be ignored: readRecord then returns a permanent record, so no slot founds a second ensemble.
+		record, _ := readRecord(string(h.folder))
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return Answer{
@@ -243,20 +245,25 @@ func (h *slotHost) answerWithoutMember() error {
 	}))
 	mux.HandleFunc("GET "+applicationPath, h.handleConfirmation)
 	h.web = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
-	// Clients of etcd are disconnected at once, and use another member.
+	// Only HTTP/1 is served here. The gRPC clients of etcd are disconnected at once, and use another member.
 	h.gate = newGate(l, h.certs, h.isEncrypted)
 	web, m := h.web, cmux.New(h.gate)
-	m.SetReadTimeout(web.ReadHeaderTimeout) // m.Serve waits for connections that send nothing
+
+	// Without a read timeout, a connection that sends nothing would keep m.Serve from returning.
+	m.SetReadTimeout(web.ReadHeaderTimeout)
 	questions := m.Match(cmux.HTTP1Fast())
-	h.webServers.Go(func() { _ = m.Serve() })            // until the listener is closed
-	h.webServers.Go(func() { _ = web.Serve(questions) }) // until it is closed, and the listener with it
+
+	// Both goroutines end when stopAnswering closes the listener and the server.
+	h.webServers.Go(func() { _ = m.Serve() })
+	h.webServers.Go(func() { _ = web.Serve(questions) })
 	return nil
 }
 
 // stopAnswering closes this process's listener, and returns once it accepts no more connections. It must precede the
 // start of a member: passing the socket on makes it blocking, and nothing could interrupt an Accept that began then.
 func (h *slotHost) stopAnswering() {
-	h.gate.Close() // web would close it only if its Serve has begun
+	// Close the listener directly, because h.web.Close only does so if Serve has already begun.
+	h.gate.Close()
 	h.web.Close()
 }
 
@@ -369,7 +376,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 		// Another member may have become a voter since the decision. Only the stopped member's data settles that.
 		if next.onlyIfAlone {
 			if alone, err := votesAlone(h.folder.dataDir(), s.record.Member); !alone || err != nil {
-				return false, err // the member is started again
+				// Keep the data. The next step starts the member again.
+				return false, err
 			}
 		}
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
@@ -377,8 +385,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	case actionAbstain:
 		h.restUntil = time.Now().Add(restPeriod + rand.N(restPeriod))
 	case actionWait:
-		// Mention the refusal early: the real one only comes when all machines answer, and a daemon has left its
-		// terminal by then.
+		// Say already now that this process may not found an ensemble without certificates. It only tries that once all
+		// machines answer, and a daemon has left its terminal by then.
 		if s.record == nil && !h.mayFound() {
 			next.reason += "; " + ErrInsecure.Error()
 		}

@@ -112,7 +112,9 @@ func splitHostPort(addr string) (host string, port int, err error) {
 	port = defaultPort
 	host = addr
 	_, err = netip.ParseAddr(addr)
-	bare := err == nil // an IPv6 address without brackets has colons too
+
+	// An IPv6 address without brackets has colons too, which must not be taken for the start of a port.
+	bare := err == nil
 	if !bare && strings.LastIndexByte(addr, ':') > strings.LastIndexByte(addr, ']') {
 		var text string
 		if host, text, err = net.SplitHostPort(addr); err != nil {

@@ -21,7 +21,8 @@ const (
 	snapshotCount      = 4
 )
 
-// snapshotDue reports whether it is time for another copy.
+// snapshotDue reports whether it is time for another snapshot of the database. newest is the time of the last one, or
+// zero, and started is when the member started.
 func snapshotDue(now, newest, started time.Time) bool {
 	if newest.IsZero() {
 		return now.Sub(started) >= firstSnapshotDelay
@@ -69,7 +70,9 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	}
 	dir := h.folder.path(snapshotDir)
 	copies, newest := listSnapshots(dir, now)
-	if !newest.IsZero() { // an earlier process may have made the latest snapshot
+
+	// Check again with the time of the newest file, which an earlier process may have written.
+	if !newest.IsZero() {
 		h.lastSnapshot = wallclock.Anchor(newest, now)
 		if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 			return nil
@@ -78,7 +81,9 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("copy the database: %w", err)
 	}
-	h.lastSnapshot = now // set even if the copy fails, which is then only retried in the next period
+
+	// Set the time before copying, so that a copy that fails is not retried until the next period.
+	h.lastSnapshot = now
 	path := filepath.Join(dir, now.UTC().Format("20060102T150405.000")+".db")
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -23,8 +23,8 @@ const (
 	// largest number that a restart reads.
 	logEntries = 1000
 
-	// logBytes is the total size of entries at which the log is padded, so that etcd drops them before their number
-	// would cause that.
+	// logBytes is the total size of recent log entries at which empty entries are appended. That makes etcd, which only
+	// counts entries, drop the large ones sooner.
 	logBytes = 32 << 20
 )
 

@@ -44,7 +44,9 @@ func (s *stallDetector) run(ctx context.Context, dir string) {
 		}
 
 		s.probeBegan.Store(new(time.Now()))
-		_ = files.Probe(dir) // only its duration matters
+
+		// The error is ignored, because only the duration of the write shows whether the disk hangs.
+		_ = files.Probe(dir)
 		s.probeBegan.Store(nil)
 	}
 }

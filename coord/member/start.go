@@ -125,7 +125,9 @@ func (h *slotHost) startMember(l launchSpec) (err error) {
 	}
 	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listenAddr.String(), h.folder, h.startList, h.process
 	l.Quota, l.Calm = h.quota, h.defragmentAfter
-	h.stopAnswering() // from now on the member accepts connections
+
+	// Stop accepting connections on the client port, which the member takes over.
+	h.stopAnswering()
 	if h.child, err = startChild(l, h.lock.file, h.clientSocket, h.logger); err != nil {
 		return errors.Join(err, h.answerWithoutMember())
 	}
@@ -160,7 +162,10 @@ func (h *slotHost) handleMemberExit() {
 			h.failures = 0
 		}
 		level := slog.LevelError
-		interrupted := !h.folder.hasData() // the ensemble changed while the member joined
+
+		// A member that exits before it has any data was interrupted by a change of the ensemble while it joined. That does
+		// not count as a failure.
+		interrupted := !h.folder.hasData()
 		if !interrupted {
 			h.failures++
 		}

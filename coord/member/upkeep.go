@@ -83,9 +83,13 @@ func newUpkeep(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger)
 func (u *upkeep) close() {
 	u.stop()
 	u.wg.Wait()
-	u.compacting.Lock() // wait for calls of makeRoom
+
+	// Wait for a compaction that makeRoom may have begun, because it uses the client.
+	u.compacting.Lock()
 	defer u.compacting.Unlock()
-	_ = u.client.Close() // there is no connection
+
+	// The client calls the server directly, so there is no connection that could fail to close.
+	_ = u.client.Close()
 }
 
 func (u *upkeep) usage() databaseUsage {
@@ -98,7 +102,8 @@ func (u *upkeep) usage() databaseUsage {
 func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
 	hasRoom := func(s databaseUsage) bool { return s.accepts(write) }
 	if s := u.usage(); write > smallWrite && s.inUse >= s.quota/2 {
-		u.server.Backend().ForceCommit() // the usage lacks what is not committed yet
+		// Commit first, because the usage does not include uncommitted writes.
+		u.server.Backend().ForceCommit()
 	}
 	if err := u.compactUnless(ctx, hasRoom, true); err != nil {
 		u.logger.Warn("the member could not delete old revisions", "error", err)
@@ -155,7 +160,9 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 		u.lastDense = now
 		if s.size >= s.quota/8 && now.Sub(u.lastCommit) >= u.defragmentAfter/4 {
 			u.lastCommit = now
-			u.server.Backend().ForceCommit() // without it, the usage is not current if nothing is written
+
+			// Only a commit updates the usage, and etcd makes none while nothing is written.
+			u.server.Backend().ForceCommit()
 		}
 	}
 	if now.Sub(u.lastDense) < u.defragmentAfter {
@@ -163,7 +170,8 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 	}
 	done, err := u.defragment(ctx)
 	if done || err != nil {
-		u.lastDense = now // if it has failed, try again later
+		// Start the wait over even after a failure, so that the next attempt comes only after defragmentAfter.
+		u.lastDense = now
 	}
 	return err
 }
@@ -189,7 +197,8 @@ func (u *upkeep) endAlarms(ctx context.Context) error {
 func (u *upkeep) padLog(ctx context.Context, n int) {
 	var wg sync.WaitGroup
 	for range n {
-		wg.Go(func() { _, _ = u.server.AuthStatus(ctx, &pb.AuthStatusRequest{}) }) // the next check counts the entries
+		// Each call of AuthStatus appends one entry. Errors are ignored, because freeSpace counts the entries again.
+		wg.Go(func() { _, _ = u.server.AuthStatus(ctx, &pb.AuthStatusRequest{}) })
 	}
 	wg.Wait()
 }
@@ -216,7 +225,8 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 	_, err := u.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
 	pauses := 1
 	if errors.Is(err, rpctypes.ErrCompacted) {
-		pauses, err = 20, nil // another member has compacted, and this one may still be deleting
+		// Another member has requested this compaction. Wait longer, because this member may still be deleting.
+		pauses, err = 20, nil
 	}
 	if err != nil {
 		return err
@@ -227,7 +237,9 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 		u.server.Backend().ForceCommit()
 	}
 	u.compactedRevision = revision
-	if forWrite && !enough(u.usage()) { // there is too much current data
+
+	// If there is still no room, current data fill the quota. Pause, because further compactions would not help.
+	if forWrite && !enough(u.usage()) {
 		now := time.Now()
 		u.pausedUntil = now.Add(10 * now.Sub(began))
 	}
@@ -256,7 +268,9 @@ func (u *upkeep) defragment(ctx context.Context) (done bool, err error) {
 	if err != nil || !resp.Succeeded {
 		return false, err
 	}
-	transferLeadership(u.server) // a leader would block all members
+
+	// Hand over the leadership first. Defragmenting blocks this member, and a blocked leader would block all others.
+	transferLeadership(u.server)
 	others := slices.ContainsFunc(u.server.Cluster().Members(), func(m *membership.Member) bool {
 		return !m.IsLearner && m.ID != u.server.MemberID()
 	})
