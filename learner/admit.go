@@ -35,13 +35,15 @@ func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 // manifest allow that, and otherwise delays or refuses it. *to is set before the node leaves lifecycle.Starting.
 func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := callKindOf(n.service, m)
-	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
+	// predict counts as an update here, because a leaving node must hand over the predictions that wait for labels.
+	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict")
 	named := n.cluster != nil && m.Routing != service.Internal
 	holdable := named && kind != lifecycle.Status
 	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		n.drain.countCall()
-		if needsOwner && req.Relayed() { // proxies also call owners that have no session
+		// A withdrawn node must refuse relayed calls itself, because proxies also call owners that have no session.
+		if needsOwner && req.Relayed() {
 			if err := n.checkWithdrawn(); err != nil {
 				return nil, err
 			}
@@ -67,7 +69,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// Count the call before checking for a hold. Then either get_status sees the call, or the call sees the hold.
+		// Count the call before checking whether the manifest suspends calls (a hold). Then either get_status sees the
+		// call and does not confirm the hold, or the call sees the hold and is refused.
 		if holdable && kind != lifecycle.Query {
 			n.drain.changes.Add(1)
 			defer n.drain.changes.Add(-1)
@@ -78,8 +81,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// Count the call before checking the phase. Then either the last MIX waits for it, or it sees that it is too
-		// late.
+		// Count the call before checking the phase. Then either the last MIX waits for the call, or the call sees that
+		// the node is leaving.
 		if counted {
 			n.drain.updates.Add(1)
 			defer n.drain.updates.Add(-1)
@@ -96,7 +99,8 @@ var (
 	errReplacing = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// checkHold returns an error if the manifest has a hold that keeps the node from executing a call of the given kind.
+// checkHold returns an error if the manifest suspends calls of the given kind, as it does while the model is being
+// loaded or moved.
 func (n *Node) checkHold(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil
@@ -113,7 +117,8 @@ func (n *Node) checkHold(kind lifecycle.Call) error {
 // stoppingError returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stoppingError() error {
 	if n.opts.Connect != nil {
-		return lifecycle.ErrLeaving // proxies of all releases try another server after this error
+		// Proxies of all releases try another server after this error.
+		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": it is stopping")
 }
@@ -128,7 +133,9 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
-		return lifecycle.ErrLeaving // proxies of release e1f43a6 may send these calls, and retry no other error
+		// Proxies of release e1f43a6 may send such calls to this node, and ErrLeaving is the only error that they
+		// retry.
+		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }

@@ -41,7 +41,8 @@ type cluster struct {
 	// watchdog withdraws the node while it cannot work. It is nil unless the node supports manifests.
 	watchdog *watchdog.Watchdog
 
-	// justRejoined is set from the end of a withdrawal until the node has checked the manifest again.
+	// justRejoined is set from the moment when a withdrawn node returns to its cluster until it has checked the
+	// manifest again.
 	justRejoined atomic.Bool
 
 	// presence, view and pool are set by open. pool has the connections for the engine's calls to other nodes.
@@ -201,7 +202,7 @@ func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 }
 
 // entersRingLate reports whether the node enters the ring only once it serves. A node that owns data must enter
-// earlier, because it needs the ring to compare them.
+// earlier, because it needs the ring to compare its data with the other owners'.
 func (c *cluster) entersRingLate() bool { return c.member.Epochs && !c.service.Divided }
 
 // ringEntries returns the paths of the node's entries in the ring, if the service has one.
@@ -245,7 +246,7 @@ func (c *cluster) register(ctx context.Context) error {
 		}
 	}
 	if c.service.Ring {
-		// Load the ring, so that later lookups do not wait.
+		// Load the ring into the view's cache, so that later lookups do not wait.
 		if _, err := c.cachedRing(ctx); err != nil {
 			return err
 		}
@@ -258,7 +259,8 @@ func (c *cluster) register(ctx context.Context) error {
 	if err := c.presence.Add(ctx, path, c.member.Server().Entry()); err != nil {
 		return fmt.Errorf("Failed to register_actor: %w", err)
 	}
-	// Load the list of processes: others may call this node while the service is away.
+	// Cache the list of processes, because callers must be checked against it even while the coordination service is
+	// down.
 	if _, err := c.memberHosts(ctx, false); err != nil {
 		return err
 	}
@@ -289,8 +291,8 @@ func (c *cluster) watchOwnEntry(own string) {
 // stopMixing shares what the node has learned since the last MIX, and stops the mixer. If leave is set, it also removes
 // the node from the roster.
 //
-// size is the size of the node's data in bytes, and grace further time for the last calls. Both extend the time limit.
-// bequeath hands over the data that MIX does not carry.
+// size is the size of the node's data in bytes, and grace is further time for the last calls. Both extend the time
+// limit. bequeath hands over the data that MIX does not share.
 func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
@@ -300,7 +302,7 @@ func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequea
 	c.mixer.Stop()
 }
 
-// shutdown removes the node's entries from the tree together, with the session. It may be called even if
+// shutdown ends the session, which removes all the node's entries from the tree at once. It may be called even if
 // connect has failed.
 func (c *cluster) shutdown() {
 	close(c.stopped)
@@ -316,7 +318,8 @@ func (c *cluster) shutdown() {
 	}
 }
 
-// slowestHandover is the rate, in bytes of a model per second, that a leaving node allows for.
+// slowestHandover is the slowest transfer of its model, in bytes per second, that a leaving node's time limit allows
+// for.
 const slowestHandover = 256 << 10
 
 // drain removes the node from the ring, and shares what it has learned since the last MIX. Its arguments are those of
@@ -329,7 +332,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath fu
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	if c.coordinator.Session().Valid {
-		// The service may be stopping, too.
+		// Use a short timeout, because the coordination service may be stopping, too.
 		soon, cancel := context.WithTimeout(ctx, 2*time.Second)
 		for _, path := range c.ringEntries() {
 			if err := c.presence.Remove(soon, path); err != nil {
@@ -353,7 +356,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath fu
 	}
 }
 
-// handOver is drain for a node whose data must move to other nodes before it can leave.
+// handOver moves this node's data to other nodes, shares what it has learned since the last MIX, and leaves the roster.
 func (c *cluster) handOver(ctx context.Context) {
 	obstacle := c.handover.Resign(ctx)
 	c.mixer.Drain(ctx)

@@ -21,8 +21,8 @@ type pinnedKey struct {
 	// server is the path of the server's own entry.
 	server string
 
-	// session is the last one in which the key had the value while the server was registered. Between two
-	// sessions, a command can change it.
+	// session is the latest coordination session in which the key had value while the server was registered. The key is
+	// only restored within that session, because a command may change it between two sessions.
 	session string
 }
 
@@ -40,7 +40,9 @@ func (c *cluster) pinKeys(own string) {
 			stop := wait.Go(context.Background(), key.run)
 			<-c.stopped
 			stop()
-			if wait.Closed(c.shutdownRequested) { // the key may have been deleted together with the node's entry
+			// Check once more if the node was told to stop, because the key may have been deleted together with the
+			// node's entry.
+			if wait.Closed(c.shutdownRequested) {
 				if err := key.restoreIfEdited(context.Background()); err != nil {
 					c.Log.Warn("a key could not be checked", "path", path, "error", err)
 				}

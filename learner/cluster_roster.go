@@ -40,7 +40,8 @@ func (c *cluster) Machine(of engine.Peer) string {
 	}
 }
 
-// Direct implements owning.Roster. Proxies stamp all calls that they route by a recorded ring.
+// Direct implements owning.Roster. Proxies add a stamp to the name in all calls that they route by the manifest's ring,
+// so a call without one comes directly from a client.
 func (c *cluster) Direct(name []byte) bool {
 	_, stamped := manifest.ReadStamp(name)
 	return c.Recorded() && !stamped

@@ -6,22 +6,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file connects a node with the declarations of its model.
+// This file connects a node with the column declarations of its model, which a load or clear can change.
 
-// modelConfig returns the text of the configuration with the declarations of the present model.
+// modelConfig returns the text of the configuration with the column declarations of the present model.
 func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Text }
 
 // configFor implements member.Server.ConfigFor.
 func (n *Node) configFor(learned string) string {
 	c, err := n.stored.Declarations.For(learned)
 	if err != nil {
-		return learned // unpack will refuse the model with this configuration
+		// The error can be ignored, because unpack refuses a model with this configuration.
+		return learned
 	}
 	return c.Text
 }
 
-// retryIfRedeclared returns a handler that calls query again if the declarations have changed meanwhile. A query
-// decodes its data before it locks the model, so it may have passed them to another model than they were decoded for.
+// retryIfRedeclared returns a handler that calls query again if the model's column declarations have changed meanwhile.
+// A query decodes its data before it locks the model, so it may have passed them to another model than they were
+// decoded for.
 func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
 	declarations := n.stored.Declarations
 	if !declarations.Variable() {

@@ -20,7 +20,7 @@ const (
 	quietPoll  = 10 * time.Millisecond
 
 	// labelGrace extends quietLimit on a learning server with predictions that wait for labels. That server has all of
-	// the model's predictions, so every label is refused from its end until its restart.
+	// the model's predictions, so every label is refused from when it stops until it has restarted.
 	labelGrace = 3 * time.Second
 )
 
@@ -58,7 +58,7 @@ func (d *callTracker) countCall() {
 	}
 }
 
-// asUpdate returns a handler that counts each call as an update before it calls h.
+// asUpdate returns a handler that counts each call of h as an update in progress, for which a leaving node waits.
 func (d *callTracker) asUpdate(h rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		d.updates.Add(1)

@@ -23,7 +23,7 @@ type exportCopy struct {
 	expiry  *time.Timer
 }
 
-// exportPause is the time after which a copy that is not read is dropped.
+// exportPause is how long the copy of the model for an export is kept without being read.
 const exportPause = time.Minute
 
 // copyModel handles versions.MethodCopy.

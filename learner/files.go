@@ -68,8 +68,8 @@ func (m *modelFiles) lastLoaded() (path string, ok bool) {
 	return "", false
 }
 
-// findPath returns the path of the model file to load for id. If this node has none, but exactly one other node has, it is
-// that one: the node may have had another address when it saved the model.
+// findPath returns the path of the model file to load for id. If this node has no such file, but exactly one other node
+// has, it returns that node's file: this node may have had another address when it saved the model.
 func (m *modelFiles) findPath(id string) (string, error) {
 	own, err := m.pathFor(id)
 	if err != nil {
@@ -126,8 +126,10 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 		return nil, err
 	}
 
-	scheduled := !n.opts.Prompt                      // a user has chosen when the servers mix
-	keepsRows := n.service.Divided && n.service.Ring // MIX does not carry rows
+	// Without prompt sharing, a user has chosen when the servers mix, so no MIX is added.
+	scheduled := !n.opts.Prompt
+	// Rows stay on their owners, so a MIX would not add them to the saved files.
+	keepsRows := n.service.Divided && n.service.Ring
 	if scheduled || keepsRows {
 		return mpack.AppendBool(out, false), nil
 	}
@@ -144,8 +146,8 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	n.log.Info("starting save to " + path)
 	var system modelfile.System
 
-	// A load or clear can change the declarations during the save. The file is then written again, so that they fit its
-	// model.
+	// A load or clear can change the column declarations during the save. The file is then written again, so that its
+	// configuration fits its model.
 	for current := false; !current; current = system.Config == n.modelConfig() {
 		system = n.newSystemBlock(id)
 		if err := n.files.Save(ctx, path, system); err != nil {
@@ -169,7 +171,8 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 	return nil
 }
 
-// copyFile returns the header and the contents of a model file with the given id. The caller must release model.
+// copyFile packs the model in memory, and returns the header and the contents of a model file with the given id. The
+// caller must release model.
 func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
 		system := n.newSystemBlock(id)
@@ -179,7 +182,9 @@ func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *pac
 		if system.Config == n.modelConfig() {
 			return modelfile.Head(system, model.Bytes), model, nil
 		}
-		model.Release() // a load or clear has changed the declarations meanwhile
+		// A load or clear has changed the model's configuration meanwhile, so the header would not fit the copy. Try
+		// again.
+		model.Release()
 	}
 }
 
@@ -271,8 +276,9 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		return nil, modelfile.Broken(err)
 	}
 
-	learned, _ := config.Parse([]byte(f.System.Config)) // modelIn has checked it
-	id := f.System.ID                                   // so that the file is not kept in memory
+	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: modelIn has checked the configuration
+	// Copy the id, so that the closure below does not keep the whole file in memory.
+	id := f.System.ID
 	return func() {
 		replace()
 		declarations.Use(own)
@@ -294,7 +300,8 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
 	if err == nil && !n.fitsConfig(f.System.Config) {
-		err = f.Check(n.opts.Type, n.configText, n.config) // returns the original's message for the mismatch
+		// Check returns the original Jubatus's message for the mismatch.
+		err = f.Check(n.opts.Type, n.configText, n.config)
 	}
 	if err != nil {
 		return mpack.Reader{}, err
@@ -328,8 +335,8 @@ func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 	return e, nil
 }
 
-// getConfig handles the method get_config, which returns the text of the
-// configuration with the model's declarations.
+// getConfig handles the method get_config, which returns the text of the configuration with the model's column
+// declarations.
 func (n *Node) getConfig(c *engine.Call) error {
 	c.Out = mpack.AppendRaw(c.Out, n.modelConfig())
 	return nil

@@ -25,7 +25,7 @@ import (
 // In a cluster, the next MIX adds what all nodes have learned. So each node uses only its part of
 // the room that the last MIX has left.
 //
-// A model that bounds itself is only measured, and reports itself when it cannot grow.
+// A model that keeps itself within the limit is only measured. It reports by itself when it cannot grow.
 type sizeLimiter struct {
 	// max is the limit in bytes. Zero means none.
 	max int64
@@ -37,13 +37,14 @@ type sizeLimiter struct {
 	isLoading func() bool
 	sharing   func() mixState
 
-	// overflow is set if the model bounds itself. It returns why the model cannot grow, or nil.
+	// overflow is set if the model keeps itself within the limit. It returns why the model cannot grow, or nil.
 	overflow atomic.Pointer[func() error]
 
 	// refusal is the error for updates while the model is full.
 	refusal atomic.Pointer[error]
 
-	// awaitsMix is set while the node has used up its share of the room until the next MIX.
+	// awaitsMix is set while the node has used up its share of the remaining memory, and refuses updates until the next
+	// MIX.
 	awaitsMix atomic.Bool
 
 	// size is the model's size after the last garbage collection.
@@ -92,20 +93,20 @@ type garbageCollection struct {
 }
 
 const (
-	// growthPeriod is the time between checks. Within it, a model can grow by some ten
+	// growthPeriod is the usual time between two checks of the model's size. Within it, a model can grow by some ten
 	// megabytes.
 	growthPeriod = 250 * time.Millisecond
 	// fastPeriod takes the place of growthPeriod while the heap changes quickly in relation to the limit.
 	fastPeriod = growthPeriod / 10
-	// idlePeriod takes its place after quietChecks checks without an update. Only other nodes can then change the
+	// idlePeriod replaces growthPeriod after quietChecks checks without an update. Only other nodes can then change the
 	// model, and the next update ends the wait.
 	idlePeriod  = 10 * time.Second
 	quietChecks = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
-	// collectionPause is the longest time between such collections while the heap is large, because other nodes can
-	// shrink the model, too.
+	// collectionPause is the longest time between two forced garbage collections while the heap is large, because other
+	// nodes can shrink the model, too.
 	collectionPause = time.Minute
 )
 
@@ -119,8 +120,8 @@ func (g *sizeLimiter) start() (stop func()) {
 
 // watch checks the model until ctx is done.
 func (g *sizeLimiter) watch(ctx context.Context) {
-	var before int64 // the heap after the previous check
-	quiet := 0       // checks in a row that found nothing going on
+	var before int64 // the size of the heap at the previous check
+	quiet := 0       // the number of consecutive checks that found no activity
 	for pause := growthPeriod; wait.Sleep(ctx, pause); {
 		loading, rounds := g.isLoading(), g.rounds
 		if !loading {
@@ -166,7 +167,8 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.ownLimit(); !errors.Is(err, bounded.ErrUnbounded) {
 		g.storeResult(h.live, err)
-		g.awaitsMix.Store(false) // the previous model may not have bounded itself
+		// Clear the flag, which may be left from a previous model that did not keep itself within the limit.
+		g.awaitsMix.Store(false)
 		return
 	}
 	mixed := s.rounds != g.rounds
@@ -192,7 +194,8 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	g.awaitsMix.Store(g.sizeAfterMix(h.live, s) >= g.max)
 }
 
-// ownLimit returns why a model that bounds itself cannot grow, or nil. For other models, it returns bounded.ErrUnbounded.
+// ownLimit returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it returns
+// bounded.ErrUnbounded.
 func (g *sizeLimiter) ownLimit() error {
 	if overflow := g.overflow.Load(); overflow != nil {
 		return (*overflow)()
@@ -261,7 +264,8 @@ func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 
 	// The model stays at its limit forever, so checkpoints must fit beside it.
 	overflow := e.Bound(uint64(min(g.max, debug.SetMemoryLimit(-1)/2)))
-	if overflow == nil { // the engine cannot do that with this configuration
+	// With this configuration, the engine cannot keep itself within the limit.
+	if overflow == nil {
 		return
 	}
 	g.overflow.Store(new(func() error {
@@ -288,7 +292,8 @@ func (n *Node) mixState() mixState {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), growthPeriod)
 	defer cancel()
-	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name)) // without the list of nodes, there is no MIX that could enlarge the model
+	// The error can be ignored: without the list of nodes, there is no MIX that could enlarge the model.
+	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name))
 	stats := c.mixer.Stats()
 	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
 }

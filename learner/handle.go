@@ -41,7 +41,8 @@ func (n *Node) registerMethods() {
 		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
 	for _, m := range positions.Methods(n.service) {
-		register(&m, m.Role == service.Read) // get_positions takes no thread, because it may wait for the coordination service
+		// get_positions does not occupy one of the server's threads, because it may wait for the coordination service.
+		register(&m, m.Role == service.Read)
 	}
 	n.addLateLabels()
 	for name := range n.ownMethods() {
@@ -105,8 +106,9 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 	}
 }
 
-// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, a MIX carries the
-// call. Without one, a proxy sends it to each node, so it goes to alone, the handler that changes only this node.
+// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, the call is
+// distributed with the result of a MIX. Without one, a proxy sends it to each node, so it goes to alone, the handler
+// that changes only this node.
 func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -187,7 +189,9 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 			if m.Role != service.Read && !grows {
 				n.growth.noteDeletion()
 			}
-			if count != nil && (m.Counts || n.service.IDs) && err == nil { // a new node or edge is an example, too
+			// In a service that generates ids, each successful call counts as an example, such as a new node or edge of
+			// a graph.
+			if count != nil && (m.Counts || n.service.IDs) && err == nil {
 				count(max(c.Learned, 1))
 			} else if count != nil {
 				count(c.Learned)

@@ -21,8 +21,8 @@ type history struct {
 	n        *Node
 	archiver versions.Archiver
 
-	// settings is set before the node serves. Afterwards, the archiver's turn guards all of it but the policy, which is
-	// constant.
+	// settings is set before the node serves. Afterwards, its policy is constant, and its other fields may only be used
+	// between archiver.Begin and the end of that turn.
 	settings versions.Standalone
 
 	// origin is the replacement with which the present model began.
@@ -219,7 +219,7 @@ func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v vers
 }
 
 // noteReplacement records in the lineage that the model was replaced for cause. from is the version that was loaded, or
-// zero. The caller has the archiver's turn.
+// zero. No other version may be archived meanwhile; see withTurn.
 func (h *history) noteReplacement(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return
@@ -234,8 +234,8 @@ func (h *history) noteReplacement(cause string, from versions.Version) {
 	}
 }
 
-// beforeClear returns a handler that archives a version, and then calls the handler clear. A failure to archive does
-// not prevent that, just as in servers that keep no versions.
+// beforeClear returns a handler that archives a version, and then calls the handler clear. The model is cleared even if
+// archiving fails, just as in servers that keep no versions.
 func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		if !h.keepsVersions() {
@@ -271,7 +271,7 @@ func (h *history) Save(ctx context.Context, path string, room func(int64) error)
 	return r.Examples, linkVersion(from, path, room)
 }
 
-// linkVersion links the model file from to path, if room accepts its size; see versions.Model.Save.
+// linkVersion links or copies the model file from to path, unless room returns an error for the file's size.
 func linkVersion(from, path string, room func(int64) error) error {
 	info, err := os.Stat(from)
 	if err == nil {

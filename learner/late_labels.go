@@ -33,7 +33,8 @@ func (n *Node) addLateLabels() {
 		n.server.HandleUnbounded(attemptid.Discard.Name, n.withAdmission(&attemptid.Discard, &discard))
 	}
 	if n.cluster != nil {
-		// A node that is leaving must either refuse a batch, or wait for it and pass it on.
+		// A batch of inherited predictions counts as an update, so that a leaving node either refuses it, or waits for
+		// it and passes it on.
 		n.server.HandleUnbounded(latelabel.MethodInherit, n.drain.asUpdate(n.lateLabels.HandleInherit))
 		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}

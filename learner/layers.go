@@ -33,7 +33,9 @@ const (
 // their own, which pass only the layers before them in this list.
 func (n *Node) layers(mode startMode) []layer {
 	beforeCalls := n.skew.recordQueries
-	if mode == inProcess { // the node has no goroutines to compare queries or to notice expired predictions
+	// An in-process node has no background goroutines. So it records no queries for comparison, and learns expired
+	// predictions before each call instead.
+	if mode == inProcess {
 		beforeCalls = n.lateLabels.LearnBeforeCalls
 	}
 	noAnswer := noAnswerExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
@@ -42,25 +44,28 @@ func (n *Node) layers(mode startMode) []layer {
 		// Only the updates that this node executes itself matter for the second copies of rows.
 		onlyIf(n.collectsRows(), n.secondCopies.noteOrigin),
 
-		// The correction of stamps is a call of its own, so it must precede the core's use of the journal.
+		// Correcting timestamps is a journaled call of its own, so it must happen before the core begins to journal
+		// this one.
 		onlyIf(n.stampCorrector() != nil, n.reviewBeforeListing),
 
 		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
 		forEngine(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
-		// Late labels precede trials, so that a default label also delays the labels that a trial passes on.
+		// This layer is inside the trial layer, so that a default label also delays the labels that a trial passes on.
 		forMethod("label", n.lateLabels.WrapLabel),
 
-		// Remarks precede trials, because they read optional arguments, from which a trial first removes its request.
+		// These two layers are inside the trial layer, because they read optional arguments, from which a trial must
+		// first remove its request.
 		forMethod("get_columns", n.skew.addRemarks),
 		forMethod("predict", noAnswer.explain),
 
-		// Trials precede the recording of queries. Otherwise, the queries that score a model would count as those of clients.
+		// The trial layer is inside the one that records queries. Otherwise, the queries that score a model would count
+		// as those of clients.
 		n.trialLayer(),
 		beforeCalls,
 
-		// The load includes the work of all other layers.
+		// This layer is outermost, so that the measured load includes the work of all others.
 		onlyIf(n.hasLearningServer(), n.measureLoad),
 	}
 }
@@ -160,5 +165,5 @@ func onlyIf(needed bool, wrap layer) layer {
 // identityLayer is the layer that wraps no method.
 func identityLayer(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
 
-// markRelayed is member.MarkRelayed as a layer.
+// markRelayed is the layer that notes in a call's context whether a proxy or another server has relayed it.
 func markRelayed(_ *service.Method, next rpc.Handler) rpc.Handler { return member.MarkRelayed(next) }

@@ -58,12 +58,15 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	ownCluster := m.isOwnCluster(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
-		return nil // proxies and tools name clusters, of which one can be a challenger
+		// Proxies and tools call a cluster by its own name, which need not be a model's: it may be that of a
+		// challenger.
+		return nil
 	}
 
 	switch other, known := m.others.Has(name); {
 	case req.Relayed() && (machine || other):
-		return lifecycle.ErrMisrouted // a server of the named model has had this port before
+		// The caller's routing is outdated: a server of the named model had this port before.
+		return lifecycle.ErrMisrouted
 	case other:
 		return fmt.Errorf("this port belongs to a server of another model than %q: call a gateway or proxy instead. "+
 			"jubatus up --gateway_port %d moves the gateway to this port", name, m.port)

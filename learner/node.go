@@ -61,7 +61,7 @@ type Node struct {
 	// durable is the implementation of journal. It is nil if the node has no state directory.
 	durable *durable.Store
 
-	// config is the configuration as it was given. stored.Declarations has that of the present model.
+	// config is the configuration as it was given. stored.Declarations has it with the present model's columns.
 	config     *config.Value
 	configText string
 
@@ -72,7 +72,8 @@ type Node struct {
 	// capabilities lists what the engine can do beyond engine.Engine.
 	capabilities capability.Set
 
-	// stored is the engine together with its positions in topics. Files, the journal and MIX use it instead of engine.
+	// stored is the engine together with its read positions in message topics. Files, the journal and MIX use it
+	// instead of engine.
 	stored    *positioned.Engine
 	consumers *consumers.Service
 
@@ -89,14 +90,14 @@ type Node struct {
 	// calls is the pool of unused *engine.Call values.
 	calls sync.Pool
 
-	// updates counts the calls that have changed the model, and learned their examples.
+	// updates counts the calls that have changed the model, and learned counts the examples in these calls.
 	updates atomic.Uint64
 	learned atomic.Uint64
 
-	// comparing allows one comparison with other owners at a time.
+	// comparing is held while the node compares its data with those of other owners, so that only one comparison runs.
 	comparing waitlock.Mutex
 
-	// reviewing is held during reviewStamps.
+	// reviewing is held while the node checks the engine's timestamps for times in the future, and corrects them.
 	reviewing waitlock.Mutex
 
 	// lastReport is returned instead of a current one while the model stays locked.
@@ -179,7 +180,8 @@ func (n *Node) newServer() *rpc.Server {
 func (n *Node) logFailedCall(req *rpc.Request, err error) {
 	level := slog.LevelWarn
 	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
-		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server
+		// This is the client's error, or the call was meant for another server. The caller receives the error anyway.
+		level = slog.LevelDebug
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}
 	if file, ok := errors.AsType[*modelfile.Error](err); ok && file.Cause != nil {

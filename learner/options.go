@@ -179,7 +179,8 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.previous = previousModels{opts: &n.opts, writeEmpty: n.writeEmpty, replay: n.replay}
-	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // the budget for requests is an eighth of the memory, so this is a quarter
+	// The memory budget for requests is an eighth of all memory, so this limit is a quarter.
+	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
 	n.growth = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, sharing: n.mixState, updateSignal: make(chan struct{}, 1)}
 	n.secondCopies.partial = make(chan struct{}, 1)
 	if opts.Connect != nil {

@@ -33,15 +33,16 @@ func (n *Node) newHandover() *handover.Handover {
 }
 
 // needsCompleteOwner reports whether only an owner with complete data may execute method. A graph of edition 1 refuses
-// to remove a node if its own copy has edges. Later editions ask all servers, so a stand-in can keep the second copy of
-// the removal.
+// to remove a node if its own copy has edges. Later editions ask all servers for edges, so a server that substitutes
+// for an owner can record the removal, too.
 func (n *Node) needsCompleteOwner(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
 // collectFromOwners fetches the data that this node lacks from the other nodes, and returns once they are on disk.
 func (n *Node) collectFromOwners(ctx context.Context) error {
-	if n.replica.Rejoin.Compare != nil { // otherwise MIX carries everything
+	// An engine without a comparison gets all its data through MIX.
+	if n.replica.Rejoin.Compare != nil {
 		if err := n.tryCompare(ctx); err != nil {
 			return err
 		}
@@ -62,7 +63,8 @@ func routingOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {
 		r := mpack.NewReader(req.Params)
-		d := mpack.Decode(&r) // the handler reports invalid arguments
+		// Errors are ignored here, because the handler reports invalid arguments.
+		d := mpack.Decode(&r)
 		d.Array()
 		c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw())
 		if m.Routing == service.Hashed {

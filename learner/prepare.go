@@ -132,7 +132,8 @@ func (n *Node) assemble() error {
 	if err := n.bindMethods(withPort); err != nil {
 		return err
 	}
-	n.currentReport() // get_status falls back on the last report while the model is locked
+	// Make a first report now, because get_status falls back on the last one while the model is locked.
+	n.currentReport()
 	if n.cluster == nil {
 		return nil
 	}
@@ -201,7 +202,9 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	n.configPath = path
 	if errors.Is(err, errNoConfig) {
 		if own != "" {
-			return nil // a test does not store the file's configuration
+			// Only a test of the configuration gets here, because it does not store the file's text. The engine is
+			// already built from that file.
+			return nil
 		}
 		text := config.RuntimeError(errNoConfig.Error() + ": " + path).Diagnostic()
 		return n.configError("exception when loading config file: "+text, err)
@@ -227,7 +230,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 }
 
 // buildEngine builds the engine from the configuration text. source says where that was read from, for the log. remote
-// becomes engine.Env.RemoteConfig.
+// is set if the text comes from the coordination service, and no local file confirms it.
 func (n *Node) buildEngine(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {
@@ -279,7 +282,8 @@ func (n *Node) startFrom(path string) error {
 	if err != nil {
 		return err
 	}
-	n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
+	// No lock is needed, because nothing else uses the model yet.
+	n.replica.Replace(commit, changes.Model{}.Cleared())
 	n.warnOfPart(path)
 	return nil
 }

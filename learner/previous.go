@@ -145,7 +145,8 @@ func (n *Node) writeEmpty(path string) (string, error) {
 	}
 
 	system := n.newSystemBlock("version")
-	system.Config = n.configText // the declarations of the present model are not those of an empty one
+	// An empty model has the configured columns, and not those that the present model was learned with.
+	system.Config = n.configText
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
@@ -164,7 +165,8 @@ func (n *Node) replay(ctx context.Context, dir string) error {
 // rememberPrevious implements member.Server.Retired.
 func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
-		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model
+		// Subtract a microsecond, so that a lookup by this time still finds the old model.
+		r.Ended = ended.Add(-time.Microsecond)
 		n.previous.last.Store(&previousModel{aside, r})
 	}
 }

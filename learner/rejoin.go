@@ -84,8 +84,8 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	})
 }
 
-// awaitDivergence waits until the node's session differs from session, which means that it was missing from the ring,
-// or until second copies may be partial. changed signals changes of the session.
+// awaitDivergence waits until the copies of the node's data may differ again: its session is no longer session, so that
+// it was missing from the ring, or other owners may have only a part of a row. changed signals changes of the session.
 func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {

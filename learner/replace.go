@@ -87,7 +87,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previousMod
 	}
 
 	s.Before = func() {
-		reports, _ := h.Reports(ctx) // Reports only fails while the node starts
+		reports, _ := h.Reports(ctx) // Reports fails only while the node is starting
 		old.report = reports[0]
 		old.report.Ended = time.Now()
 	}
@@ -116,7 +116,8 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	system := n.newSystemBlock("checkpoint")
 	system.Config = n.configFor(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
-		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // a full disk is the clearer cause
+		// If the disk is full, report that, because it is clearer than the error of the write.
+		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err)
 	}
 	return nil
 }
@@ -128,7 +129,8 @@ func (h *history) keepReplaced(ctx context.Context, old replacedModel, r version
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
 		undo.Lacking = err.Error()
 	} else {
-		_ = os.RemoveAll(old.Dir) // later replacements delete what remains
+		// The version has the old model now. If deleting its directory fails, a later replacement deletes it.
+		_ = os.RemoveAll(old.Dir)
 		return versions.Undo{Version: e.Version}
 	}
 	if old.Dir != "" {
@@ -202,7 +204,8 @@ func (h *history) upload(id string, part []byte) (string, error) {
 	}
 	flags := os.O_WRONLY | os.O_APPEND
 	if id == "" {
-		h.removeRemains(uploadPrefix + "*") // interrupted commands may have left uploads
+		// A new upload begins, so delete those that interrupted commands have left.
+		h.removeRemains(uploadPrefix + "*")
 		id, flags = rand.Text(), flags|os.O_CREATE
 	}
 	if err := saves.CheckSpace(h.n.opts.State, int64(len(part))); err != nil {
@@ -225,7 +228,8 @@ func (h *history) removeRemains(patterns ...string) {
 	for _, pattern := range patterns {
 		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
 		for _, name := range names {
-			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name)) // a leftover only uses space
+			// A failure is ignored, because a leftover file only wastes space.
+			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name))
 		}
 	}
 }

@@ -48,7 +48,9 @@ func (n *Node) Run(ctx context.Context) error {
 		r.serving = sync.OnceFunc(n.opts.Serving)
 	}
 	if store := n.opts.Versions.Store; store != "" {
-		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)() // a default directory can move within its folder
+		// Let a full disk reclaim the space of old versions. Register the parent folder, because a default state
+		// directory can be renamed within it.
+		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)()
 	}
 	start := r.startAlone
 	if n.cluster != nil {
@@ -59,7 +61,8 @@ func (n *Node) Run(ctx context.Context) error {
 		r.serving()
 		err = r.awaitStop(ctx)
 	} else if ctx.Err() != nil && n.life.State().Cached {
-		err = nil // the node has served its stored model, so this stop is no failed start
+		// The node has already served its stored model, so being stopped now is not a failed start.
+		err = nil
 	}
 	if failed := r.stop(ctx); failed != nil && err == nil {
 		return n.exitError(context.WithoutCancel(ctx), failed)
@@ -161,14 +164,16 @@ func (r *runner) enterCluster(ctx context.Context) error {
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	}
-	if r.stampCorrector() != nil { // after a crash, the node takes updates while it waits to register
+	// Check the timestamps from now on, because after a crash, the node accepts updates while it waits to register.
+	if r.stampCorrector() != nil {
 		r.stops = append(r.stops, r.watchStamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
 		return err
 	}
 	r.log.Info("registered group membership")
-	if c.watchdog != nil { // from now on, other servers wait for this one
+	// Start the watchdog now, because other servers wait for this one once it is registered.
+	if c.watchdog != nil {
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
 	r.unshared.Announce(ctx)
@@ -185,7 +190,8 @@ func (r *runner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
 	}
-	if errors.Is(err, syscall.EADDRINUSE) { // the original's servers have a message of their own for this
+	// Use the message that the original Jubatus logs for a port in use.
+	if errors.Is(err, syscall.EADDRINUSE) {
 		return daemon.Fatal(r.log, fmt.Sprintf("server failed to start: any process using port %d?", r.opts.Port), err)
 	}
 	if err != nil {
@@ -222,8 +228,7 @@ func (r *runner) awaitStop(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-shutdownRequested:
 	case err := <-r.served:
-		// Nothing else closes the listener, so this is an error of the
-		// operating system.
+		// Nothing else closes the listener, so this is an error of the operating system.
 		return r.exitError(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
 	}
 	return nil
@@ -273,7 +278,8 @@ func (n *Node) shutdownCluster(leave bool) {
 				}
 			}
 			bequeath := n.lateLabels.Bequeath
-			if !joined { // the predictions of a node that has not joined may be from before a clear
+			// A node that has not joined must not hand over its predictions, because they may be from before a clear.
+			if !joined {
 				bequeath = func(context.Context) error { return nil }
 			}
 			n.cluster.stopMixing(leave, size, n.drain.grace, bequeath)
@@ -286,8 +292,8 @@ func (n *Node) shutdownCluster(leave bool) {
 	}
 }
 
-// offlineWait is how long a member waits for the coordination service before it serves without.
-// Until it has read the manifest, it cannot know whether the model was cleared or replaced.
+// offlineWait is how long a node whose state directory belongs to a cluster waits for the coordination service before
+// it serves its stored model. Until it has read the manifest, it cannot know whether the model was cleared or replaced.
 const offlineWait = 4 * time.Second
 
 // connect waits for the coordination service. If that takes long and the state directory belongs to a member, the node

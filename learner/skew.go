@@ -62,7 +62,8 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// addRemarks is the layer that adds the findings to the result of get_columns on request.
+// addRemarks is the layer that adds to the result of get_columns, if the caller asks for it, how the queries differ
+// from the examples in each column.
 func (w *skewWatcher) addRemarks(_ *service.Method, usual rpc.Handler) rpc.Handler {
 	if w == nil {
 		return usual
@@ -128,7 +129,7 @@ func (w *skewWatcher) start() (stop func()) {
 	return wait.Go(context.Background(), w.watcher.Run)
 }
 
-// collect reports the findings as metrics.
+// collect reports, as metrics, the columns in which queries differ from the examples.
 func (w *skewWatcher) collect(set metrics.Set) {
 	if w == nil {
 		return

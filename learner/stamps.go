@@ -14,16 +14,19 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file decides when an engine's stamps from the future are corrected; see package stamps.
+// This file decides when those timestamps of an engine's changes that lie in the future are corrected; see package
+// stamps.
 
 const (
 	// reviewPeriod is how soon a running node notices that a clock was corrected.
 	reviewPeriod = 2 * time.Second
-	// reviewLimit is how long a review waits for the clocks of other nodes. Calls may be waiting for it.
+	// reviewLimit is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting for
+	// that check.
 	reviewLimit = time.Second
 )
 
-// stampCorrector returns the corrector of the engine's stamps, or nil if there are none.
+// stampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or the
+// node is standalone.
 func (n *Node) stampCorrector() *stamps.Corrector {
 	if holder, ok := n.replica.Rejoin.Compare.(stamps.Holder); ok && n.cluster != nil {
 		return holder.Stamps()
@@ -31,7 +34,8 @@ func (n *Node) stampCorrector() *stamps.Corrector {
 	return nil
 }
 
-// watchStamps reviews the stamps periodically, because they can no longer be recognized once their time has come.
+// watchStamps checks periodically for timestamps in the future, because wrong ones can no longer be recognized once
+// their time has come.
 func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
@@ -41,8 +45,8 @@ func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	})
 }
 
-// reviewBeforeListing is the layer for the methods with which other nodes copy this node's stamps. They would take a stamp
-// from the future for that of a change which has just been made.
+// reviewBeforeListing is the layer that corrects timestamps from the future before other nodes copy them. These nodes
+// would take such a timestamp for that of a change which has just been made.
 func (n *Node) reviewBeforeListing(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
@@ -60,14 +64,15 @@ func (n *Node) reviewBeforeListing(m *service.Method, next rpc.Handler) rpc.Hand
 	}
 }
 
-// readsWholeLog reports whether a call of get_records_here has no cursor. Other calls are part of every read of a graph.
+// readsWholeLog reports whether req, a call of get_records_here, has no cursor and so reads all records. Calls with a
+// cursor are part of every read of a graph.
 func readsWholeLog(req *rpc.Request) bool {
 	args := argumentsOf(req)
 	log, err := args.Uint64()
 	return err == nil && log == 0
 }
 
-// reviewStamps corrects stamps from the future if other nodes confirm this node's clock.
+// reviewStamps corrects timestamps from the future if other nodes confirm this node's clock.
 func (n *Node) reviewStamps(ctx context.Context) {
 	corrector := n.stampCorrector()
 	if corrector == nil || !corrector.MayBeAhead() {

@@ -33,7 +33,9 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.firstVersion
 		}
-		if n.unshared.Supervised() { // the journal in an agent's directory must not grow without limit, even if there is never a MIX
+		// Keep no journal records for other servers' sake in an agent's directory: if there is never a MIX, the journal
+		// would grow without limit.
+		if n.unshared.Supervised() {
 			o.Floor = nil
 		}
 		if c.member.Epochs {
@@ -66,14 +68,15 @@ func (n *Node) closeState() error {
 	return errors.Join(n.journal.Close(), err)
 }
 
-// readFloor returns the changes that all models of the cluster must contain. An outdated floor is harmless: the node
+// readFloor returns the changes that all models of the cluster must contain. An outdated result is harmless: the node
 // only keeps more of its journal.
 func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
 	if c.member.Epochs {
 		return c.member.Cached().LegacyFloor(), nil
 	}
 	f, _, err := mix.ReadFloor(ctx, c.coordinator, c.Type, c.Name)
-	if errors.Is(err, coord.ErrClosed) { // the node is stopping, and deletes nothing
+	// The node is stopping. Return an empty result without an error, so that it deletes no records.
+	if errors.Is(err, coord.ErrClosed) {
 		err = nil
 	}
 	return f, err
@@ -89,8 +92,8 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
 	}
 
-	// A clear or a load may have begun an epoch that the floor does not show. A node that brings data must take the
-	// epoch of an active server, or it would drop them as outdated when it joins.
+	// A clear or a load may have begun an epoch that the low-water mark does not show. A node that brings data must
+	// take the epoch of an active server, or it would drop them as outdated when it joins.
 	bringsData := n.files.loaded.Load() != nil || n.collectsRows()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))
@@ -134,7 +137,8 @@ func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)
 		if err == nil {
-			n.replica.Cleared(n.replica.NextEpoch()) // the model is still locked
+			// The handler has locked the model, which stays locked until the call ends.
+			n.replica.Cleared(n.replica.NextEpoch())
 		}
 		return err
 	}

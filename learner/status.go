@@ -69,7 +69,8 @@ func (n *Node) status(set func(key, value string)) {
 	number("zookeeper_timeout", int64(o.ZooKeeperTimeout))
 	number("interconnect_timeout", int64(o.InterconnectTimeout))
 	flag("use_cht", n.service.Ring)
-	if n.cluster.member.Epochs { // the original's clusters have only the original's keys
+	// Only clusters with manifests get these entries, so that the original's clusters keep the original's keys.
+	if n.cluster.member.Epochs {
 		state := n.life.State()
 		set("lifecycle", state.Phase.String())
 		set("lifecycle_reason", state.Reason)
@@ -80,7 +81,8 @@ func (n *Node) status(set func(key, value string)) {
 		if last := len(mixing.Recent) - 1; last >= 0 {
 			seconds("mix_duration", mixing.Recent[last].Took)
 		}
-		// Read the hold before the count of calls, so that no call can change the model after the hold was reported.
+		// Confirm that the manifest suspends calls (a hold) only once none is changing the model. Read the hold before
+		// the count of calls, so that no call can change the model after the confirmation.
 		if hold := n.cluster.member.Placement().Hold; hold != "" && n.drain.changes.Load() == 0 {
 			set("hold", hold)
 		}

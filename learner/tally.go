@@ -8,7 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// changeTally counts the updates of this run, from which package versions concludes whether the model has changed.
+// changeTally counts the updates since the process started, from which package versions concludes whether the model has
+// changed.
 type changeTally struct {
 	run string
 
@@ -38,7 +39,7 @@ func (t *changeTally) counterFor(m *service.Method) func(examples int) {
 	}
 }
 
-// qualityFigures are those of engine.Evaluated that a version records.
+// qualityFigures has the names of the metrics of engine.Evaluated that are recorded with a version.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
 // reportModel describes the present model.

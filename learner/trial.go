@@ -124,7 +124,7 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
-	// The example is a late label. Without its own prediction, the model can only learn it.
+	// The example is a late label. If this model has made no prediction for it, it can only learn it, without a score.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.waiting.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
@@ -151,7 +151,8 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 		for _, x := range chunk {
 			data = append(data, x.Datum...)
 		}
-		result, _ := c.query(ctx, withArguments(req, data), nil) // data that the query refuses have no answer
+		// The error is ignored: examples that the query refuses are scored as unanswered.
+		result, _ := c.query(ctx, withArguments(req, data), nil)
 		answers := mpack.NewReader(result)
 		d := mpack.Decode(&answers)
 		d.Array()
@@ -177,7 +178,8 @@ func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ tri
 	return c.label(ctx, req, report.Begin(out))
 }
 
-// epochStart remembers when the model's epoch began. Its number says so, unless that is from a clock that was ahead.
+// epochStart remembers when the model's epoch began. An epoch's number is that time, unless it is from a clock that was
+// ahead.
 type epochStart struct {
 	mu    sync.Mutex
 	epoch uint64

@@ -45,7 +45,8 @@ func (n *Node) loadPart(path string) error {
 	}
 	commit, err := n.unpack(f, path)
 	if err == nil {
-		n.replica.Replace(commit, changes.Model{}) // nothing else uses the model yet
+		// No lock is needed, because nothing else uses the model yet.
+		n.replica.Replace(commit, changes.Model{})
 	}
 	return err
 }

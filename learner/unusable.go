@@ -26,7 +26,8 @@ func (n *Node) dropUnusable(path string, found error) {
 	switch rest := finite.Scan(n.opts.Type, n.engine.Pack(nil)); {
 	case rest != nil:
 		n.log.Warn("numbers in " + path + " that are not finite cannot be left out, and may affect answers and MIX: " + rest.Error())
-	case len(dropped) == 0: // linear methods have already skipped such weights while reading the model
+	// Linear methods skip such weights while they read the model, so none is left to name.
+	case len(dropped) == 0:
 		n.log.Warn("weights in " + path + " that are not finite are left out: " + found.Error())
 	}
 }
