@@ -59,13 +59,14 @@ type backend struct {
 	// recoveredAt is when the server last became healthy, by the proxy's clock.
 	recoveredAt atomic.Int64
 
-	// readOnlyUntil is when updates stop avoiding the server, and probeValidUntil when the last result of probeInactive
-	// expires. Both are times of package monotonic, or 0.
+	// readOnlyUntil is when the server stops counting as unable to journal updates. probeValidUntil is until when a
+	// server that is not active, but has answered a probe, needs no further one. Both are times of package monotonic, or
+	// 0.
 	readOnlyUntil   atomic.Int64
 	probeValidUntil atomic.Int64
 
-	// missed counts the updates of the server's keys that have bypassed it, and reported how many of these it has been
-	// told of.
+	// missed counts the updates of the server's keys that have bypassed it. reported is the value of missed when the
+	// server was last told to catch up.
 	missed, reported atomic.Uint64
 
 	// reporting is set while a goroutine waits to report missed updates to the server.
@@ -96,8 +97,8 @@ type backend struct {
 	noProbeBefore time.Time
 }
 
-// state returns the server's condition for a call that may use it. If the server is not healthy, asking keeps its
-// probes going.
+// state returns the server's condition for a call that may use it. If the server is not healthy, state also marks it as
+// still needed, so that it continues to be probed.
 func (b *backend) state() condition {
 	if b.withdrawn.Load() {
 		return unreachable
@@ -113,7 +114,8 @@ func (b *backend) state() condition {
 // hasUnreportedMisses reports whether the server has missed updates and has not been told so yet.
 func (b *backend) hasUnreportedMisses() bool { return b.missed.Load() != b.reported.Load() }
 
-// readOnlyPause is how long updates that any server can execute avoid one that has failed to journal an update.
+// readOnlyPause is how long a server counts as read-only after it has failed to journal an update. Meanwhile, updates
+// that any server can execute go to the others.
 const readOnlyPause = time.Second
 
 // isReadOnly reports whether the server has failed to journal an update within the last readOnlyPause.
@@ -125,7 +127,9 @@ func (b *backend) isReadOnly() bool {
 	if monotonic.Now() < until {
 		return true
 	}
-	b.readOnlyUntil.CompareAndSwap(until, 0) // so that later calls need not read the clock
+
+	// The period has ended. Reset it, so that later calls need not read the clock.
+	b.readOnlyUntil.CompareAndSwap(until, 0)
 	return false
 }
 
@@ -224,7 +228,8 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	if now == healthy || s.ctx.Err() != nil {
 		return
 	}
-	// Calls often time out together, and must then lengthen the pause only once.
+	// Many calls often time out together. Count only one timeout for each pause in probing, or the pause would grow too
+	// fast.
 	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
 		b.timeouts++
 		b.noProbeBefore = time.Now().Add(timeoutPause(b.timeouts))
@@ -273,7 +278,8 @@ func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	s.startProbes(b)
 }
 
-// probeSoon has b probed. If it does not answer, it becomes unreachable.
+// probeSoon starts probing b in the background, even if it counts as healthy. If it does not answer, it becomes
+// unreachable.
 func (s *backendSet) probeSoon(b *backend) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -366,7 +372,8 @@ func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 
 // close stops all probes.
 func (s *backendSet) close() {
-	s.mu.Lock() // no probe starts after this
+	// Cancel under the lock, so that startProbes cannot start a goroutine once Wait has begun.
+	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
 	s.wg.Wait()

@@ -35,8 +35,8 @@ func (l *backlog) end(now time.Duration) {
 	l.sent.Add(-1)
 }
 
-// age returns for how long the server has had calls without finishing any. Unlike inFlight.silence, it ignores probes,
-// which a server answers even if its disk hangs.
+// age returns for how long the server has had calls without finishing any. Unlike inFlight.silentFor, it ignores
+// probes, which a server answers even if its disk hangs.
 func (l *backlog) age(now time.Duration) time.Duration {
 	if l.sent.Load() == 0 {
 		return 0
@@ -44,9 +44,10 @@ func (l *backlog) age(now time.Duration) time.Duration {
 	return max(now-time.Duration(l.lastProgress.Load()), 0)
 }
 
-// addWait records that the present calls have waited for the further duration d.
+// addWait adds d to totalWait once for each call that is now sent or waiting in the proxy.
 func (l *backlog) addWait(d time.Duration) {
-	// Without a limit, a short burst of pipelined calls would have the same mean as a lasting overload.
+	// Cap the number of calls. Otherwise, a short burst of pipelined calls would add as much waiting time as a lasting
+	// overload.
 	calls := min(l.sent.Load()+l.held.Load(), 2*manyCalls)
 	l.totalWait.Add(int64(d) * int64(calls))
 }

@@ -26,8 +26,8 @@ func isCopiedToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
-// forwardPair is the rest of forward for a model that has a challenger, or whose cluster has another name. key is the
-// routing key from parseRoutingKey.
+// forwardPair routes and sends a client's call for a model that has a challenger, or whose cluster has another name.
+// key is the call's routing key.
 func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
 	r := outgoing{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
 	if pair.Trial == "" || !isCopiedToChallenger(m.Method) {
@@ -40,7 +40,8 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 	o := &originalCall{client: reply, outgoing: r, contest: p.contests.getOrStart(pair), executor: pair.Current, seed: rand.Uint64()}
 	o.params, o.key = withClusterName(r.params, pair.Challenger), bytes.Clone(key)
 	if m.Routing == service.Issuer && !p.hasIssued(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasIssued(ctx, req.Batch, pair.Type, pair.Challenger, key) {
-		o.executor = pair.Challenger // the prediction is from before a promotion
+		// The challenger has issued this id, while it was still the current model, so it must execute the call.
+		o.executor = pair.Challenger
 	}
 	o.start(ctx, req.Batch)
 }
@@ -148,7 +149,9 @@ func (o *originalCall) Fail(b *rpc.Batch, err error) {
 			return
 		}
 	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && (lacksID(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect):
-		err = o.labelRefusal // the issuer's answer says more than that of the other model
+		// Both models have refused the label. Return the first error, which says more than that of the model that was only
+		// a fallback.
+		err = o.labelRefusal
 	}
 	o.client.Fail(b, err)
 }

@@ -168,7 +168,8 @@ func (s *contestSet) sweep() {
 	s.dropEnded()
 }
 
-// dropEnded is sweep for a caller that holds the lock.
+// dropEnded stops and removes the contests whose trial has ended and that have no pending copies. The caller holds the
+// lock.
 func (s *contestSet) dropEnded() {
 	maps.DeleteFunc(s.all, func(trial string, t *contest) bool {
 		ended := !s.isRunning(trial) && t.countPending() == 0

@@ -61,7 +61,8 @@ func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 // copiesMayDiffer reports whether the two servers of the call's key can have different data, because the original's
 // proxy may have written to only one of them.
 func (c *call) copiesMayDiffer() bool {
-	unmanaged := c.placement == nil && c.p.routes == nil // a gateway never shares servers with the original's proxy
+	// Only a cluster without a manifest can also be used by the original's proxy, and never one behind a gateway.
+	unmanaged := c.placement == nil && c.p.routes == nil
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
 }
 
@@ -81,7 +82,9 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 			return i, err == nil && !missed
 		case wasAnswered(err):
 			return i, true
-		case errors.Is(err, rpc.ErrTimeout) && !c.hasData(): // an empty answer of the second server may be wrong
+		case errors.Is(err, rpc.ErrTimeout) && !c.hasData():
+			// The primary has timed out, and the second server has no data. Report the timeout, because the empty answer may
+			// be wrong.
 			return i, true
 		}
 	}
@@ -95,7 +98,9 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 // awaitsBetterCopy reports whether a read that one server has answered must still wait for the server late, because
 // that may have better data. The caller holds the lock.
 func (c *call) awaitsBetterCopy(late *backend) bool {
-	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError) // a server has a manifest, so another round follows
+	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
+	// no need to wait.
+	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError)
 	if !c.copiesMayDiffer() || hasManifest {
 		return false
 	}

@@ -27,18 +27,24 @@ const manyCalls = 8
 // not make it faster.
 func (l concurrency) overloads() bool {
 	const (
+		// severalCalls is a mean number of concurrent calls that one client, waiting for each answer, cannot reach.
 		severalCalls = 1.2
-		busy         = 0.25 // a server at its limit spends much of its time between calls, on the network
+
+		// busy is the mean number of executing calls above which a server counts as busy. It is well below 1, because even
+		// a server at its limit spends much of its time on the network, between calls.
+		busy = 0.25
 	)
 
-	// A few calls are also unanswered while they travel to a distant server that is mostly idle.
+	// Unanswered calls only indicate a queue if the server is busy too. They may merely be in transit to a distant server
+	// that is mostly idle.
 	queued := l.unanswered > severalCalls && l.executing > busy
 	return l.executing > severalCalls || queued || l.unanswered > manyCalls
 }
 
 const (
-	// learningMemory and queryMemory are the time constants of demand. Examples are spread after two seconds of overload, so
-	// that one server learns a small import. Spreading queries only makes answers older, so that begins sooner.
+	// learningMemory and queryMemory are the time constants of the moving averages in demand. Examples are spread over
+	// all servers only after two seconds of overload, so that one server learns a small import. Spreading queries only
+	// makes answers older, so it begins sooner.
 	learningMemory = 3 * time.Second
 	queryMemory    = 500 * time.Millisecond
 	// demandLifetime is how long an overload counts without a further survey. Only calls cause surveys.
@@ -53,8 +59,8 @@ type demand struct {
 	// alwaysSpread is set if a server runs one of the original's methods, or cannot report its load.
 	alwaysSpread bool
 
-	// learning is the recent share of the time in which updates and predictions would have overloaded one server.
-	// all is the same for these and the queries together.
+	// learning is the recent share of the time in which updates and predictions would have overloaded one server. all is
+	// that share if queries are counted too.
 	learning, all float64
 }
 

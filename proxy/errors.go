@@ -70,7 +70,8 @@ func mayHaveExecuted(err error) bool {
 
 // markUncertain returns err with a text that tells the client that its call may have been executed.
 func markUncertain(err error) error {
-	// Clients of earlier releases take ResultBusy for a refusal.
+	// Keep an error that already says so. ResultBusy still gets the mark, because clients of earlier releases take it for
+	// a refusal.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
 		return err
 	}
@@ -91,7 +92,7 @@ func serverError(remote *rpc.RemoteError) error {
 	case errors.Is(remote, rpc.ErrMethodNotFound):
 		return errMethodNotFound
 	case errors.Is(remote, rpc.ErrArgument):
-		// The server checks the client's params for the proxy.
+		// The proxy does not validate all params, so pass on the server's verdict as the proxy's own error.
 		return rpc.ErrArgument
 	case n < 0 && n >= -4095:
 		return errors.New(errno.Text(syscall.Errno(-n)))

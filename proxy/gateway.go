@@ -66,7 +66,9 @@ func (p *Proxy) redactor(method string, params []byte) access.Redactor {
 	if !redact.Needed(method) {
 		return nil
 	}
-	table, _ := service.Lookup(p.modelOf(method, params).Type) // without a table, redacting fails
+
+	// If the model's type is unknown, table is nil and redacting fails, so nothing is disclosed.
+	table, _ := service.Lookup(p.modelOf(method, params).Type)
 	return func(result []byte) ([]byte, error) { return redact.Result(table, method, result) }
 }
 

@@ -12,8 +12,8 @@ const (
 	// of these can be saved up.
 	hedgeShare = 0.05
 	hedgeBurst = 100
-	// announceAfter is how long a query runs on two servers before the proxy announces its reply.
-	// It must be shorter than the 750 ms after which clients hedge.
+	// announceAfter is how long a query runs on two servers before the proxy tells the client that its reply is being
+	// computed. It must be shorter than the 750 ms after which clients hedge.
 	announceAfter = 250 * time.Millisecond
 )
 
@@ -23,8 +23,8 @@ func shouldHedge(waited, usual time.Duration, c condition) bool {
 	return waited >= minHedge && (c != healthy || waited >= 2*usual)
 }
 
-// refillHedgeBudget returns budget, the number of hedges that are allowed, after the proxy has received calls more
-// calls.
+// refillHedgeBudget returns how many hedges are allowed now. budget is how many were allowed before, and calls is the
+// number of calls that the proxy has received since.
 func refillHedgeBudget(budget float64, calls uint64) float64 {
 	return min(budget+hedgeShare*float64(calls), hedgeBurst)
 }
@@ -55,7 +55,7 @@ type latencyEstimate time.Duration
 
 // after returns the estimate after one more call, which lasted took.
 func (u latencyEstimate) after(took time.Duration) latencyEstimate {
-	// In balance, 99 small steps down make up for a step up.
+	// A step up is 99 times a step down, so the estimate settles where 1 call in 100 takes longer.
 	step := max(u, latencyEstimate(time.Millisecond)) / 16
 	switch {
 	case u == 0:

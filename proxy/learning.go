@@ -21,9 +21,10 @@ import (
 const (
 	// queryPatience is how long a server may leave calls unanswered before queries and predictions go to the next one.
 	queryPatience = 50 * time.Millisecond
-	// updatePatience is the same for updates. It is longer, because an update on another server makes the model worse.
+	// updatePatience is how long a server may leave updates unanswered before further ones go to the next server. It is
+	// longer than queryPatience, because an update on another server makes the model worse.
 	updatePatience = 500 * time.Millisecond
-	// holdPause is the time between the checks whether an update that waits can be sent.
+	// holdPause is how often an update that waits in the proxy for a slow learning server checks whether it can be sent.
 	holdPause = time.Millisecond
 )
 
@@ -92,7 +93,8 @@ func (c *cluster) learningServer(class workload.Class, tried []*backend) *backen
 // canBeLearningServer reports whether b works well enough to be the learning server for a call of class. now is the
 // time of the proxy's clock.
 func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
-	// Queries also avoid a server that cannot record updates, because they should follow the updates.
+	// Queries also avoid a server that cannot journal updates, because they should go to the server that has the latest
+	// ones.
 	if b.state() != healthy || b.isReadOnly() {
 		return false
 	}

@@ -37,10 +37,18 @@ type mirror struct {
 }
 
 const (
-	maxQueued      = 1 << 16
-	maxQueuedBytes = 32 << 20 // or an eighth of the memory for calls, if that is less
-	maxInFlight    = 256
-	scoreBytes     = 96 // the memory of a trial.Score, roughly
+	// maxQueued is the capacity of a mirror's queue of copies.
+	maxQueued = 1 << 16
+
+	// maxQueuedBytes limits the total size of a mirror's pending copies. The limit is lowered to an eighth of the memory
+	// for calls if that is less.
+	maxQueuedBytes = 32 << 20
+
+	// maxInFlight limits the copies that a mirror has sent and that have not ended.
+	maxInFlight = 256
+
+	// scoreBytes is roughly the memory that one trial.Score takes.
+	scoreBytes = 96
 )
 
 // copiedCall is the copy of a client's call for the other model of a trial. It implements replier.

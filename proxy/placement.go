@@ -107,7 +107,8 @@ func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
 func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
 	var memory [4]string
 	for _, id := range placement.Successors(memory[:0], key, n) {
-		dst = appendNew(dst, p.backends.get(placement.Identity(id))) // a new server can have the address of one that is away
+		// Skip duplicates, which occur if a new server has the address of one that is away.
+		dst = appendNew(dst, p.backends.get(placement.Identity(id)))
 	}
 	return dst
 }

@@ -27,7 +27,7 @@ func (c *call) identifyPrediction() {
 		return
 	}
 
-	// Only the arguments that follow the name and the datum can have an id.
+	// The client's id would follow the name and the datum, so look for one only if params has at least three elements.
 	const shortHeaderOfThree = 0x93
 	var id attemptid.ID
 	if c.params[0] >= shortHeaderOfThree {
@@ -60,7 +60,9 @@ func (c *call) paramsOf(a *attempt) []byte {
 	if a.id == c.prediction.id {
 		return c.params
 	}
-	params := bytes.Clone(c.params) // other attempts may be reading them
+
+	// Change a copy, because other attempts may be reading c.params.
+	params := bytes.Clone(c.params)
 	a.id.Replace(params)
 	return params
 }
@@ -68,7 +70,8 @@ func (c *call) paramsOf(a *attempt) []byte {
 // discardPrediction tells the server of the attempt a that no client has received its prediction. It does nothing for
 // methods other than predict.
 func (c *call) discardPrediction(a *attempt) {
-	// Further attempts share the last number, so discarding it could remove the prediction that the client gets.
+	// All attempts from the MaxNumber-th on share one id. Never discard that id, or the prediction that the client gets
+	// could be removed.
 	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber)
 	if a.id != 0 && !lastNumber {
 		c.p.discards.Add(attemptid.Destination{Addr: a.server.addr, Model: c.cluster.name}, a.id)
@@ -95,8 +98,8 @@ func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []by
 	reply.Send(b, mpack.AppendNil(nil))
 }
 
-// sendDiscard sends a request of Proxy.discards to the server at addr. The server may hold it for a while, so it does
-// not use the connections for queries.
+// sendDiscard asks the server at addr to discard the predictions whose attempt ids are in params. The server may delay
+// its answer, so the call does not use the connections for queries.
 func (p *Proxy) sendDiscard(ctx context.Context, addr string, params []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
 	defer cancel()

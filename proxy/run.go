@@ -23,9 +23,13 @@ const shutdownGrace = 2 * time.Second
 // coordinator nor the view.
 func (p *Proxy) Run(ctx context.Context) error {
 	defer p.Close()
-	if c := p.opt.Coordinator; c != nil && p.routes == nil && p.opt.Access.Certs != nil { // only "jubatus up" has challengers
+
+	// Track which models have challengers. Only clusters of "jubatus up", which have certificates, can have any.
+	if c := p.opt.Coordinator; c != nil && p.routes == nil && p.opt.Access.Certs != nil {
 		first, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
-		_ = p.pairs.Read(first, c) // Follow tries again
+
+		// An error can be ignored, because Follow reads the pairs again.
+		_ = p.pairs.Read(first, c)
 		cancel()
 		p.spawn(func() { p.pairs.Follow(p.ctx, c) })
 	}
@@ -102,8 +106,7 @@ func (p *Proxy) awaitModels(ctx context.Context) {
 	}
 }
 
-// drainStep is the length of a pause in calls after which a stopping proxy exits. It waits for one at most drainSteps
-// times.
+// A stopping proxy exits once it has received no call for drainStep, or at the latest after drainSteps such periods.
 const drainStep, drainSteps = time.Second, 3
 
 // drain continues to answer while load balancers notice that the proxy is not ready.
@@ -121,11 +124,16 @@ func (p *Proxy) drain() {
 func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	path := coord.ProxyPath(p.typ, *p.id.Load())
 	var err error
-	if p.routes != nil { // a gateway answers calls for as long as registering fails
+
+	// A gateway keeps trying to register and answers calls meanwhile, while a proxy for one type fails at the first
+	// error.
+	if p.routes != nil {
 		if !wait.For(ctx, presence.Keep(path, []byte(manifest.ProxyEntry))) {
 			return nil
 		}
-		for p.routes.Ready() != nil && ctx.Err() == nil { // a gateway reports its start only once it knows the models
+
+		// A gateway reports its start only once it knows the models.
+		for p.routes.Ready() != nil && ctx.Err() == nil {
 			time.Sleep(firstPause)
 		}
 	} else if err = coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ)); err == nil {

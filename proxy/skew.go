@@ -16,7 +16,7 @@ import (
 //
 // The columns are those of the server that has learned the most. An idle server lacks the examples since the last MIX.
 
-// skewWait is how long such a call waits for further answers after the first.
+// skewWait is how long a call of get_columns that asks for skew waits for further servers after the first has answered.
 const skewWait = 250 * time.Millisecond
 
 // gatherSkew sends r to all healthy servers if it is a call of get_columns that asks for skew, and reports whether it
@@ -121,7 +121,9 @@ func (g *skewMerger) reply(b *rpc.Batch) {
 	}
 
 	g.timer.Stop()
-	merged, _ := optional.AppendWithSkew(nil, g.fullest, g.skew) // Send has read it without an error
+
+	// This cannot fail, because Send has already parsed g.fullest.
+	merged, _ := optional.AppendWithSkew(nil, g.fullest, g.skew)
 	g.client.Send(b, merged)
 	g.client = nil
 }

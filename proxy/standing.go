@@ -14,9 +14,10 @@ import (
 const (
 	// quorumInterval is the minimum time between the starts of two reads from the coordination service.
 	quorumInterval = 250 * time.Millisecond
-	// quorumPatience is how long such a read may take before the proxy counts as isolated.
+	// quorumPatience is how long a read from the coordination service may take before the proxy counts as isolated.
 	quorumPatience = 300 * time.Millisecond
-	// quorumTimeout ends a read. It leaves the coordinator time to try other members.
+	// quorumTimeout is the timeout of a read from the coordination service. It leaves the coordinator time to try other
+	// members.
 	quorumTimeout = 5 * time.Second
 	// quorumWait is how long a ping waits for the first read after an idle period. Clients wait 250 ms for its answer.
 	quorumWait = 100 * time.Millisecond

@@ -17,8 +17,8 @@ import (
 const (
 	// surveyInterval is the least time between two surveys of a cluster.
 	surveyInterval = 250 * time.Millisecond
-	// spreadInterval takes the place of surveyInterval while demand.alwaysSpread is set, which only a restart of
-	// servers can change.
+	// spreadInterval is the least time between two surveys of a cluster whose calls always go to all servers. It is long,
+	// because only a restart of servers can change that.
 	spreadInterval = 5 * time.Second
 	// firstSurveyWait is how long the first calls of a cluster wait for its survey.
 	firstSurveyWait = 100 * time.Millisecond
@@ -54,7 +54,8 @@ func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 		b.Flush()
 	}
 	wait.Within(ctx, s.first, firstSurveyWait)
-	// In doubt, one server learns. For a short time, that harms no method.
+	// If the survey has not ended yet, assume an idle cluster, whose calls go to the learning server. For a short time,
+	// that harms no method.
 	s.result.CompareAndSwap(nil, new(demand))
 	return s.result.Load()
 }
@@ -142,10 +143,12 @@ func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 	defer cancel()
 	result, err := p.probes.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {
-	case isRemote(err): // a server of the original, or of an earlier release
+	case isRemote(err):
+		// The server does not know the method, so it runs the original or an earlier release.
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:
-		// A server that does not learn may get no other call. It must not seem healthy when the learning server fails.
+		// Probe the server, because only the learning server may be getting calls. Otherwise, this one would still seem
+		// healthy when it has to take over.
 		p.backends.probeSoon(server)
 		return workload.Report{}, false
 	}

@@ -119,7 +119,8 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requests)
 	w.requests = requests
 	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) {
-		if c, ok := h.(*call); ok { // the search for a prediction's server waits for its calls itself
+		// Skip other handlers, such as those of the search for a prediction's server, which waits for its calls itself.
+		if c, ok := h.(*call); ok {
 			w.examineCall(c, i, now)
 		}
 	})
@@ -148,7 +149,9 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 // attempt as unwanted. The pool keeps the call from ending meanwhile.
 func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
-	waited := now - a.began - clockTick // a lower bound, because the clock advances in ticks
+
+	// Subtract one tick to get a lower bound, because the clock advances only in ticks.
+	waited := now - a.began - clockTick
 	if waited < minHedge || a.unwanted || !c.isRead() {
 		return
 	}
@@ -171,7 +174,8 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 		return
 	}
 
-	// Hashed calls already go to all servers that hold the key.
+	// Only the hedge of a random call to a healthy server counts against the budget. Hashed calls already go to all
+	// servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
 	usual := time.Duration(a.server.flight.latencies[c.method].Load()) + rpc.TransferTime(len(c.params))
 	if limited && w.hedgeBudget < 1 || !shouldHedge(waited, usual, health) {
@@ -197,7 +201,8 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 
 // findRival returns a healthy server that is working on the same query as the i-th attempt, or nil.
 func (c *call) findRival(i int) *backend {
-	if c.m.Routing == service.Broadcast { // each server has its own part
+	// In a broadcast, every server must answer, so none can take the place of another.
+	if c.m.Routing == service.Broadcast {
 		return nil
 	}
 

@@ -14,7 +14,7 @@ import (
 // A server that has withdrawn still accepts connections, and may answer probes. So a proxy reads the servers' reports,
 // and treats it like one whose process has ended.
 
-// reportsLimit is the timeout for reading the reports.
+// reportsLimit is the timeout for reading the servers' health reports from the coordination service.
 const reportsLimit = 5 * time.Second
 
 // followWithdrawals tracks which servers have withdrawn, until the proxy is closed.
@@ -34,7 +34,7 @@ func (p *Proxy) followWithdrawals() {
 
 		retry = nil
 
-		// Without a session, the proxy would never learn that these servers are back, so it stops avoiding them.
+		// Without a session, the proxy would never learn that withdrawn servers are back, so it stops avoiding them.
 		if !c.Session().Valid {
 			p.setWithdrawn(nil)
 			continue
@@ -76,7 +76,8 @@ func (p *Proxy) closeConnections(b *backend) {
 	}
 	for conn := range uint64(p.connsPerServer()) {
 		if client, err := p.pool.Client(b.addr, conn); err == nil {
-			p.spawn(client.Close) // closing can block
+			// Close in a goroutine, because closing can block.
+			p.spawn(client.Close)
 		}
 	}
 }
