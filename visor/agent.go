@@ -44,7 +44,8 @@ type Agent struct {
 	overview *overview.Node
 	created  time.Time
 
-	// resumed is set once checkResumed has succeeded. Later failures of servers do not clear it.
+	// resumed is set once the agent is connected and the servers that it has resumed have all been ready. Later failures
+	// of servers do not clear it.
 	resumed atomic.Bool
 
 	// readyPorts has a key for the port of each server that has reported that it is ready.
@@ -180,7 +181,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, p := range a.running {
 		p.release()
 	}
-	// The agent's registration ends first, so that others know that it has not failed.
+	// Wait until the agent has unregistered before the RPC server stops, so that others see a clean stop and not a
+	// failure.
 	if failed := <-joined; err == nil {
 		err = failed
 	}
@@ -225,7 +227,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		case call := <-a.calls:
 			call()
 		case err := <-joined:
-			// Run receives from joined once more, and would block without this value.
+			// Put a value back, because Run receives from joined once more and would otherwise block.
 			joined <- nil
 			if err != nil {
 				return err
@@ -256,7 +258,7 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	return false
 }
 
-// stopSignals has the signal for each verb that stops a server. Servers of release e1f43a6 and of the original treat
+// stopSignals has the signal for each action that stops a server. Servers of release e1f43a6 and of the original treat
 // both signals alike.
 var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
@@ -286,7 +288,8 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 			a.deleteNodesLater(c)
 		case release:
 			if a.LogDir == "" {
-				os.Remove(a.outputPath(c)) // the file may not exist
+				// The error is ignored, because the file may not exist.
+				os.Remove(a.outputPath(c))
 			}
 			a.releaseDirectory(c)
 			a.markWaitersDue(c)
@@ -322,7 +325,8 @@ func (a *Agent) spawn(c *child) error {
 	// A child of another cluster was adopted while it ran. It keeps its command line, and so stays in that cluster.
 	if a.belongsTo(c.Cluster) {
 		if c.Options.BindInterface == "" {
-			c.Host = a.Host // the machine may have a new address
+			// Use the agent's present address, because the machine may have a new one since the child was recorded.
+			c.Host = a.Host
 		}
 		c.Cluster, c.Args = parseLocation(a.Where), a.commandLine(&c.server)
 	}
@@ -371,7 +375,9 @@ func (a *Agent) outputMode() os.FileMode {
 func (a *Agent) watchProcess(c *child, p *process) {
 	a.running[c] = p
 	var output *outputFollower
-	var last outputTail // written by the goroutine that follows, until it ends
+
+	// last has the most recent lines of output. The goroutine that follows the output owns it until followed is closed.
+	var last outputTail
 	if a.LogDir == "" {
 		var err error
 		label := c.label()
@@ -476,7 +482,8 @@ func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
 // saveState records all children for the next agent.
 func (a *Agent) saveState() {
 	if a.Resume && a.closing {
-		return // the next agent must start the children that this one is stopping
+		// Do not record that the children are stopping, or the next agent would not start them again.
+		return
 	}
 	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.former})
 	if err != nil {
@@ -494,8 +501,8 @@ func (a *Agent) adoptChildren() error {
 		return err
 	}
 	if err != nil {
-		// Its children continue without an agent. Their ports are in use, so
-		// new children get others.
+		// The state file is unreadable, so the previous agent's children continue without an agent. Their ports are in use,
+		// so new children get others.
 		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.setAside())
 	}
 	kept := ""

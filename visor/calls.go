@@ -28,7 +28,7 @@ const (
 	// shutdownTimeout limits the time to delete the agent's node and to complete
 	// calls when the agent stops.
 	shutdownTimeout = 2 * time.Second
-	// maxQuoted is how much of a client's text is logged.
+	// maxQuoted is the maximum length at which a client's text is quoted in the log and in errors.
 	maxQuoted = 300
 )
 
@@ -181,7 +181,9 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	if a.Programs[like.Program] != like.Type || checkName(like.Name) != nil {
 		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuoted))
 	}
-	host, bind := a.Host, daemon.AllIPv4 // the server's public address and the one to listen on
+
+	// host is the address with which the servers register, and bind the one on which they listen.
+	host, bind := a.Host, daemon.AllIPv4
 	switch {
 	case o.BindInterface != "":
 		addr, err := a.Address(o.BindInterface)
@@ -218,7 +220,9 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	if err != nil {
 		return 0, err
 	}
-	if _, err := args.Uint32(); err != nil { // ignored, as in the original
+
+	// The number of processes is ignored, as in the original: all servers of the target are stopped.
+	if _, err := args.Uint32(); err != nil {
 		return 0, err
 	}
 	program, name, ok := parseTarget(target)
@@ -328,8 +332,9 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	}
 
 	path := coord.SupervisorPath(a.identity())
-	// If the servers were killed with the previous agent, their registrations are stale too. Then the agent's own is
-	// left to expire, so that a script that waits for the agent also waits until theirs are gone.
+	// Replace the previous agent's registration only if its servers still run. If they were killed with it, their
+	// registrations are stale too. The agent's is then left to expire with theirs, so that a script that waits for this
+	// agent also waits until they are gone.
 	if adopted {
 		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)

@@ -63,7 +63,10 @@ func (o *Options) commandLine(s *server) []string {
 		}
 		if s.Wanted {
 			start.DataDir = o.Wanted.Saves.Dir(s.Type, s.Name)
-			start.Threads = daemon.Threads() // The stored number is a default that no user has chosen.
+
+			// The stored number of threads is only the default of StartOptions, which no user has chosen. Use one that fits
+			// this machine's processors.
+			start.Threads = daemon.Threads()
 		}
 	}
 	if o.FileMode != files.Private {
@@ -102,7 +105,7 @@ func parseOptions(s *server) (_ serverOptions, ok bool) {
 		"-c": &o.Threads, "-t": &o.Timeout, "-Z": &o.ZooKeeperTimeout, "-I": &o.InterconnectTimeout,
 		"-s": &o.IntervalSec, "-i": &o.IntervalCount,
 	}
-	// The agent's options for the coordination service come first. All later ones have a value.
+	// Skip the options for the coordination service, which precede -n. From there on, every option has a value.
 	first := []string{"-n", s.Name, "-p", strconv.Itoa(s.Port)}
 	args := s.Args
 	for len(args) >= len(first) && !slices.Equal(args[:len(first)], first) {

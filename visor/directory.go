@@ -34,7 +34,10 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 	}
 
 	since := now
-	if !c.Started.IsZero() { // the previous process had no directory, and may have left a file
+
+	// If the child has run before without a state directory, date the new directory from that start, so that the server
+	// accepts a file that its earlier process has saved as its own.
+	if !c.Started.IsZero() {
 		since = c.Started
 	}
 	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + currentSuffix
@@ -68,7 +71,8 @@ func (a *Agent) setDirectoryAside(c *child) {
 	kept := strings.TrimSuffix(dir, currentSuffix) + retention.Suffix
 	err := os.Rename(dir, kept)
 	if errors.Is(err, fs.ErrNotExist) {
-		return // the server has never used its directory
+		// The server has never created its directory, so there is nothing to keep.
+		return
 	}
 	if err != nil {
 		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.label(), dir, err))

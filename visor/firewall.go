@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
-// reservePorts is a firewall.Reserve. It occupies Run's goroutine, so that no server gets a port meanwhile.
-// That takes milliseconds, or a few seconds if packets are dropped. Any goroutine may call it.
+// reservePorts implements firewall.Reserve: it listens on the unused ports for servers while check runs. It occupies
+// Run's goroutine, so that no server gets a port meanwhile. That takes milliseconds, or a few seconds if packets are
+// dropped. Any goroutine may call it.
 func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) {
 	a.runOnLoop(ctx, func() {
 		used := a.usedPorts()
@@ -23,7 +24,8 @@ func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) 
 			}
 			listener, err := daemon.Listen(a.Bind, port)
 			if err != nil {
-				continue // another program has this port
+				// Another program has this port, so it is left out of the check.
+				continue
 			}
 			defer listener.Close()
 			idle = append(idle, port)
@@ -43,7 +45,8 @@ func (a *Agent) usedPorts() []int {
 		used = append(used, c.Port)
 	}
 
-	_, slotPort, _ := net.SplitHostPort(a.Wanted.Machine.Slot) // empty without a slot
+	// If the machine has no slot, slotPort is empty and no port is added.
+	_, slotPort, _ := net.SplitHostPort(a.Wanted.Machine.Slot)
 	if port, err := strconv.Atoi(slotPort); err == nil {
 		used = append(used, port, port+1)
 	}

@@ -25,7 +25,7 @@ type restartPacer struct {
 	idleAt time.Time
 }
 
-// newPace returns the pace for a machine with a number of processors.
+// newPace returns a restartPacer for a machine with the given number of processors.
 func newPace(processors int) restartPacer {
 	return restartPacer{interval: restartTime / time.Duration(processors)}
 }

@@ -103,8 +103,8 @@ type child struct {
 	// Adopted is set if the child comes from a previous agent and has not been restarted since.
 	Adopted bool `json:"-"`
 
-	// Retry is set if the child replaces a failed server of a wanted model, until one of its processes has ended after
-	// the probation.
+	// Retry is set if the child replaces a failed server of a wanted model. It is cleared when a process of the child
+	// ends after it has run for at least the duration probation.
 	Retry bool `json:"-"`
 }
 
@@ -237,7 +237,8 @@ func inheritDirectories(fresh, earlier []*child) {
 	}
 }
 
-// relocate gives another port to c, which has no process. Its server still finds its state directory.
+// relocate gives another port to c, which has no process, because the gateway needs its present one. The server still
+// finds its state directory.
 func (p *plan) relocate(c *child, usable func(port int) bool) error {
 	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
 	if !ok {
@@ -276,8 +277,8 @@ func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 		c.Error, c.Output = how.text, how.output
 	}
 	if how.clean {
-		// The process has deleted its nodes. If the agent did not stop it, a
-		// signal or the deletion of its node did, and it must not be restarted.
+		// A process that exits cleanly has deleted its own nodes. If the agent did not stop it, a signal or the deletion of
+		// its node did, so it is only started again if a restart was requested.
 		if !c.Again {
 			c.Leaves = c.Leaves || !asked
 			return p.dropChild(c)
@@ -402,7 +403,8 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 				actions = append(actions, action{terminate, c})
 			}
 		case c.Cleaning:
-			c.State = Stopping // recordCleanup drops it
+			// The child has no process, but its nodes are still being deleted. recordCleanup drops it afterwards.
+			c.State = Stopping
 		default:
 			actions = append(actions, p.dropChild(c)...)
 		}
@@ -410,7 +412,7 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 	return actions
 }
 
-// remove is like stop for one child that leaves its cluster for good.
+// remove stops the child c and makes it leave its cluster for good.
 func (p *plan) remove(c *child, now time.Time) []action {
 	c.Leaves = true
 	actions := p.stop(func(other *child) bool { return other == c }, now)
@@ -447,7 +449,9 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.Adopted = true
-	if c.Started.IsZero() { // the previous agent was killed before it recorded the start
+
+	// The start time is missing if the previous agent was killed before it could record it.
+	if c.Started.IsZero() {
 		c.Started = now
 	}
 	c.anchorTimes(now)

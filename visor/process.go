@@ -47,7 +47,7 @@ func startProcess(executable string, s *server, env []string, out *os.File) (*pr
 		return nil, fmt.Errorf("start %s: %w", s.label(), err)
 	}
 	p := &process{pid: cmd.Process.Pid, cmd: cmd, pidfd: openPidfd(cmd.Process.Pid)}
-	// Its id is not reused before it is reaped.
+	// The start time is certainly that of this process, because its id cannot be reused until the agent has reaped it.
 	p.startTime, _ = startTime(p.pid)
 	return p, nil
 }
@@ -57,7 +57,7 @@ func startProcess(executable string, s *server, env []string, out *os.File) (*pr
 func findProcess(c *child) *process {
 	pid := c.PID
 	if pid == 0 {
-		// The agent ended before it recorded the id.
+		// The previous agent ended before it recorded the process id, so search by the command line.
 		pid = searchProcess(c.Args)
 	}
 	if pid <= 0 {

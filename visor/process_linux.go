@@ -30,7 +30,9 @@ func openPidfd(pid int) *pidfd {
 		return nil
 	}
 	f := os.NewFile(uintptr(fd), "pidfd")
-	if f.SetReadDeadline(time.Time{}) != nil { // the kernel cannot poll this descriptor
+
+	// Setting a deadline fails if the descriptor cannot be polled, and then wait could not be canceled.
+	if f.SetReadDeadline(time.Time{}) != nil {
 		f.Close()
 		return nil
 	}
@@ -155,7 +157,9 @@ func discardPrefix(f *os.File, n int64) error {
 // firstKeptOffset returns an offset in f before which all bytes have been discarded.
 func firstKeptOffset(f *os.File) int64 {
 	at, err := f.Seek(0, unix.SEEK_DATA)
-	if errors.Is(err, unix.ENXIO) { // nothing but discarded bytes
+
+	// ENXIO means that the file has nothing but discarded bytes, so continue at its end.
+	if errors.Is(err, unix.ENXIO) {
 		at, err = f.Seek(0, io.SeekEnd)
 	}
 	if err != nil {

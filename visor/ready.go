@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// resumeLimit is how long a server that is not active keeps its agent from being ready. After that, one
-// model must not keep a load balancer away from the others.
+// resumeLimit is how long after its start an agent reports that it is not ready because a server is not active. It is
+// limited so that one broken model cannot keep a load balancer away from the others.
 const resumeLimit = 5 * time.Minute
 
 // checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
@@ -57,7 +57,8 @@ func (a *Agent) checkResumed() error {
 		}
 	}
 
-	// After a crash of the machine, an entry in the list can be that of the earlier process, until its session expires.
+	// Also ask each server itself. After a crash of the machine, its entry among the active servers may be that of the
+	// earlier process, whose session has not expired yet.
 	for _, s := range starting {
 		if err := a.confirmReady(ctx, s); err != nil {
 			return fmt.Errorf("the server at port %d is not ready yet: %w", s.Port, err)
@@ -75,7 +76,9 @@ func (a *Agent) confirmReady(ctx context.Context, s server) error {
 	}
 
 	local := coord.Identity{Host: s.Host, Port: s.Port}
-	if a.Advertise && s.Options.BindInterface == "" { // the machine may not reach itself at its advertised address
+
+	// Use a local address, because the machine may not reach itself at its advertised one.
+	if a.Advertise && s.Options.BindInterface == "" {
 		local.Host = cmp.Or(a.DefaultBind, "127.0.0.1")
 	}
 	if err := askReady(ctx, local.Addr()); err != nil {

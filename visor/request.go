@@ -82,7 +82,8 @@ func (o *StartOptions) arguments(program, name string, port int, where, more []s
 		"-l", o.LogDir,
 		"-g", o.LogConfig,
 	)
-	// Without these options, servers choose the best for their kind of cluster.
+	// Pass the MIX intervals only if the user has set them. Otherwise, servers choose the best ones for their kind of
+	// cluster.
 	defaults := DefaultStartOptions()
 	if o.Intervals || o.IntervalSec != defaults.IntervalSec || o.IntervalCount != defaults.IntervalCount {
 		args = append(args, "-s", strconv.Itoa(o.IntervalSec), "-i", strconv.Itoa(o.IntervalCount))

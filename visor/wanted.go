@@ -42,7 +42,8 @@ func (a reconciledAgent) Do(ctx context.Context, s wanted.Step) error {
 			o.DataDir = a.Wanted.DataDir
 			err = a.startServers(server{Program: "juba" + s.Type, Type: s.Type, Name: s.Name, Wanted: true}, s.Count, &o)
 			return
-		case c == nil: // the server has just ended
+		case c == nil:
+			// The server has ended since the step was planned, so there is nothing to stop.
 		case s.Verb == wanted.Retire:
 			a.Log.Info(c.label() + " is no longer needed, and leaves its cluster")
 			a.executeActions(a.plan.remove(c, time.Now()))
