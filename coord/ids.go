@@ -38,8 +38,8 @@ func CreateIDGenerator(ctx context.Context, c Coordinator, typ, name string) err
 func NextID(ctx context.Context, c Coordinator, typ, name string) (uint64, error) {
 	version, err := c.Set(ctx, IDGeneratorPath(typ, name), idData)
 	if errors.Is(err, ErrNoNode) {
-		// The tree was cleared. Ids start again from 1, as they would after a
-		// restart of the servers.
+		// The generator's node is missing, because the tree was cleared. Create it again: ids then start from 1, as they
+		// would after a restart of the servers.
 		if err = CreateIDGenerator(ctx, c, typ, name); err == nil {
 			version, err = c.Set(ctx, IDGeneratorPath(typ, name), idData)
 		}

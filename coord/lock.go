@@ -103,7 +103,8 @@ func (l *Lock) Unlock(ctx context.Context) error {
 	l.node = ""
 	l.mu.Unlock()
 	if node == "" || session != l.c.Session().ID {
-		return nil // the node was deleted with its session
+		// Either the lock is not held, or its node has vanished with an earlier session, so there is nothing to delete.
+		return nil
 	}
 	if err := l.c.Delete(ctx, node); err != nil {
 		l.mayHaveOrphans = true
@@ -169,7 +170,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	session := l.c.Session()
 	l.mu.Lock()
 	if l.node != "" && l.session != session.ID {
-		l.node = "" // the lock's node was deleted with its session
+		// The lock was taken in an earlier session. Its node has vanished with that session, so it must be taken again.
+		l.node = ""
 	}
 	held := l.node != ""
 	l.mu.Unlock()
@@ -183,7 +185,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 		return false, err
 	}
 
-	// A try first checks whether it can succeed, so that it writes nothing otherwise. "~" sorts after every number.
+	// A call that may not wait first checks whether it can succeed, so that it writes nothing otherwise. The suffix "~"
+	// sorts after every sequence number, like that of a new node.
 	if limit <= 0 {
 		names, err := l.c.Children(ctx, l.dir)
 		if before, _ := predecessor(prefix+"~", names); err != nil || before != "" {
@@ -278,7 +281,8 @@ func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	case now.ID == session:
 		l.mayHaveOrphans = l.c.Delete(ctx, node) != nil
 	default:
-		// The node belongs to the new session if that began before the node was created.
+		// The session has changed. If that happened before the node was created, the node belongs to the new session and
+		// still exists.
 		l.mayHaveOrphans = true
 		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // the next call tries again
 	}

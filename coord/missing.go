@@ -25,8 +25,9 @@ func (m *missingCache) has(dir string) (known bool, changes int) {
 	return m.dirs[dir], m.changes
 }
 
-// add records that dir is missing, unless the cache was cleared since has returned changes: dir may have been created
-// meanwhile. It reports whether the caller must begin to watch the parent of dir, and call forget at every change.
+// add records that dir is missing. changes is the result of the preceding call of has: if the cache has been cleared
+// since, dir may have been created, and nothing is recorded. add reports whether the caller must begin to watch the
+// parent of dir, and call forget at every change.
 func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -35,7 +36,9 @@ func (m *missingCache) add(dir string, changes int) (watch bool) {
 			m.dirs, m.parents = map[string]bool{}, map[string]bool{}
 		}
 		m.parents[above] = true
-		return true // the new watch causes a call of forget, so nothing can be recorded yet
+
+		// Do not record dir yet: a new watch always fires once, which clears the cache.
+		return true
 	}
 	if m.changes != changes {
 		return false

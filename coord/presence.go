@@ -19,7 +19,7 @@ const (
 	retryPause = 200 * time.Millisecond
 	// defaultSessionTimeout is assumed where a session has no timeout.
 	defaultSessionTimeout = 10 * time.Second
-	// deletedCapacity is the capacity of the channel that Deleted returns.
+	// deletedCapacity is how many paths of deleted nodes the channel of Presence.Deleted buffers.
 	deletedCapacity = 64
 )
 
@@ -204,7 +204,8 @@ func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
 	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
 	if wanted {
 		p.nodes = append(p.nodes, n)
-	} else { // deletions go first, so that a node that cannot be created does not delay them
+	} else {
+		// Deletions go first, so that a node that cannot be created does not delay them.
 		p.nodes = slices.Insert(p.nodes, 0, n)
 	}
 	p.notify()

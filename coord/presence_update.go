@@ -36,7 +36,8 @@ func (p *Presence) run() {
 func (p *Presence) updateTree() bool {
 	session := p.c.Session()
 	if session.ID == "" || !session.Valid {
-		return true // until the session changes there is nothing to do
+		// Nothing can be done without a valid session. No retry is needed, because run wakes when the session changes.
+		return true
 	}
 	if !slices.Contains(p.sessions, session.ID) {
 		p.sessions = append(p.sessions, session.ID)
@@ -93,7 +94,8 @@ func (p *Presence) markSettled(n *ownNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n.wanted != exists {
-		return // wanted has changed meanwhile, so there will be another attempt
+		// Keep or Drop was called during the attempt, and has already requested another one.
+		return
 	}
 	n.failed = nil
 	closeOnce(n.settled)
@@ -135,7 +137,9 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 		switch {
 		case err == nil:
 			if p.c.Session().ID != session.ID {
-				return ErrNoSession // the session has changed meanwhile, and the node may belong to either
+				// The session has changed during the call, so the node may belong to either one. The next attempt finds out
+				// which.
+				return ErrNoSession
 			}
 			created = true
 		case errors.Is(err, ErrNoNode):
@@ -173,7 +177,8 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 		return false, err
 	case node.Owner == session.ID:
 		return true, nil
-	case node.Owner == "": // written by hand, so it never expires
+	case node.Owner == "":
+		// The node belongs to no session, as when it was written by hand. It would never expire, so delete it now.
 		return false, p.c.Delete(ctx, n.path)
 	}
 	if n.occupiedSince.IsZero() {
@@ -185,7 +190,8 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 		n.triedIn = ""
 		return false, errOccupied
 	}
-	// This process listens on the port of that identity, so the other has ended.
+	// The node is from an earlier session of this process, or from a process that must have ended, because this one
+	// listens on its port. So it is safe to delete.
 	return false, p.c.Delete(ctx, n.path)
 }
 
@@ -196,7 +202,8 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	switch {
 	case err == nil && node.Owner == n.createdIn:
 		return false, nil
-	case err == nil && node.Owner == "": // etcdctl put takes a key out of its session
+	case err == nil && node.Owner == "":
+		// The node was overwritten and belongs to no session now, as after etcdctl put.
 		return true, nil
 	case err != nil && !errors.Is(err, ErrNoNode):
 		return false, err
@@ -207,7 +214,8 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 		return false, err
 	}
 	if p.c.Session().ID != n.createdIn {
-		return false, ErrNoSession // the node will be created again in the next session
+		// The node has vanished with its session, and will be created again in the next one.
+		return false, ErrNoSession
 	}
 	restore = !isServerNode(n.path)
 	if !restore {
@@ -217,7 +225,8 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	}
 	select {
 	case p.deleted <- n.path:
-	default: // the channel is not being read
+	default:
+		// The channel is full, because it is not being read. Drop the path rather than block.
 	}
 	return restore, nil
 }

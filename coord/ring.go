@@ -72,7 +72,7 @@ func (r *Ring) firstIndex(key []byte) int {
 	sum := md5.Sum(key)
 	var text [2 * md5.Size]byte
 	hex.Encode(text[:], sum[:])
-	// Not slices.BinarySearch, which would need a copy of the text.
+	// The search is written out, because slices.BinarySearch would need text as a string, which allocates.
 	low, high := 0, len(r.hashes)
 	for low < high {
 		middle := (low + high) / 2

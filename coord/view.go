@@ -77,7 +77,7 @@ type View struct {
 
 	sessionMu sync.Mutex
 
-	// session is the session as updateGrace last saw it.
+	// session is the state of the session when it was last checked, with which the next check detects an outage.
 	session Session
 
 	// graceUntil is the time until which nodes stay in the view although they have left the tree.
@@ -122,7 +122,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 		empty:   &snapshot{ring: NewRing(nil)},
 		session: c.Session(),
 	}
-	// This notices outages during which nothing is read.
+	// Follow the session, so that an outage starts the grace period even if no directory is read meanwhile.
 	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateGrace(c.Session()) }) })
 	return v
 }
@@ -196,7 +196,9 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 			v.watchForMissing(parent(dir))
 		}
 		if err != nil {
-			return s, nil // not cached, since there may be any number of such names
+			// Do not cache or watch a directory whose parent is missing or unreadable, because clients can send any number of
+			// such names.
+			return s, nil
 		}
 	}
 	v.mu.Lock()
