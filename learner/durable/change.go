@@ -35,14 +35,14 @@ var adjustableKeys = map[string][]string{
 // The adjustable parameters and keys may change. So may the column declarations, which "jubatus learn" infers from its
 // input each time, and the options of the recommender "items".
 func modelStaysValid(typ string, before, after *config.Value) bool {
-	p, a := fixedParts(typ, before)
-	q, b := fixedParts(typ, after)
+	p, a := fixedConfigParts(typ, before)
+	q, b := fixedConfigParts(typ, after)
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
 }
 
-// fixedParts returns the parts of the configuration c that must not change, apart from its columns: those in
+// fixedConfigParts returns the parts of the configuration c that must not change, apart from its columns: those in
 // "parameter", and the rest.
-func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
+func fixedConfigParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	c = itemsconfig.Without(c).Without("columns")
 	parameter, _ = c.Member("parameter")
 	for _, name := range adjustableParameters[typ] {
@@ -58,8 +58,8 @@ func fixedParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 // Conflicts returns the keys whose change from before to after makes a model of type typ invalid, such as "method" or
 // "parameter.hash_num".
 func Conflicts(typ string, before, after *config.Value) []string {
-	p, a := fixedParts(typ, before)
-	q, b := fixedParts(typ, after)
+	p, a := fixedConfigParts(typ, before)
+	q, b := fixedConfigParts(typ, after)
 
 	keys := difference.Keys(a, b)
 	for _, key := range difference.Keys(p, q) {
@@ -116,7 +116,7 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 	old := &New(o).restorer
 	if next, err = old.restore(ctx, r.purpose); err == nil {
 		r.lostCalls.Add(old.lostCalls.Load())
-		err = old.checkpoints.writeAt(next)
+		err = old.checkpoints.writeCheckpointAt(next)
 	}
 	if err == nil {
 		r.origin, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
@@ -125,7 +125,7 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 		return 0, err
 	}
 	r.Log.Info("the configuration has changed, and the model is kept")
-	return next, r.checkpoints.writeAt(next)
+	return next, r.checkpoints.writeCheckpointAt(next)
 }
 
 // canOpen reports whether the engine can load the checkpoint f and replay the journal after it, once it uses the column
@@ -138,10 +138,10 @@ func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
 }
 
-// redeclare gives a restored model the column declarations to use from now on. If they differ from those with which the
+// applyColumnDeclarations gives a restored model the column declarations to use from now on. If they differ from those with which the
 // journal was written, it writes a checkpoint before the record next, so that a later replay uses the right
 // declarations for each record.
-func (r *restorer) redeclare(next uint64) error {
+func (r *restorer) applyColumnDeclarations(next uint64) error {
 	changed, err := r.useRestoredDeclarations()
 	if err != nil {
 		return fmt.Errorf("the declarations of the model in %s: %w", r.Dir, err)
@@ -149,7 +149,7 @@ func (r *restorer) redeclare(next uint64) error {
 	if !changed {
 		return nil
 	}
-	return r.checkpoints.writeAt(next)
+	return r.checkpoints.writeCheckpointAt(next)
 }
 
 func (r *restorer) useRestoredDeclarations() (changed bool, err error) {

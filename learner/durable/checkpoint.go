@@ -121,9 +121,9 @@ func (c *checkpointer) saveWithoutJournal() error {
 	return c.rec.setUnsaved(err)
 }
 
-// writeAt writes a checkpoint of the present model, which has all changes before the record next. The store must not be
+// writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store must not be
 // in use.
-func (c *checkpointer) writeAt(next uint64) error {
+func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	s, err := c.copyModel(checkpointInfo{next: next, growth: 1}, lastMemory())
 	if err != nil {
 		return err
@@ -190,8 +190,8 @@ func (c *checkpointer) beginReplay() (done func(read int64)) {
 	}
 }
 
-// removeRemains deletes the files of checkpoints that were not completed.
-func (c *checkpointer) removeRemains() error {
+// removeIncompleteCheckpoints deletes the files of checkpoints that were not completed.
+func (c *checkpointer) removeIncompleteCheckpoints() error {
 	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.childDir())); err != nil {
 		return fmt.Errorf("delete an incomplete checkpoint: %w", err)
 	}

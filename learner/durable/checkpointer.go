@@ -138,13 +138,13 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 				tick.Reset(idleSlowdown * period)
 				continue
 			}
-			if now.Before(retry) || !c.isWanted(now) {
+			if now.Before(retry) || !c.shouldWriteCheckpoint(now) {
 				continue
 			}
-			if err := c.writeNext(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
+			if err := c.writeNextCheckpoint(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
 				c.Log.Error("no checkpoint was written: " + err.Error())
 				retry = now.Add(retryPeriod)
-				if errors.Is(err, errMemory) {
+				if errors.Is(err, errNoMemoryForCopy) {
 					retry = now.Add(memoryRetryPeriod)
 				}
 			}
@@ -172,7 +172,7 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 // writeRequested writes the checkpoint for Snapshot.
 func (c *checkpointer) writeRequested(ctx context.Context) error {
 	if !c.isCurrent() {
-		if err := c.writeNext(ctx, true); err != nil {
+		if err := c.writeNextCheckpoint(ctx, true); err != nil {
 			return err
 		}
 	}
@@ -186,11 +186,11 @@ var errIncomplete = errors.New("the model lacks changes of this server")
 
 // isCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isCurrent() bool {
-	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.hasMixed() && !c.hasDetoured()
+	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.hasMixed() && !c.hasUnreplayableChanges()
 }
 
-// isWanted reports whether a checkpoint should be written now.
-func (c *checkpointer) isWanted(now time.Time) bool {
+// shouldWriteCheckpoint reports whether a checkpoint should be written now.
+func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
 	if c.rec.mustSave() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixed()) {
 		return true
@@ -204,9 +204,11 @@ func (c *checkpointer) hasMixed() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixed)
 }
 
-// hasDetoured reports whether the model has changed since the last checkpoint in a way that replaying the journal may
+// hasUnreplayableChanges reports whether the model has changed since the last checkpoint in a way that replaying the journal may
 // not reproduce.
-func (c *checkpointer) hasDetoured() bool { return c.last.Load().detours != c.rec.detours.Load() }
+func (c *checkpointer) hasUnreplayableChanges() bool {
+	return c.last.Load().detours != c.rec.detours.Load()
+}
 
 // checkpoint writes a checkpoint if anything has changed since the last one. The caller holds writing.
 func (c *checkpointer) checkpoint(ctx context.Context) error {
@@ -284,7 +286,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 
 // Flush returns nil when the server would restore the present model even after a power failure.
 func (c *checkpointer) Flush(ctx context.Context) error {
-	needed := c.hasDetoured() || c.rec.mustSave()
+	needed := c.hasUnreplayableChanges() || c.rec.mustSave()
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if c.rec.incomplete.Load() {

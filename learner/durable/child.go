@@ -31,8 +31,8 @@ func (c *checkpointer) childDir() string { return filepath.Join(c.Dir, "next") }
 
 var errModelReplaced = errors.New("another model was loaded")
 
-// writeNext writes the next checkpoint. If child is set and the model is large, a child process does the work.
-func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
+// writeNextCheckpoint writes the next checkpoint. If child is set and the model is large, a child process does the work.
+func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) error {
 	last := c.last.Load()
 
 	// Check the disk space first, before calls have to wait or a process is started. If there is too little, also
@@ -47,7 +47,7 @@ func (c *checkpointer) writeNext(ctx context.Context, child bool) error {
 
 	// The child's result is verified by its model version, which a model from the original Jubatus does not have.
 	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign {
-		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().suitsChild(written, m) {
+		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChild(ctx, last, m)
 			switch {
 			// Nothing is left to do if a checkpoint was written, or another model was loaded meanwhile.

@@ -58,7 +58,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 			s.pretend(func(c *checkpointInfo) { c.size = large })
 			test.prepare(s)
 
-			succeed(t, s.writeNext(t.Context(), !test.arrays))
+			succeed(t, s.writeNextCheckpoint(t.Context(), !test.arrays))
 
 			if asked != test.asked || !s.isCurrent() {
 				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.isCurrent())
@@ -125,7 +125,7 @@ func TestCheckpointWaitsForMix(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 
-			written := background(func() error { return s.writeNext(ctx, false) })
+			written := background(func() error { return s.writeNextCheckpoint(ctx, false) })
 			if len(written) > 0 {
 				t.Fatal("the checkpoint is written in the middle of the MIX")
 			}
@@ -179,7 +179,7 @@ func TestNoCopyAfterAStop(t *testing.T) {
 	s.push("a")
 	s.pretend(func(c *checkpointInfo) { c.size = large })
 
-	expectError(t, "next", s.writeNext(ctx, true), context.Canceled)
+	expectError(t, "next", s.writeNextCheckpoint(ctx, true), context.Canceled)
 	s.expectCheckpoints("after the stop", 1)
 }
 
@@ -230,7 +230,7 @@ func TestAdoptedCheckpoint(t *testing.T) {
 func TestNoMemoryForAnotherProcess(t *testing.T) {
 	last := checkpointInfo{size: large, heapBytes: large}
 	for limit, want := range map[int64]bool{(1 + childMemoryFactor) * large: true, childMemoryFactor * large: false} {
-		if got := last.suitsChild(0, memoryUsage{limit: limit, used: large}); got != want {
+		if got := last.shouldUseChildProcess(0, memoryUsage{limit: limit, used: large}); got != want {
 			t.Errorf("with %d MB: got %t, want %t", limit>>20, got, want)
 		}
 	}

@@ -46,7 +46,7 @@ func (d *directory) chooseAndLock() error {
 	}
 	own := d.rank(d.Dir)
 	if _, err := os.Stat(d.Dir); errors.Is(err, fs.ErrNotExist) {
-		d.inheritFree(false)
+		d.takeOverUnusedDir(false)
 		return d.createAndLock()
 	}
 	held, err := lockDir(d.Dir, os.O_CREATE)
@@ -60,10 +60,10 @@ func (d *directory) chooseAndLock() error {
 		to, until, err = d.retire()
 		if err == nil {
 			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryHint())
-			d.inheritFree(false)
+			d.takeOverUnusedDir(false)
 		}
 	case member.Unknown, member.Former:
-		d.inheritFree(true)
+		d.takeOverUnusedDir(true)
 	}
 	if err := errors.Join(err, held.Close()); err != nil {
 		return fmt.Errorf("set aside the state directory of another cluster: %w", err)
@@ -87,7 +87,7 @@ func (d *directory) rank(dir string) member.Rank {
 			return r
 		}
 	}
-	switch lockID(dir) {
+	switch readClusterID(dir) {
 	case "":
 		return member.Unknown
 	case d.ID:
@@ -96,10 +96,10 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// inheritFree takes over the directory of a server that is not running. It prefers a directory that is in the roster,
+// takeOverUnusedDir takes over the directory of a server that is not running. It prefers a directory that is in the roster,
 // and then the most recently written. swap is set if this server already has a directory that is not in the roster; it
 // is then only exchanged for one that is.
-func (d *directory) inheritFree(swap bool) {
+func (d *directory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
 	ranks := map[string]member.Rank{}

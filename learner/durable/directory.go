@@ -38,7 +38,7 @@ func Prepare(dir string) error {
 		return err
 	}
 	f.Close()
-	if f, err = os.OpenFile(filepath.Join(dir, lockName), os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
+	if f, err = os.OpenFile(filepath.Join(dir, lockFileName), os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
 		f.Close()
 		return err
 	}
@@ -48,9 +48,9 @@ func Prepare(dir string) error {
 	return saves.CheckSpace(folder, 0)
 }
 
-// lockLimit is how long a server waits for its default directory. An earlier process with the same
+// lockTimeout is how long a server waits for its default directory. An earlier process with the same
 // address may still be writing its last checkpoint, or another server may be taking over the directory.
-const lockLimit = 10 * time.Second
+const lockTimeout = 10 * time.Second
 
 // isDiskError reports whether err comes from the file system, which may be full, read-only or not mounted yet.
 func isDiskError(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
@@ -60,7 +60,7 @@ func (d *directory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
 		err := d.chooseAndLock()
-		if err == nil || !d.Default || isDiskError(err) || time.Since(start) > lockLimit {
+		if err == nil || !d.Default || isDiskError(err) || time.Since(start) > lockTimeout {
 			return err
 		}
 		if !waits {
@@ -85,7 +85,7 @@ func (d *directory) createAndLock() (err error) {
 	if err != nil {
 		return fmt.Errorf("lock the state directory: %w", err)
 	}
-	if d.Default && lockID(d.Dir) != d.ID {
+	if d.Default && readClusterID(d.Dir) != d.ID {
 		if err := os.WriteFile(d.lock.Name(), []byte(d.ID), files.Private); err != nil {
 			return errors.Join(fmt.Errorf("lock the state directory: %w", err), d.lock.Close())
 		}
@@ -93,12 +93,12 @@ func (d *directory) createAndLock() (err error) {
 	return nil
 }
 
-const lockName = "lock"
+const lockFileName = "lock"
 
 // lockDir takes the exclusive lock of dir, which lasts until the returned file is closed. If flags has os.O_CREATE, the
 // lock file is created if necessary. In a default directory, that file contains Options.ID.
 func lockDir(dir string, flags int) (*os.File, error) {
-	f, err := os.OpenFile(filepath.Join(dir, lockName), flags|os.O_RDWR, files.Private)
+	f, err := os.OpenFile(filepath.Join(dir, lockFileName), flags|os.O_RDWR, files.Private)
 	if err != nil {
 		return nil, err
 	}
@@ -109,8 +109,8 @@ func lockDir(dir string, flags int) (*os.File, error) {
 	return f, nil
 }
 
-// lockID returns the cluster id in the lock file of the default directory dir, or "" if there is none.
-func lockID(dir string) string {
-	id, _ := files.Read(filepath.Join(dir, lockName), 1<<10) //nolint:errcheck // the id is then unknown
+// readClusterID returns the cluster id in the lock file of the default directory dir, or "" if there is none.
+func readClusterID(dir string) string {
+	id, _ := files.Read(filepath.Join(dir, lockFileName), 1<<10) //nolint:errcheck // the id is then unknown
 	return string(id)
 }

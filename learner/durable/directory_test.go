@@ -41,9 +41,9 @@ func TestWaitForADefaultDirectory(t *testing.T) {
 		held   time.Duration
 		opens  bool
 	}{
-		"an earlier process ends":    {filepath.Clean, lockLimit / 2, true},
-		"an earlier process stays":   {filepath.Clean, 2 * lockLimit, false},
-		"another server is choosing": {filepath.Dir, lockLimit / 2, true},
+		"an earlier process ends":    {filepath.Clean, lockTimeout / 2, true},
+		"an earlier process stays":   {filepath.Clean, 2 * lockTimeout, false},
+		"another server is choosing": {filepath.Dir, lockTimeout / 2, true},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			dir := newDir(t)
@@ -148,7 +148,7 @@ func TestDirectoryOfACluster(t *testing.T) {
 
 			s.expectText(test.want)
 			expectModel(t, s.Dir+retiredSuffix, test.aside)
-			if id := lockID(s.Dir); id != "id" {
+			if id := readClusterID(s.Dir); id != "id" {
 				t.Errorf("the directory has the id %q", id)
 			}
 		})
@@ -254,7 +254,7 @@ func TestPrepare(t *testing.T) {
 
 	for _, locked := range []string{"folder", "folder/own"} {
 		top := t.TempDir()
-		succeed(t, os.MkdirAll(filepath.Join(top, locked, lockName), 0o700))
+		succeed(t, os.MkdirAll(filepath.Join(top, locked, lockFileName), 0o700))
 		expectError(t, "Prepare with a directory as the lock of "+locked, Prepare(filepath.Join(top, "folder", "own")), syscall.EISDIR)
 	}
 }
@@ -273,7 +273,7 @@ func TestForeignDirectoryCannotMove(t *testing.T) {
 
 		s.expectText("")
 		expectModel(t, dir, "foreign")
-		if id := lockID(dir); id != "another" {
+		if id := readClusterID(dir); id != "another" {
 			t.Errorf("after a failed start and a read, the directory has the id %q", id)
 		}
 	})

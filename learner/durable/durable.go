@@ -169,7 +169,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 	var next uint64
 	err := s.Locked()
 	if err == nil {
-		next, err = s.restorer.restore(ctx, toServe)
+		next, err = s.restorer.restore(ctx, restoreToServe)
 	}
 	if other := (*configError)(nil); s.Default && errors.As(err, &other) {
 		if err = s.directory.replaceWithEmpty(other); err == nil {
@@ -180,7 +180,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		err = s.restorer.importForeignModel(ctx, next)
 	}
 	if err == nil {
-		err = s.restorer.redeclare(next)
+		err = s.restorer.applyColumnDeclarations(next)
 	}
 	if err == nil {
 		err = s.recorder.open(next, s.restorer.sent, s.restorer.imported)
@@ -196,7 +196,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 // Restore only restores the model from the directory. The store cannot be opened afterwards.
 // Text then has the column declarations with which the model was learned.
 func (s *Store) Restore(ctx context.Context) error {
-	err := s.restoreOffline(ctx, toRead)
+	err := s.restoreOffline(ctx, restoreToRead)
 	s.Text = s.recorder.declarations.Present().Text
 	return err
 }
@@ -205,16 +205,16 @@ func (s *Store) Restore(ctx context.Context) error {
 //
 // If the journal ends within a MIX, the checkpoint has the model from before that, because a model does not record
 // which diff was sent. Repeat fails if a call fails in the replay that had succeeded when it was made.
-func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, toCheckpoint) }
+func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, restoreToCheckpoint) }
 
 // restoreOffline restores the model without opening the store.
-func (s *Store) restoreOffline(ctx context.Context, p purpose) error {
+func (s *Store) restoreOffline(ctx context.Context, p restorePurpose) error {
 	if err := s.directory.acquire(ctx); err != nil {
 		return err
 	}
 	next, err := s.restorer.restore(ctx, p)
-	if err == nil && p == toCheckpoint {
-		err = s.checkpointer.writeAt(next)
+	if err == nil && p == restoreToCheckpoint {
+		err = s.checkpointer.writeCheckpointAt(next)
 	}
 	return errors.Join(err, s.directory.lock.Close())
 }

@@ -22,7 +22,7 @@ const (
 	childMemoryFactor = 3
 )
 
-var errMemory = errors.New("there is no memory for a copy of the model")
+var errNoMemoryForCopy = errors.New("there is no memory for a copy of the model")
 
 // memoryUsage is the memory of the process, in bytes.
 type memoryUsage struct {
@@ -84,9 +84,9 @@ func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
-// suitsChild reports whether a child process should write the checkpoint after c: the model is large, and there is
+// shouldUseChildProcess reports whether a child process should write the checkpoint after c: the model is large, and there is
 // enough memory.
-func (c *checkpointInfo) suitsChild(written int64, m memoryUsage) bool {
+func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) bool {
 	likely := min(c.size+int64(c.growth*float64(written-c.journalBytes)), m.used)
 	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))
 }
@@ -116,14 +116,14 @@ func (c *checkpointer) CheckMemory() error {
 	return err
 }
 
-// checkMemory measures the memory, and returns an errMemory if a copy of the model may not fit. Otherwise, it
+// checkMemory measures the memory, and returns an errNoMemoryForCopy if a copy of the model may not fit. Otherwise, it
 // makes sure that the copy does not come on top of memory that the runtime has not returned to the system yet.
 func (c *checkpointer) checkMemory() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)
 	if !m.fits(size) {
 		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
-			errMemory, size>>20, m.used>>20, m.limit>>20)
+			errNoMemoryForCopy, size>>20, m.used>>20, m.limit>>20)
 	}
 	if held := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes"); held+size > m.limit {
 		debug.FreeOSMemory()

@@ -289,14 +289,14 @@ func (r *recorder) Commit() error {
 	return nil
 }
 
-// longestPause is how long Pause waits for calls to end.
-const longestPause = 500 * time.Millisecond
+// pauseTimeout is how long Pause waits for calls to end.
+const pauseTimeout = 500 * time.Millisecond
 
 // Pause waits until no call is changing the model, and keeps others from starting until resume is called. The model
 // then has exactly the changes that Own returns. Otherwise, a diff could count data that are only learned later. If a
 // call takes too long, Pause returns anyway.
 func (r *recorder) Pause(ctx context.Context) (resume func()) {
-	ctx, cancel := context.WithTimeout(ctx, longestPause)
+	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
 	defer cancel()
 	if err := r.gate.shut(ctx, true); err != nil {
 		return func() {}

@@ -127,9 +127,9 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	if r.rec.dependent == nil {
 		return nil
 	}
-	err := readAll(v, v.First(), func(n uint64, content []byte, _ journal.Progress) error {
+	err := readRecordsFrom(v, v.First(), func(n uint64, content []byte, _ journal.Progress) error {
 		if n >= number {
-			return errReached
+			return errRecordReached
 		}
 		c, err := ReadRecord(content)
 		if err != nil || !replay.IsRing(&c) {
@@ -139,14 +139,14 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	})
 
 	// Damage among these records must not keep the server from replaying the later ones.
-	if errors.Is(err, errReached) || errors.As(err, new(*journal.DamagedError)) {
+	if errors.Is(err, errRecordReached) || errors.As(err, new(*journal.DamagedError)) {
 		return nil
 	}
 	return err
 }
 
-// errReached ends reading in replayRingBefore.
-var errReached = errors.New("the record has been reached")
+// errRecordReached ends reading in replayRingBefore.
+var errRecordReached = errors.New("the record has been reached")
 
 // replayMix replays c, a record that Sent or Mixed has written.
 func (r *restorer) replayMix(c engine.Change) error {
@@ -166,7 +166,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
 		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
 		// no catch-up from another server follows.
-		if r.purpose == toRead {
+		if r.purpose == restoreToRead {
 			return r.rec.replica.Replay(x.calls)
 		}
 		return nil
@@ -190,7 +190,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 // replayMissing replays this server's changes that its newly adopted model lacks, and returns their number. It skips
 // the calls that proxies send to all servers: the model has them already, or was changed again since.
 func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) {
-	has, runs := r.Shared.Changes, r.rec.runsUntil(r.rec.journal.Stats().Next)
+	has, runs := r.Shared.Changes, r.rec.runsUpToRecord(r.rec.journal.Stats().Next)
 	from, ok := firstMissingRecord(runs, has)
 	if !ok {
 		return 0, nil
@@ -207,7 +207,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		from = first
 	}
 	calls := newSurvey()
-	if err := readAll(v, from, calls.add); err != nil {
+	if err := readRecordsFrom(v, from, calls.add); err != nil {
 		return 0, err
 	}
 
@@ -216,7 +216,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		return 0, err
 	}
 
-	err = readAll(v, from, func(number uint64, content []byte, _ journal.Progress) error {
+	err = readRecordsFrom(v, from, func(number uint64, content []byte, _ journal.Progress) error {
 		for number >= runs[0].next {
 			runs = runs[1:]
 		}
@@ -234,9 +234,9 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 	return repeated, errors.Join(err, r.reportLosses(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
 
-// readAll calls do for each record in v, starting with the number from. It continues past a single missing number,
+// readRecordsFrom calls do for each record in v, starting with the number from. It continues past a single missing number,
 // which saveWithoutJournal leaves.
-func readAll(v *journal.View, from uint64, do func(number uint64, content []byte, _ journal.Progress) error) error {
+func readRecordsFrom(v *journal.View, from uint64, do func(number uint64, content []byte, _ journal.Progress) error) error {
 	for {
 		end, err := v.Read(from, do)
 		var gap *journal.DamagedError
@@ -255,14 +255,14 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	}
 
 	// The running server's model has these calls. Fail, so that the server writes the checkpoint from its own model.
-	if r.purpose == toCheckpoint {
+	if r.purpose == restoreToCheckpoint {
 		return errors.New(losses[0].String())
 	}
 	for _, l := range losses {
 		r.lostCalls.Add(int64(l.Calls))
 		r.Log.Warn("the model lacks " + l.String())
 	}
-	if r.purpose == toRead {
+	if r.purpose == restoreToRead {
 		return nil
 	}
 	// An earlier directory for the same checkpoint can be replaced, because the journal still has all its records.

@@ -23,7 +23,7 @@ type restorer struct {
 	handlers    map[string]engine.Handler
 	mixing      Mixing
 
-	purpose purpose
+	purpose restorePurpose
 
 	// call is reused for each replayed call.
 	call engine.Call
@@ -41,13 +41,13 @@ type restorer struct {
 	lostCalls atomic.Int64
 }
 
-// purpose is why a store restores its model.
-type purpose uint8
+// restorePurpose is why a store restores its model.
+type restorePurpose uint8
 
 const (
-	toServe      purpose = iota // Open restores it to answer calls
-	toRead                      // Restore only reads it
-	toCheckpoint                // Repeat writes a checkpoint of it
+	restoreToServe      restorePurpose = iota // Open restores it to answer calls
+	restoreToRead                             // Restore only reads it
+	restoreToCheckpoint                       // Repeat writes a checkpoint of it
 )
 
 // reportPeriod is the time between two log lines about the progress of a replay.
@@ -55,7 +55,7 @@ const reportPeriod = 5 * time.Second
 
 // restore loads the last intact checkpoint, replays the journal after it, and returns the number of the next record. In
 // a new directory, it writes the first checkpoint.
-func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err error) {
+func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64, err error) {
 	r.purpose = why
 	start := time.Now()
 
@@ -85,14 +85,14 @@ func (r *restorer) restore(ctx context.Context, why purpose) (next uint64, err e
 	if err != nil {
 		return 0, err
 	}
-	if err := r.checkpoints.removeRemains(); err != nil {
+	if err := r.checkpoints.removeIncompleteCheckpoints(); err != nil {
 		return 0, err
 	}
 
 	defer r.assumeKeys(nil)
 	reported, read := start, int64(0)
 	end, err := journal.Read(r.Dir, next, func(number uint64, content []byte, p journal.Progress) error {
-		if r.purpose == toCheckpoint && number == calls.unfinishedMix {
+		if r.purpose == restoreToCheckpoint && number == calls.unfinishedMix {
 			return errUnfinishedMix
 		}
 		r.progress.Store(&p)
@@ -161,7 +161,7 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 	if err != nil || end.Next > 1 {
 		return 0, errors.Join(err, fmt.Errorf("the state directory %s has a journal, but no checkpoint to begin with", r.Dir))
 	}
-	if err := r.checkpoints.removeRemains(); err != nil {
+	if err := r.checkpoints.removeIncompleteCheckpoints(); err != nil {
 		return 0, err
 	}
 	r.origin = r.Cluster
@@ -170,7 +170,7 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 			return 0, err
 		}
 	}
-	return 1, r.checkpoints.writeAt(1)
+	return 1, r.checkpoints.writeCheckpointAt(1)
 }
 
 // resetVersion gives the model the version of an empty one, whose epoch begins at the record since.
@@ -214,5 +214,5 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 	if err := r.resetVersion(ctx, next); err != nil {
 		return err
 	}
-	return r.checkpoints.writeAt(next)
+	return r.checkpoints.writeCheckpointAt(next)
 }

@@ -97,7 +97,7 @@ func (s rowServer) countRings() (n int) {
 	succeed(s.t, err)
 	defer v.Close()
 
-	succeed(s.t, readAll(v, v.First(), func(_ uint64, content []byte, _ journal.Progress) error {
+	succeed(s.t, readRecordsFrom(v, v.First(), func(_ uint64, content []byte, _ journal.Progress) error {
 		c, err := ReadRecord(content)
 		if replay.IsRing(&c) {
 			n++

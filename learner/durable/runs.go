@@ -58,17 +58,17 @@ func changesOf(runs []run) changes.Set {
 	return set
 }
 
-// runsUntil returns the earlier runs, and the present one up to the record next.
-func (r *recorder) runsUntil(next uint64) []run {
+// runsUpToRecord returns the earlier runs, and the present one up to the record next.
+func (r *recorder) runsUpToRecord(next uint64) []run {
 	return append(slices.Clip(r.runs), run{r.journal.Run(), r.runStart, next})
 }
 
 // Own returns the changes that this server has made. The model is locked.
-func (r *recorder) Own() changes.Set { return changesOf(r.runsUntil(r.journal.Stats().Next)) }
+func (r *recorder) Own() changes.Set { return changesOf(r.runsUpToRecord(r.journal.Stats().Next)) }
 
 // Updates is like Own, but may leave out the records of MIX after the last call. The model is locked.
 func (r *recorder) Updates() changes.Set {
-	return changesOf(r.runsUntil(max(r.afterLastUpdate.Load(), r.runStart)))
+	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
 // firstNeededRecord returns the number of the first record that must stay in the journal. from is the first that the
@@ -83,7 +83,7 @@ func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, err
 	if r.journal == nil {
 		return 0, nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), floorLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), floorTimeout)
 	defer cancel()
 	floor, err := r.Floor(ctx)
 	if err != nil {
@@ -95,11 +95,11 @@ func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, err
 		return min(from, r.epochStart), nil
 	}
 	has := floor.Changes.Intersection(r.Shared.Changes).Intersection(kept)
-	if first, ok := firstMissingRecord(r.runsUntil(r.journal.Stats().Next), has); ok {
+	if first, ok := firstMissingRecord(r.runsUpToRecord(r.journal.Stats().Next), has); ok {
 		return min(from, max(first, r.epochStart)), nil
 	}
 	return from, nil
 }
 
-// floorLimit is how long a checkpoint waits for Options.Floor.
-const floorLimit = 10 * time.Second
+// floorTimeout is how long a checkpoint waits for Options.Floor.
+const floorTimeout = 10 * time.Second

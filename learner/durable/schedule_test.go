@@ -57,7 +57,7 @@ func TestCheckpointWaitsForACall(t *testing.T) {
 		s.push("a")
 		succeed(t, s.Begin(paused{}))
 
-		written := background(func() error { return s.writeNext(t.Context(), false) })
+		written := background(func() error { return s.writeNextCheckpoint(t.Context(), false) })
 		pass(2 * firstCloseTimeout)
 		s.expectCheckpoints("during the call", 1)
 
@@ -128,9 +128,9 @@ func TestNoMemoryForACheckpoint(t *testing.T) {
 	s.snapshot()
 	s.pretend(func(c *checkpointInfo) { c.size = 2 * limit })
 
-	expectError(t, "CheckMemory", s.CheckMemory(), errMemory)
+	expectError(t, "CheckMemory", s.CheckMemory(), errNoMemoryForCopy)
 	succeed(t, s.takeOther(changes.Model{}))
-	expectError(t, "Flush", s.Flush(t.Context()), errMemory)
+	expectError(t, "Flush", s.Flush(t.Context()), errNoMemoryForCopy)
 
 	s.shutDown()
 	s.expectCheckpoints("in the end", 2, 1)
@@ -205,7 +205,7 @@ func TestEarlyCheckpoint(t *testing.T) {
 			c.heapBytes = 1 // so the model is expected to grow by the factor of the heap's size
 			c.size = estimate / measureMemory().used
 		})
-		if got := s.isWanted(time.Now()); got != want {
+		if got := s.shouldWriteCheckpoint(time.Now()); got != want {
 			t.Errorf("%s: a checkpoint is wanted: %t", when, got)
 		}
 	}
