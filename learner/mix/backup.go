@@ -89,7 +89,7 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 	d.Map()
 	d.Raw() // skip the key, which is the node's identity
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
-		if key, value := d.String(), d.String(); key == missedKey {
+		if key, value := d.String(), d.String(); key == missedStatusKey {
 			missed = strings.Split(value, ",")
 		}
 	}

@@ -30,9 +30,9 @@ type encoder struct {
 	dense bool
 }
 
-// smallResult is the size up to which even a dense result is compressed. Every server writes every result to its journal,
+// maxCompressedDenseBytes is the size up to which even a dense result is compressed. Every server writes every result to its journal,
 // and with few updates, that is most of what it writes.
-const smallResult = 128 << 10
+const maxCompressedDenseBytes = 128 << 10
 
 // newEncoder returns an encoder that suits the diffs of mixables.
 func newEncoder(mixables []engine.Mixable) encoder {
@@ -61,7 +61,7 @@ func (e encoder) encodeDiff(b []byte) []byte {
 
 // encodeResult returns the payload for b, the mixed diff of a round. It is compressed unless it is dense and large.
 func (e encoder) encodeResult(b []byte) []byte {
-	if e.dense && len(b) > smallResult {
+	if e.dense && len(b) > maxCompressedDenseBytes {
 		return b
 	}
 	return e.compress(b)

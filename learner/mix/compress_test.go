@@ -114,7 +114,7 @@ func TestCompress(t *testing.T) {
 func TestDenseResults(t *testing.T) {
 	e := newEncoder(nil)
 	e.dense = true
-	small, large := make([]byte, smallResult), make([]byte, smallResult+1)
+	small, large := make([]byte, maxCompressedDenseBytes), make([]byte, maxCompressedDenseBytes+1)
 	if isCompressed(e.encodeDiff(small)) || isCompressed(e.encodeResult(large)) {
 		t.Error("a diff or a large result is compressed")
 	}

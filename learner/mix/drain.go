@@ -27,9 +27,9 @@ func (m *linear) Drain(ctx context.Context) {
 	}
 }
 
-// serviceTimeout is how long a node that shuts down waits for the coordination
+// coordinationTimeout is how long a node that shuts down waits for the coordination
 // service, which may be stopping, too.
-const serviceTimeout = 2 * time.Second
+const coordinationTimeout = 2 * time.Second
 
 // awaitInactive waits until removed is closed, which means that the node is no longer listed as active. It returns
 // false after a timeout: the coordination service is then down, and other nodes cannot be found either.
@@ -38,7 +38,7 @@ func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool
 	case <-removed:
 		return true
 	case <-ctx.Done():
-	case <-time.After(serviceTimeout):
+	case <-time.After(coordinationTimeout):
 	}
 	return false
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// errShape is the error for a payload that is not an array of one diff per
+// errDiffShape is the error for a payload that is not an array of one diff per
 // mixable.
-var errShape = errors.New("conversion failed")
+var errDiffShape = errors.New("conversion failed")
 
 // splitArray returns the n objects in payload, which must begin with an array of that length. They alias payload. If it
 // has another shape, the error is shape. Data after the array are ignored.
@@ -122,7 +122,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 
 // append appends the mixed diff to b, except for the diffs of mixables that earlier releases lack; see appendTrailing.
 func (a *accumulator) append(b []byte, compact bool) []byte {
-	folds := a.folds[:countLeading(a.mixables)]
+	folds := a.folds[:countLeadingMixables(a.mixables)]
 	b = mpack.AppendArrayHeader(b, len(folds))
 	for _, f := range folds {
 		if c, ok := f.(engine.Compact); ok && compact {
@@ -137,7 +137,7 @@ func (a *accumulator) append(b []byte, compact bool) []byte {
 // appendTrailing appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable), if
 // there are any.
 func (a *accumulator) appendTrailing(b []byte) []byte {
-	folds := a.folds[countLeading(a.mixables):]
+	folds := a.folds[countLeadingMixables(a.mixables):]
 	if len(folds) > 0 {
 		b = appendTrailingHeader(b, len(folds))
 	}
@@ -149,7 +149,7 @@ func (a *accumulator) appendTrailing(b []byte) []byte {
 
 // appendDiffs appends the diffs of mixables to b, as the payload of get_diff. The model must be locked for reading.
 func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
-	n := countLeading(mixables)
+	n := countLeadingMixables(mixables)
 	b = mpack.AppendArrayHeader(b, n)
 	for i, m := range mixables {
 		if i == n {
@@ -192,7 +192,7 @@ func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bo
 // modelVersions returns the version of each of mixables, except for those that earlier releases lack (see
 // trailingMixable). The model must be locked for reading.
 func modelVersions(mixables []engine.Mixable) []uint64 {
-	mixables = mixables[:countLeading(mixables)]
+	mixables = mixables[:countLeadingMixables(mixables)]
 	vs := make([]uint64, len(mixables))
 	for i, m := range mixables {
 		vs[i] = m.Version()

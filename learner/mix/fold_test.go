@@ -53,9 +53,9 @@ func TestSplit(t *testing.T) {
 		{"two", "\x92\x01\x80", []string{"\x01", "\x80"}, nil},
 		{"nested", "\x92\x92\x01\x02\xa1a", []string{"\x92\x01\x02", "\xa1a"}, nil},
 		{"what follows", "\x92\x01\x02\xc1", []string{"\x01", "\x02"}, nil},
-		{"one", "\x91\x01", nil, errShape},
-		{"three", "\x93\x01\x02\x03", nil, errShape},
-		{"no array", "\x82\x01\x02\x03\x04", nil, errShape},
+		{"one", "\x91\x01", nil, errDiffShape},
+		{"three", "\x93\x01\x02\x03", nil, errDiffShape},
+		{"no array", "\x82\x01\x02\x03\x04", nil, errDiffShape},
 		{"cut off", "\x92\x01", nil, mpack.ErrTruncated},
 		{"empty", "", nil, mpack.ErrTruncated},
 		{"garbage", "\x92\x01\xc1", nil, mpack.ErrSyntax},
@@ -63,7 +63,7 @@ func TestSplit(t *testing.T) {
 		{"deep", strings.Repeat("\x91", 100) + "\x01", nil, mpack.ErrSyntax},
 	}
 	for _, tt := range tests {
-		parts, err := splitArray([]byte(tt.payload), 2, errShape)
+		parts, err := splitArray([]byte(tt.payload), 2, errDiffShape)
 		var got []string
 		for _, p := range parts {
 			got = append(got, string(p))
@@ -155,7 +155,7 @@ func TestFoldLeavesOut(t *testing.T) {
 			return
 		}
 		receiver := newModel()
-		parts, err := splitArray(mixed, 2, errShape)
+		parts, err := splitArray(mixed, 2, errDiffShape)
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -212,7 +212,7 @@ func TestKeep(t *testing.T) {
 	m[0].Add([]byte("a"))
 	requeueDiffs(mixables)
 	// The others' diff mentions the same labels, as if ours were in it.
-	parts, err := splitArray(first, 2, errShape)
+	parts, err := splitArray(first, 2, errDiffShape)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func FuzzFold(f *testing.F) {
 		if rejected[0] != nil || rejected[2] != nil || mixed == nil {
 			t.Fatalf("rejected: %v", rejected)
 		}
-		parts, err := splitArray(mixed, 2, errShape)
+		parts, err := splitArray(mixed, 2, errDiffShape)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,15 +27,15 @@ func anyHeldBack(mixables []engine.Mixable) bool {
 
 // mixCompletely makes a MIX, and a second one if the first has not shared everything. This node is the master.
 func (m *linear) mixCompletely(ctx context.Context) error {
-	if err := m.mix(ctx); err != nil || !m.isHeldBack() {
+	if err := m.mix(ctx); err != nil || !m.hasHeldBackChanges() {
 		return err
 	}
 	return m.mix(ctx)
 }
 
-// isHeldBack reports whether some node may have left a part of its changes out of its diff, so that another round is
+// hasHeldBackChanges reports whether some node may have left a part of its changes out of its diff, so that another round is
 // needed. It locks the model for reading.
-func (m *linear) isHeldBack() (held bool) {
+func (m *linear) hasHeldBackChanges() (held bool) {
 	m.withReadLock(func() { held = anyHeldBack(m.rounds.mixables) })
 	return held
 }

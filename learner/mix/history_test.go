@@ -28,7 +28,7 @@ func TestHistory(t *testing.T) {
 // Examples are counted separately from updates, which can have several.
 func TestUnshared(t *testing.T) {
 	t.Parallel()
-	c := newCounter(trigger{})
+	c := newMixScheduler(trigger{})
 	check := func(step string, want uint64) {
 		t.Helper()
 		if got := c.unsharedExamples(); got != want {

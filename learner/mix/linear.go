@@ -67,7 +67,7 @@ func newLinear(s Settings, n Node) *linear {
 	m.server.Attach(parts, floor)
 	m.server.ActiveEpoch = m.activeEpoch
 	m.handleDoMix(m.mixOnce)
-	m.Server.HandleUnbounded(methodTenure, m.answerRequest)
+	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskKeeper)
 	p.registerMethods()
 	return m
 }
@@ -76,7 +76,7 @@ func newLinear(s Settings, n Node) *linear {
 // may have become due.
 func (m *linear) onStateChange(check bool) {
 	m.master.recheckNeed()
-	if check || !m.atRest() {
+	if check || !m.isIdle() {
 		m.counter.wake()
 	}
 }
@@ -100,11 +100,11 @@ func (m *linear) Start(ctx context.Context) error {
 		return err
 	}
 	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
-	if m.restoredUpdates() {
+	if m.hasRestoredUpdates() {
 		// Updates that were restored from the journal count as waiting to be shared from now on.
 		m.backlog.noteUpdate()
 	}
-	if m.isHeldBack() {
+	if m.hasHeldBackChanges() {
 		m.counter.planRound(followUpDelay)
 	}
 	m.start(m.run)
@@ -114,8 +114,8 @@ func (m *linear) Start(ctx context.Context) error {
 	return nil
 }
 
-// restoredUpdates reports whether the journal has updates that no MIX has included.
-func (m *linear) restoredUpdates() (found bool) {
+// hasRestoredUpdates reports whether the journal has updates that no MIX has included.
+func (m *linear) hasRestoredUpdates() (found bool) {
 	if m.State != nil {
 		m.withReadLock(func() {
 			for run, last := range m.State.Updates() {
@@ -147,7 +147,7 @@ func (m *linear) Status(set func(key, value string)) {
 		missed = append(missed, id.Addr())
 	}
 	if len(missed) > 0 {
-		set(missedKey, strings.Join(missed, ","))
+		set(missedStatusKey, strings.Join(missed, ","))
 	}
 }
 
@@ -175,7 +175,7 @@ func (m *linear) run() {
 			}
 			continue
 		}
-		if m.atRest() {
+		if m.isIdle() {
 			due = nil
 			continue
 		}
@@ -191,9 +191,9 @@ func (m *linear) run() {
 	}
 }
 
-// atRest reports whether nothing can become due merely because time passes. The first update, every change of the
+// isIdle reports whether nothing can become due merely because time passes. The first update, every change of the
 // node's state, and a manifest that asks for a commit all wake the mixer.
-func (m *linear) atRest() bool {
+func (m *linear) isIdle() bool {
 	s := m.server.Status.State()
 	return !m.counter.wantsRound() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
@@ -298,7 +298,7 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	if r.Reading, err = m.server.Floor.Read(ctx); err != nil {
 		return err
 	}
-	p := roundPlan{modelFilter: r.Reading, nodes: r.Nodes, certain: m.master.checkStillMaster}
+	p := roundPlan{modelFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
 	if seal != nil {
 		p.seal = func(o roundResult) []engine.Change {
 			r.From, r.Result = o.from, o.result

@@ -191,7 +191,7 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	draining := m.server.Status.State().Draining
 	if draining {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, serviceTimeout)
+		ctx, cancel = context.WithTimeout(ctx, coordinationTimeout)
 		defer cancel()
 	}
 	path := coord.NodesPath(m.Type, m.Name)
@@ -238,10 +238,10 @@ func (m *master) Answering(ctx context.Context) (answering context.Context, stop
 	return answering, wait.Go(answering, func(ctx context.Context) {
 		defer cancel()
 		for {
-			limited, cancel := context.WithTimeout(ctx, serviceTimeout)
+			limited, cancel := context.WithTimeout(ctx, coordinationTimeout)
 			err := m.Coordinator.CheckSession(limited)
 			cancel()
-			if err != nil || !wait.Sleep(ctx, serviceTimeout) {
+			if err != nil || !wait.Sleep(ctx, coordinationTimeout) {
 				return
 			}
 		}

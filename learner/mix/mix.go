@@ -204,7 +204,7 @@ func newMixer(s Settings, n Node) *mixer {
 		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
 		m.server = &member.Server{Member: member.New(member.Options{Store: store, Identity: n.Self, Log: n.Log}), Life: lifecycle.New()}
 	}
-	m.counter = newCounter(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
+	m.counter = newMixScheduler(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.transfers = newTransfers()
 	m.transfers.watched = m.server.Watched

@@ -39,8 +39,8 @@ type participant struct {
 	// following two fields.
 	sentIDs []uint64
 
-	// sentOwn is the set of this node's changes that were in the model or in the diff when the last diff was sent.
-	sentOwn changes.Set
+	// sentChanges is the set of this node's changes that were in the model or in the diff when the last diff was sent.
+	sentChanges changes.Set
 
 	// sentInSession is the coordination session in which the last diff was made.
 	sentInSession string
@@ -140,8 +140,8 @@ func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return appendRaw(out, diff)
 }
 
-// maxSent limits the length of participant.sentIDs, because a client can call get_diff without a MIX.
-const maxSent = 64
+// maxSentIDs limits the length of participant.sentIDs, because a client can call get_diff without a MIX.
+const maxSentIDs = 64
 
 // makeDiff returns what this node has learned since the last MIX, and marks that as sent. It calls working once it has
 // locked the model.
@@ -162,7 +162,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		p.backlog.noteSent()
 		p.journal.Sent()
 		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
-		p.sentIDs, p.sentOwn = append(p.sentIDs[max(0, len(p.sentIDs)-maxSent):], d.ID), d.Own
+		p.sentIDs, p.sentChanges = append(p.sentIDs[max(0, len(p.sentIDs)-maxSentIDs):], d.ID), d.Own
 		p.sentInSession = p.Coordinator.Session().ID
 		if compact {
 			b = d.Append(mpack.AppendNil(nil))
@@ -213,7 +213,7 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 		return err
 	}
 	t, vs, err := p.applyResult(diff, message, parts, from, working)
-	if errors.Is(err, errRepeated) {
+	if errors.Is(err, errDiffAlreadyApplied) {
 		return nil
 	}
 	if err != nil {
@@ -232,9 +232,9 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	return nil
 }
 
-// errRepeated is the error for a mixed diff that the model already contains, or that is from before the model was last
+// errDiffAlreadyApplied is the error for a mixed diff that the model already contains, or that is from before the model was last
 // cleared.
-var errRepeated = errors.New("the model has this diff already")
+var errDiffAlreadyApplied = errors.New("the model has this diff already")
 
 // applyResult adds parts, the split mixed diff, to the model unless they do not fit it. It returns the resulting change
 // of the node's membership, and the versions of the mixables.
@@ -247,7 +247,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		working()
 		switch verdict = p.judgeResult(from); verdict {
 		case changes.Ignore:
-			err = errRepeated
+			err = errDiffAlreadyApplied
 
 		// With changes.Add, the result lacks this node's diff, which must be sent again in the next round.
 		case changes.Add:
@@ -339,7 +339,7 @@ func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) cha
 	next := p.replica.Version()
 	next.Foreign = true
 	if verdict == changes.AddOwn {
-		next.Changes = next.Changes.Union(p.sentOwn)
+		next.Changes = next.Changes.Union(p.sentChanges)
 	}
 	return next
 }

@@ -49,8 +49,8 @@ const (
 	// smaller than 1 MiB, because connections reuse buffers of that size. That is twice as
 	// fast as 2 MiB (BenchmarkTransfer).
 	partSize = 1<<20 - 1<<10
-	// smallPart is the size up to which copying a part into the reply is cheaper than attaching it.
-	smallPart = 64 << 10
+	// maxCopiedPartBytes is the size up to which copying a part into the reply is cheaper than attaching it.
+	maxCopiedPartBytes = 64 << 10
 	// maxTransfers is how many calls in parts a node answers at a time, except for those
 	// that need only one part.
 	maxTransfers = 64
@@ -124,9 +124,9 @@ type transfer struct {
 }
 
 var (
-	errParts     = errors.New("the parts of a payload do not fit together")
-	errExpired   = errors.New("the transfer has expired")
-	errTransfers = errors.New("too many transfers at a time")
+	errPartsMismatch    = errors.New("the parts of a payload do not fit together")
+	errTransferExpired  = errors.New("the transfer has expired")
+	errTooManyTransfers = errors.New("too many transfers at a time")
 )
 
 func newTransfers() *transfers {
@@ -176,12 +176,12 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	x := &transfer{argument: partBuffer{size: size}}
 	if offset > 0 {
 		if x = t.takeOpen(id); x == nil {
-			return nil, errExpired
+			return nil, errTransferExpired
 		}
 	}
 	if offset != uint64(len(x.argument.bytes)) || size != x.argument.size || x.done != nil {
 		x.release()
-		return nil, errParts
+		return nil, errPartsMismatch
 	}
 	if err := x.argument.add(part); err != nil {
 		return nil, err
@@ -208,9 +208,9 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	x := t.takeOpen(id)
 	switch {
 	case x == nil:
-		return nil, errExpired
+		return nil, errTransferExpired
 	case x.done == nil:
-		return nil, errParts
+		return nil, errPartsMismatch
 	}
 	return t.appendNextPart(req, id, x, size, out)
 }
@@ -277,7 +277,7 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	} else if err := t.keepOpen(id, x); err != nil {
 		return nil, err
 	}
-	if len(part) <= smallPart {
+	if len(part) <= maxCopiedPartBytes {
 		defer sent()
 		return mpack.AppendRaw(out, part), nil
 	}
@@ -300,7 +300,7 @@ func (t *transfers) keepOpen(id uint64, x *transfer) error {
 	if t.closed || t.open[id] != nil || len(t.open) >= maxTransfers {
 		t.mu.Unlock()
 		x.release()
-		return errTransfers
+		return errTooManyTransfers
 	}
 	defer t.mu.Unlock()
 	x.lastRequest = time.Now()
@@ -357,7 +357,7 @@ func (b *partBuffer) add(part []byte) error {
 	n := uint64(len(b.bytes) + len(part))
 	switch {
 	case n > b.size:
-		return errParts
+		return errPartsMismatch
 	case b.bytes == nil:
 		b.bytes = make([]byte, 0, n)
 	case n > uint64(cap(b.bytes)):
@@ -404,7 +404,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 				// The first part needs no copy, because nothing else uses the reply.
 				result = &partBuffer{size, slices.Clip(part)}
 			} else if result == nil {
-				return nil, errParts
+				return nil, errPartsMismatch
 			} else if err := result.add(part); err != nil {
 				return nil, err
 			}

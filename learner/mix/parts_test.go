@@ -149,10 +149,10 @@ func TestExpiry(t *testing.T) {
 		t.Fatalf("%x, %v", b, err)
 	}
 	poll.Until(t, "both have expired", func() bool { return n.count() == 0 && n.released.Load() == 1 })
-	if _, err := n.put(t, 1, "echo", 9, 4, "part"); fmt.Sprint(err) != errExpired.Error() {
+	if _, err := n.put(t, 1, "echo", 9, 4, "part"); fmt.Sprint(err) != errTransferExpired.Error() {
 		t.Error(err)
 	}
-	if _, err := n.get(t, 2); fmt.Sprint(err) != errExpired.Error() {
+	if _, err := n.get(t, 2); fmt.Sprint(err) != errTransferExpired.Error() {
 		t.Error(err)
 	}
 }
@@ -196,14 +196,14 @@ func TestWrongParts(t *testing.T) {
 		if _, err := n.put(t, uint64(i), "echo", 9, 0, "part"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.put(t, uint64(i), "echo", tt.size, tt.offset, tt.part); fmt.Sprint(err) != errParts.Error() {
+		if _, err := n.put(t, uint64(i), "echo", tt.size, tt.offset, tt.part); fmt.Sprint(err) != errPartsMismatch.Error() {
 			t.Errorf("%s: %v", tt.name, err)
 		}
 	}
 	if _, err := n.put(t, 9, "echo", 1<<62, 0, "x"); err != nil { // allocates little
 		t.Error(err)
 	}
-	if _, err := n.get(t, 9); fmt.Sprint(err) != errParts.Error() {
+	if _, err := n.get(t, 9); fmt.Sprint(err) != errPartsMismatch.Error() {
 		t.Error(err)
 	}
 }

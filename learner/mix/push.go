@@ -78,7 +78,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 	if !m.awaitInactive(ctx, m.setActive(false)) {
 		return
 	}
-	asking, cancel := context.WithTimeout(ctx, serviceTimeout)
+	asking, cancel := context.WithTimeout(ctx, coordinationTimeout)
 	defer cancel()
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
 	if err == nil && len(otherNodes(list, m.Self)) > 0 {

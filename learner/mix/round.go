@@ -61,8 +61,8 @@ type roundPlan struct {
 	modelFilter
 	nodes []coord.Identity
 
-	// certain returns an error unless this node is still the master.
-	certain func(context.Context) error
+	// checkMaster returns an error unless this node is still the master.
+	checkMaster func(context.Context) error
 	// seal, unless it is nil, is called before the result is distributed. It may add to the result's description, and
 	// returns the calls to distribute with the result.
 	seal func(roundResult) []engine.Change
@@ -84,8 +84,8 @@ type roundResult struct {
 }
 
 var (
-	errNoDiff = errors.New("mix fails (all get_diffs fail)")
-	errOlder  = errors.New("it belongs to an older model")
+	errNoDiff     = errors.New("mix fails (all get_diffs fail)")
+	errOlderModel = errors.New("it belongs to an older model")
 )
 
 // run leads the round p. Failures of single nodes are only logged. An error means that the round was abandoned before
@@ -96,7 +96,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	mixed, from, model := r.collect(ctx, p.nodes, described, p.modelFilter)
 
 	// Collecting can take long. If the lock was lost meanwhile, another master may be distributing a result of its own.
-	if err := p.certain(ctx); err != nil {
+	if err := p.checkMaster(ctx); err != nil {
 		return o, err
 	}
 	if mixed == nil {
@@ -108,7 +108,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 		calls = p.seal(o)
 	}
 	origin := appendOrigin(nil, from, o.result)
-	hasTrailers := len(mixed.positions) > 0 || countLeading(r.mixables) < len(r.mixables)
+	hasTrailers := len(mixed.positions) > 0 || countLeadingMixables(r.mixables) < len(r.mixables)
 	if len(calls) > 0 || hasTrailers && o.result != nil {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailing(replica.AppendCalls(origin, calls)))
 	}
@@ -151,7 +151,7 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 		// them.
 		for _, id := range from {
 			if !slices.Contains(current, id) {
-				reject(id, errOlder)
+				reject(id, errOlderModel)
 			}
 		}
 		list = current

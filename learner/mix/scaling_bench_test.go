@@ -111,7 +111,7 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			parts, err := splitArray(received, len(model), errShape)
+			parts, err := splitArray(received, len(model), errDiffShape)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -62,7 +62,7 @@ func (c *cluster) round(texts float64) float64 {
 
 // delay returns how long it takes on average until all servers have what one has learned.
 func (c *cluster) delay() float64 {
-	for interval := roundGap.Seconds(); ; {
+	for interval := minRoundGap.Seconds(); ; {
 		round := c.round(c.rate * interval)
 		if roundShare*round < 1.01*interval {
 			return interval/2 + round

@@ -58,7 +58,7 @@ func (e exampleCounts) isYoung() bool {
 	return unshared >= few && unshared >= (e.covered-e.atModelStart)/share
 }
 
-func newCounter(t trigger) *mixScheduler {
+func newMixScheduler(t trigger) *mixScheduler {
 	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
@@ -217,9 +217,9 @@ func (t trigger) isDue(updates uint64, since time.Duration) bool {
 
 // These constants pace the rounds of a node that shares its updates promptly.
 const (
-	// roundGap is the minimum time between the starts of two rounds, unless a large share of the node's examples is
+	// minRoundGap is the minimum time between the starts of two rounds, unless a large share of the node's examples is
 	// unshared (see exampleCounts.isYoung).
-	roundGap = time.Second
+	minRoundGap = time.Second
 
 	// roundShare limits the time spent on rounds to 1/roundShare of all time, as far as maxShareDelay allows.
 	roundShare = 5
@@ -251,7 +251,7 @@ func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	latest := maxShareDelay - time.Second - p.took*5/4
 	gap := min(roundShare*p.took, max(latest, p.took*3/2))
 	if !young {
-		gap = max(gap, roundGap)
+		gap = max(gap, minRoundGap)
 	}
 	if !p.led {
 		gap += headStart

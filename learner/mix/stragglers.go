@@ -18,9 +18,9 @@ import (
 // shows it that, and without updates there would be none. So the master pings such nodes, and leads a round when one
 // answers.
 
-// missedKey is the key in a master's status that lists the addresses of the nodes that missed its latest round,
+// missedStatusKey is the key in a master's status that lists the addresses of the nodes that missed its latest round,
 // separated by commas.
-const missedKey = "missed_last_mix"
+const missedStatusKey = "missed_last_mix"
 
 // stragglers are the registered nodes that have missed the latest round, if this node has led it.
 type stragglers struct {
@@ -81,8 +81,8 @@ func (s *stragglers) list() []coord.Identity {
 	return slices.Clone(s.nodes)
 }
 
-// pingPause is the time between two pings of a straggler, and the timeout of each.
-const pingPause = time.Second
+// pingInterval is the time between two pings of a straggler, and the timeout of each.
+const pingInterval = time.Second
 
 // isRetryDue reports whether a round is due when stragglers have answered n pings in a row. A node may answer pings
 // and still fail in every round, so the pauses double, and the rounds end after about two minutes.
@@ -91,7 +91,7 @@ func isRetryDue(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 // awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when
 // there are no such nodes, or the mixer stops.
 func (m *linear) awaitStragglers() {
-	for answers := uint(0); wait.Sleep(m.ctx, pingPause); {
+	for answers := uint(0); wait.Sleep(m.ctx, pingInterval); {
 		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
 		if err != nil {
 			continue
@@ -113,7 +113,7 @@ func (m *linear) awaitStragglers() {
 
 // answersPing reports whether the node id is reachable. It calls a method that does not exist, and expects that error.
 func (m *linear) answersPing(id coord.Identity) bool {
-	ctx, cancel := context.WithTimeout(m.ctx, pingPause)
+	ctx, cancel := context.WithTimeout(m.ctx, pingInterval)
 	defer cancel()
 	pool := m.newPool()
 	defer pool.Close()

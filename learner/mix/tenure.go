@@ -37,7 +37,7 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 	if !m.tenureFacts(t, lastRound).continues() {
 		return nil
 	}
-	if t.node = m.master.onlyNode(ctx); t.node == "" {
+	if t.node = m.master.soleLockNode(ctx); t.node == "" {
 		return nil
 	}
 
@@ -138,9 +138,9 @@ func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCa
 	})
 }
 
-// onlyNode returns the name of the coordination node by which this server has the lock. It returns "" if others are
+// soleLockNode returns the name of the coordination node by which this server has the lock. It returns "" if others are
 // queuing.
-func (m *master) onlyNode(ctx context.Context) string {
+func (m *master) soleLockNode(ctx context.Context) string {
 	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
 	if err != nil || len(nodes) != 1 || nodes[0].Owner != m.Coordinator.Session().ID {
 		return ""

@@ -13,19 +13,19 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// methodTenure is how a server calls the keeper of the master lock:
+// askKeeperMethod is how a server calls the keeper of the master lock:
 //
 //	ask_keeper(node, round)
 //
 // It returns whether the server is in a tenure with the lock's node of that name. If round is true, it first leads
 // a round. After false, the server never uses that node again.
-const methodTenure = "ask_keeper"
+const askKeeperMethod = "ask_keeper"
 
-// requestLimit is how long a server waits for the keeper's answer before it queues for the lock.
-const requestLimit = time.Second
+// keeperRequestTimeout is how long a server waits for the keeper's answer before it queues for the lock.
+const keeperRequestTimeout = time.Second
 
-// answerRequest handles methodTenure.
-func (m *linear) answerRequest(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// handleAskKeeper handles askKeeperMethod.
+func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var node string
 	var round bool
 	params := mpack.NewReader(req.Params)
@@ -70,7 +70,7 @@ func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error)
 // It deletes the lock's node of a keeper whose tenure has ended, which would otherwise block the cluster until its
 // session expires. After any failure, the caller queues for the lock as if there were no keeper.
 func (m *master) askKeeper(ctx context.Context, round bool) {
-	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	ctx, cancel := context.WithTimeout(ctx, keeperRequestTimeout)
 	defer cancel()
 	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
 	if err != nil {
@@ -86,7 +86,7 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	params := mpack.AppendBool(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), node.Name), round)
 	keeper := string(node.Data)
 	answer, err := m.server.Watched.Call(ctx, keeper, func(ctx context.Context) ([]byte, error) {
-		return pool.Call(ctx, keeper, 0, methodTenure, params)
+		return pool.Call(ctx, keeper, 0, askKeeperMethod, params)
 	})
 	m.conns.release(pool, err == nil)
 
@@ -96,7 +96,7 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	}
 }
 
-// keeperEnded reports whether answer or err, the outcome of methodTenure, shows that the tenure has ended. That is also
+// keeperEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the tenure has ended. That is also
 // so if no process listens at the keeper's address, or one of an earlier release. A keeper that does not answer may
 // still be leading a round.
 func keeperEnded(answer []byte, err error) bool {

@@ -19,9 +19,9 @@ type trailingMixable interface {
 // trailingMarker is the first element of the object with the diffs that earlier releases ignore.
 const trailingMarker = "jubatus diffs"
 
-// countLeading returns how many of mixables precede the first trailingMixable. Their diffs form the array that all
+// countLeadingMixables returns how many of mixables precede the first trailingMixable. Their diffs form the array that all
 // releases read.
-func countLeading(mixables []engine.Mixable) int {
+func countLeadingMixables(mixables []engine.Mixable) int {
 	for i, m := range mixables {
 		if _, ok := m.(trailingMixable); ok {
 			return i
@@ -38,8 +38,8 @@ func appendTrailingHeader(b []byte, n int) []byte {
 // splitDiffs splits payload into one diff for each of mixables. The diff of a trailingMixable is nil if payload lacks
 // it, as that of an earlier release does.
 func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
-	n := countLeading(mixables)
-	parts, err := splitArray(payload, n, errShape)
+	n := countLeadingMixables(mixables)
+	parts, err := splitArray(payload, n, errDiffShape)
 	if err != nil || n == len(mixables) {
 		return parts, err
 	}
