@@ -76,7 +76,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			defer n.drain.changes.Add(-1)
 		}
 		if holdable {
-			if err := n.checkHold(kind); err != nil {
+			if err := n.checkCallsSuspended(kind); err != nil {
 				return nil, err
 			}
 		}
@@ -95,13 +95,13 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 }
 
 var (
-	errHeld      = lifecycle.Refusal(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
-	errReplacing = lifecycle.Refusal(outcome.Replacing.Error())
+	errCallsSuspended = lifecycle.Refusal(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
+	errReplacing      = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// checkHold returns an error if the manifest suspends calls of the given kind, as it does while the model is being
+// checkCallsSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model is being
 // loaded or moved.
-func (n *Node) checkHold(kind lifecycle.Call) error {
+func (n *Node) checkCallsSuspended(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (n *Node) checkHold(kind lifecycle.Call) error {
 	case p.Replacing:
 		return errReplacing
 	}
-	return errHeld
+	return errCallsSuspended
 }
 
 // stoppingError returns the error for the calls that arrive while the node closes its connections.
@@ -128,7 +128,7 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	switch progress := n.replayProgress(s); {
 	case s.Phase >= lifecycle.Draining:
 		return lifecycle.ErrLeaving
-	case progress == nil && s.Phase > lifecycle.Restoring && n.checkHold(lifecycle.Update) == errReplacing:
+	case progress == nil && s.Phase > lifecycle.Restoring && n.checkCallsSuspended(lifecycle.Update) == errReplacing:
 		return errReplacing
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
@@ -165,8 +165,8 @@ func (n *Node) checkReady() error {
 		return progress
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
-	case n.checkHold(lifecycle.Update) != nil:
-		return errHeld
+	case n.checkCallsSuspended(lifecycle.Update) != nil:
+		return errCallsSuspended
 	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")
 	}

@@ -99,7 +99,7 @@ func (c *cluster) open() {
 	c.view = coord.NewView(c.coordinator, c.Log)
 	timeout := c.CallTimeout()
 	expire := idle.Limit(time.Second, c.Access.Certs.Client)
-	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: peerConnections, Expire: expire, Client: rpc.ClientOptions{
+	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: numPeerConnections, Expire: expire, Client: rpc.ClientOptions{
 		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client, Relay: true,
 	}})
 }
@@ -292,11 +292,11 @@ func (c *cluster) watchOwnEntry(own string) {
 // the node from the roster.
 //
 // size is the size of the node's data in bytes, and grace is further time for the last calls. Both extend the time
-// limit. bequeath hands over the data that MIX does not share.
-func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
+// limit. handOverPredictions hands over the data that MIX does not share.
+func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
-		c.drain(leave, size, grace, bequeath)
+		c.drain(leave, size, grace, handOverPredictions)
 	}
 	c.stopHandover()
 	c.mixer.Stop()
@@ -318,16 +318,16 @@ func (c *cluster) shutdown() {
 	}
 }
 
-// slowestHandover is the slowest transfer of its model, in bytes per second, that a leaving node's time limit allows
+// minHandoverBytesPerSecond is the slowest transfer of its model, in bytes per second, that a leaving node's time limit allows
 // for.
-const slowestHandover = 256 << 10
+const minHandoverBytesPerSecond = 256 << 10
 
 // drain removes the node from the ring, and shares what it has learned since the last MIX. Its arguments are those of
 // stopMixing.
-func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath func(context.Context) error) {
+func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	limit := c.DrainTimeout + grace
 	if leave && c.member.Epochs {
-		limit += time.Duration(size/slowestHandover) * time.Second
+		limit += time.Duration(size/minHandoverBytesPerSecond) * time.Second
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -349,7 +349,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, bequeath fu
 	c.mixer.Drain(ctx)
 	var obstacle error
 	if leave && !c.member.Cached().Legacy || !c.member.Server().Disk {
-		obstacle = bequeath(ctx)
+		obstacle = handOverPredictions(ctx)
 	}
 	if leave && c.handover == nil {
 		c.membership.Protocol.Leave(ctx, obstacle)

@@ -26,8 +26,8 @@ type pinnedKey struct {
 	session string
 }
 
-// pinLimit is the timeout of one attempt to check and restore a pinned key.
-const pinLimit = 2 * time.Second
+// pinCheckTimeout is the timeout of one attempt to check and restore a pinned key.
+const pinCheckTimeout = 2 * time.Second
 
 // pinKeys keeps the cluster's configuration and id in the tree until the node stops. own is the path of its entry.
 func (c *cluster) pinKeys(own string) {
@@ -66,14 +66,14 @@ func (k *pinnedKey) run(ctx context.Context) {
 		retry = nil
 		if err := k.restoreIfEdited(ctx); err != nil {
 			k.log.Debug("a key could not be checked yet", "path", k.path, "error", err)
-			retry = time.After(pinLimit)
+			retry = time.After(pinCheckTimeout)
 		}
 	}
 }
 
 // restoreIfEdited restores the key if it has been edited.
 func (k *pinnedKey) restoreIfEdited(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, pinLimit)
+	ctx, cancel := context.WithTimeout(ctx, pinCheckTimeout)
 	defer cancel()
 	server, err := k.c.Get(ctx, k.server)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {

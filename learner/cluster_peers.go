@@ -133,7 +133,7 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 const (
 	callConnection = iota
 	probeConnection
-	peerConnections
+	numPeerConnections
 )
 
 func (c *cluster) call(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {

@@ -299,7 +299,7 @@ func TestSaveDuringLoad(t *testing.T) {
 		}
 
 		state.Use(state.Given())
-		head, model, err := r.copyFile(t.Context(), "m")
+		head, model, err := r.packModelFile(t.Context(), "m")
 		if err != nil || !strings.Contains(string(head), loaded.Text) {
 			t.Fatalf("an export begins with %q: %v", head, err)
 		}

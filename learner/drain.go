@@ -14,12 +14,12 @@ const (
 	// quietPeriod is the time without calls after which a node assumes that no
 	// more will arrive. Proxies learn of changes much faster.
 	quietPeriod = 250 * time.Millisecond
-	// quietLimit is the maximum time to wait for a quietPeriod, because some
+	// maxQuietWait is the maximum time to wait for a quietPeriod, because some
 	// clients may keep calling this node.
-	quietLimit = 2 * time.Second
-	quietPoll  = 10 * time.Millisecond
+	maxQuietWait      = 2 * time.Second
+	quietPollInterval = 10 * time.Millisecond
 
-	// labelGrace extends quietLimit on a learning server with predictions that wait for labels. That server has all of
+	// labelGrace extends maxQuietWait on a learning server with predictions that wait for labels. That server has all of
 	// the model's predictions, so every label is refused from when it stops until it has restarted.
 	labelGrace = 3 * time.Second
 )
@@ -43,7 +43,7 @@ type callTracker struct {
 	// changes counts the calls in progress that change or replace the model, including those for all servers.
 	changes atomic.Int64
 
-	// grace extends quietLimit. It is set before the node begins to leave.
+	// grace extends maxQuietWait. It is set before the node begins to leave.
 	grace time.Duration
 
 	// counting is set once awaitQuiet has begun. From then on, calls counts all calls of clients.
@@ -58,8 +58,8 @@ func (d *callTracker) countCall() {
 	}
 }
 
-// asUpdate returns a handler that counts each call of h as an update in progress, for which a leaving node waits.
-func (d *callTracker) asUpdate(h rpc.Handler) rpc.Handler {
+// countAsUpdate returns a handler that counts each call of h as an update in progress, for which a leaving node waits.
+func (d *callTracker) countAsUpdate(h rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		d.updates.Add(1)
 		defer d.updates.Add(-1)
@@ -67,11 +67,11 @@ func (d *callTracker) asUpdate(h rpc.Handler) rpc.Handler {
 	}
 }
 
-// awaitQuiet waits until no call has arrived for quietPeriod, for at most quietLimit and the grace.
+// awaitQuiet waits until no call has arrived for quietPeriod, for at most maxQuietWait and the grace.
 func (d *callTracker) awaitQuiet(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, quietLimit+d.grace)
+	ctx, cancel := context.WithTimeout(ctx, maxQuietWait+d.grace)
 	defer cancel()
-	tick := time.NewTicker(quietPoll)
+	tick := time.NewTicker(quietPollInterval)
 	defer tick.Stop()
 	d.counting.Store(true)
 	calls, since := d.calls.Load(), time.Now()

@@ -75,8 +75,8 @@ func TestDrainIsBounded(t *testing.T) {
 		took := time.Since(begin)
 		cancel()
 		calling.Wait()
-		if took != quietLimit {
-			t.Errorf("drained for %v, want %v", took, quietLimit)
+		if took != maxQuietWait {
+			t.Errorf("drained for %v, want %v", took, maxQuietWait)
 		}
 	})
 }

@@ -23,8 +23,8 @@ type exportCopy struct {
 	expiry  *time.Timer
 }
 
-// exportPause is how long the copy of the model for an export is kept without being read.
-const exportPause = time.Minute
+// exportIdleTimeout is how long the copy of the model for an export is kept without being read.
+const exportIdleTimeout = time.Minute
 
 // copyModel handles versions.MethodCopy.
 func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
@@ -40,7 +40,7 @@ func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.C
 			return versions.Copy{}, err
 		}
 	}
-	head, model, err := n.copyFile(ctx, "export")
+	head, model, err := n.packModelFile(ctx, "export")
 	if err != nil {
 		return versions.Copy{}, err
 	}
@@ -48,7 +48,7 @@ func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.C
 	e.id = id
 	e.model, e.release = model.Bytes, model.Release
 	e.head = head
-	e.expiry = time.AfterFunc(exportPause, func() {
+	e.expiry = time.AfterFunc(exportIdleTimeout, func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		if e.id == id {
@@ -77,7 +77,7 @@ func (e *exportCopy) read(id string, part []byte, offset int64) (int, error) {
 	if id != e.id || offset < 0 || offset >= size {
 		return 0, errors.New("another export has begun meanwhile, or this one has paused for a minute")
 	}
-	e.expiry.Reset(exportPause)
+	e.expiry.Reset(exportIdleTimeout)
 	n := copy(part, e.head[min(offset, int64(len(e.head))):])
 	n += copy(part[n:], e.model[max(offset-int64(len(e.head)), 0):])
 	if offset+int64(n) == size {

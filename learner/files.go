@@ -161,7 +161,7 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 
 // exportTo passes the contents of a model file with the given id to receive, without writing it.
 func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
-	head, model, err := n.copyFile(ctx, id)
+	head, model, err := n.packModelFile(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -171,9 +171,9 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 	return nil
 }
 
-// copyFile packs the model in memory, and returns the header and the contents of a model file with the given id. The
+// packModelFile packs the model in memory, and returns the header and the contents of a model file with the given id. The
 // caller must release model.
-func (n *Node) copyFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
+func (n *Node) packModelFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
 		system := n.newSystemBlock(id)
 		if model, err = n.files.Copies.Get(ctx); err != nil {
@@ -261,7 +261,7 @@ func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(bef
 // unpack checks and decodes the model in f, without changing the node. commit then installs it, and must be called with
 // the model locked. path names f in the log.
 func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
-	r, err := n.modelIn(f)
+	r, err := n.checkedModelReader(f)
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +276,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		return nil, modelfile.Broken(err)
 	}
 
-	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: modelIn has checked the configuration
+	learned, _ := config.Parse([]byte(f.System.Config)) // cannot fail: checkedModelReader has checked the configuration
 	// Copy the id, so that the closure below does not keep the whole file in memory.
 	id := f.System.ID
 	return func() {
@@ -296,8 +296,8 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	}, nil
 }
 
-// modelIn returns a reader for the model in f, or an error if its type or configuration does not fit the node.
-func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
+// checkedModelReader returns a reader for the model in f, or an error if its type or configuration does not fit the node.
+func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
 	if err == nil && !n.fitsConfig(f.System.Config) {
 		// Check returns the original Jubatus's message for the mismatch.
@@ -318,7 +318,7 @@ func (n *Node) loadsExactly(f *modelfile.File) bool {
 
 // scratchEngine implements member.Server.Scratch.
 func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
-	r, err := n.modelIn(f)
+	r, err := n.checkedModelReader(f)
 	if err != nil || !n.loadsExactly(f) {
 		return nil, err
 	}

@@ -93,21 +93,21 @@ type garbageCollection struct {
 }
 
 const (
-	// growthPeriod is the usual time between two checks of the model's size. Within it, a model can grow by some ten
+	// sizeCheckPeriod is the usual time between two checks of the model's size. Within it, a model can grow by some ten
 	// megabytes.
-	growthPeriod = 250 * time.Millisecond
-	// fastPeriod takes the place of growthPeriod while the heap changes quickly in relation to the limit.
-	fastPeriod = growthPeriod / 10
-	// idlePeriod replaces growthPeriod after quietChecks checks without an update. Only other nodes can then change the
+	sizeCheckPeriod = 250 * time.Millisecond
+	// fastSizeCheckPeriod takes the place of sizeCheckPeriod while the heap changes quickly in relation to the limit.
+	fastSizeCheckPeriod = sizeCheckPeriod / 10
+	// idleSizeCheckPeriod replaces sizeCheckPeriod after quietChecksUntilIdle checks without an update. Only other nodes can then change the
 	// model, and the next update ends the wait.
-	idlePeriod  = 10 * time.Second
-	quietChecks = 8
+	idleSizeCheckPeriod  = 10 * time.Second
+	quietChecksUntilIdle = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
-	// collectionPause is the longest time between two forced garbage collections while the heap is large, because other
+	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large, because other
 	// nodes can shrink the model, too.
-	collectionPause = time.Minute
+	maxCollectionInterval = time.Minute
 )
 
 // start measures the model until stop is called.
@@ -122,7 +122,7 @@ func (g *sizeLimiter) start() (stop func()) {
 func (g *sizeLimiter) watch(ctx context.Context) {
 	var before int64 // the size of the heap at the previous check
 	quiet := 0       // the number of consecutive checks that found no activity
-	for pause := growthPeriod; wait.Sleep(ctx, pause); {
+	for pause := sizeCheckPeriod; wait.Sleep(ctx, pause); {
 		loading, rounds := g.isLoading(), g.rounds
 		if !loading {
 			g.check(g.readHeap, runtime.GC, g.sharing())
@@ -131,13 +131,13 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 		pause = g.checkInterval(all - before)
 		before = all
 
-		changing := wait.Woken(g.updateSignal) || loading || g.rounds != rounds || pause == fastPeriod
+		changing := wait.Woken(g.updateSignal) || loading || g.rounds != rounds || pause == fastSizeCheckPeriod
 		if changing || g.isRefusing() {
 			quiet = 0
 			continue
 		}
 		quiet++
-		if quiet >= quietChecks && wait.Within(ctx, g.updateSignal, idlePeriod) {
+		if quiet >= quietChecksUntilIdle && wait.Within(ctx, g.updateSignal, idleSizeCheckPeriod) {
 			quiet, pause = 0, 0
 		}
 	}
@@ -156,16 +156,16 @@ func (g *sizeLimiter) noteDeletion() {
 // one.
 func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 	if max(change, -change) > g.max/256 {
-		return fastPeriod
+		return fastSizeCheckPeriod
 	}
-	return growthPeriod
+	return sizeCheckPeriod
 }
 
 // check measures the model with read, and decides whether updates are refused. If the model may be too large, it first
 // calls collect, because the heap may only be full of garbage.
 func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
-	if err := g.ownLimit(); !errors.Is(err, bounded.ErrUnbounded) {
+	if err := g.selfLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
 		g.storeResult(h.live, err)
 		// Clear the flag, which may be left from a previous model that did not keep itself within the limit.
 		g.awaitsMix.Store(false)
@@ -194,9 +194,9 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	g.awaitsMix.Store(g.sizeAfterMix(h.live, s) >= g.max)
 }
 
-// ownLimit returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it returns
+// selfLimitError returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it returns
 // bounded.ErrUnbounded.
-func (g *sizeLimiter) ownLimit() error {
+func (g *sizeLimiter) selfLimitError() error {
 	if overflow := g.overflow.Load(); overflow != nil {
 		return (*overflow)()
 	}
@@ -234,7 +234,7 @@ func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 func (g *sizeLimiter) isCollectionUseful(h heapSizes) bool {
 	since := time.Since(g.last.ended)
 	return since >= collectionShare*g.last.took &&
-		(h.all >= g.last.left+g.max/8 || g.shrunk.Load() || since >= collectionPause)
+		(h.all >= g.last.left+g.max/8 || g.shrunk.Load() || since >= maxCollectionInterval)
 }
 
 // readHeap reads the state of the process's heap.
@@ -290,7 +290,7 @@ func (n *Node) mixState() mixState {
 	if c == nil {
 		return mixState{}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), growthPeriod)
+	ctx, cancel := context.WithTimeout(context.Background(), sizeCheckPeriod)
 	defer cancel()
 	// The error can be ignored: without the list of nodes, there is no MIX that could enlarge the model.
 	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name))

@@ -116,7 +116,7 @@ func TestGrowthRests(t *testing.T) {
 
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if n := checks.Swap(0); n > quietChecks+6 {
+		if n := checks.Swap(0); n > quietChecksUntilIdle+6 {
 			t.Errorf("%d checks in a minute without calls", n)
 		}
 

@@ -81,7 +81,7 @@ func (n *Node) versionBefore(t time.Time) uint64 {
 func (h *history) start(ctx context.Context) (stop func(), err error) {
 	o := h.n.opts.Versions
 	if h.n.durable != nil {
-		h.removeRemains(uploadPrefix+"*", "*"+stagedFile+"*", convertingDir)
+		h.removeStateFiles(uploadPrefix+"*", "*"+stagedFile+"*", convertingDir)
 	}
 	if o.Store == "" || h.n.durable == nil {
 		return func() {}, nil
@@ -114,7 +114,7 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 func (h *history) importFirstModel(ctx context.Context) {
 	path, err := h.n.durable.Snapshot(ctx)
 	if err != nil {
-		h.n.log.Warn(notImported + err.Error())
+		h.n.log.Warn(notImportedPrefix + err.Error())
 		return
 	}
 
@@ -130,14 +130,14 @@ func (h *history) importFirstModel(ctx context.Context) {
 	}
 }
 
-const notImported = "the model file is not kept as a version: "
+const notImportedPrefix = "the model file is not kept as a version: "
 
 // importFile archives f as a version, and returns that. After a failure, it returns zero: a full disk must prevent
 // neither a start nor a rollback.
 func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
-		h.n.log.Warn(notImported + err.Error())
+		h.n.log.Warn(notImportedPrefix + err.Error())
 	}
 	return v
 }
@@ -150,7 +150,7 @@ func (h *history) runSchedule(ctx context.Context) {
 			wait.Within(ctx, h.renewed, time.Until(h.archiver.Next(origin))-versions.Tick)
 			continue
 		}
-		err := h.withTurn(ctx, versions.Scheduled, func(ctx context.Context) error {
+		err := h.withArchiverLock(ctx, versions.Scheduled, func(ctx context.Context) error {
 			_, _, err := h.archiver.Keep(ctx, h, versions.Request{})
 			return err
 		})
@@ -163,9 +163,9 @@ func (h *history) runSchedule(ctx context.Context) {
 	}
 }
 
-// withTurn calls do while no other version is being archived, and then deletes the versions that the policy no longer
+// withArchiverLock calls do while no other version is being archived, and then deletes the versions that the policy no longer
 // keeps. cause says why do runs.
-func (h *history) withTurn(ctx context.Context, cause string, do func(context.Context) error) error {
+func (h *history) withArchiverLock(ctx context.Context, cause string, do func(context.Context) error) error {
 	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {
 		return err
@@ -184,8 +184,8 @@ func (h *history) withTurn(ctx context.Context, cause string, do func(context.Co
 // keepsVersions reports whether a serving node has versions of its own. h may be nil.
 func (h *history) keepsVersions() bool { return h != nil && h.settings.Keeps() }
 
-// checkAvailable returns an error unless the node serves and keeps versions.
-func (h *history) checkAvailable() error {
+// checkVersionsAvailable returns an error unless the node serves and keeps versions.
+func (h *history) checkVersionsAvailable() error {
 	if err := h.n.checkReady(); err != nil || h.keepsVersions() {
 		return err
 	}
@@ -207,10 +207,10 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 
 // keepForExport handles versions.MethodKeep.
 func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
-	if err := h.checkAvailable(); err != nil {
+	if err := h.checkVersionsAvailable(); err != nil {
 		return v, err
 	}
-	err = h.withTurn(ctx, versions.Export, func(ctx context.Context) error {
+	err = h.withArchiverLock(ctx, versions.Export, func(ctx context.Context) error {
 		e, _, err := h.archiver.Keep(ctx, h, versions.Request{Cause: versions.Export})
 		v = e.Version
 		return err
@@ -219,7 +219,7 @@ func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v vers
 }
 
 // noteReplacement records in the lineage that the model was replaced for cause. from is the version that was loaded, or
-// zero. No other version may be archived meanwhile; see withTurn.
+// zero. No other version may be archived meanwhile; see withArchiverLock.
 func (h *history) noteReplacement(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return
@@ -241,7 +241,7 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 		if !h.keepsVersions() {
 			return clear(ctx, req, out)
 		}
-		err = h.withTurn(ctx, versions.Clear, func(keeping context.Context) (err error) {
+		err = h.withArchiverLock(ctx, versions.Clear, func(keeping context.Context) (err error) {
 			if _, _, err := h.archiver.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
 				h.n.log.Warn("no version was kept before clear: " + err.Error())
 			}

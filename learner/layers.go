@@ -25,8 +25,8 @@ type layer func(m *service.Method, next rpc.Handler) rpc.Handler
 type startMode int
 
 const (
-	withPort  startMode = iota // Run or Test has started the node
-	inProcess                  // Open has started the node
+	startedWithPort  startMode = iota // Run or Test has started the node
+	startedInProcess                  // Open has started the node
 )
 
 // layers returns the layers, the innermost first. A call passes them in the opposite order. Some layers also make calls of
@@ -35,18 +35,18 @@ func (n *Node) layers(mode startMode) []layer {
 	beforeCalls := n.skew.recordQueries
 	// An in-process node has no background goroutines. So it records no queries for comparison, and learns expired
 	// predictions before each call instead.
-	if mode == inProcess {
+	if mode == startedInProcess {
 		beforeCalls = n.lateLabels.LearnBeforeCalls
 	}
 	noAnswer := noAnswerExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
 		// Only the updates that this node executes itself matter for the second copies of rows.
-		onlyIf(n.collectsRows(), n.secondCopies.noteOrigin),
+		onlyIf(n.collectsRows(), n.secondCopies.noteUpdateOrigin),
 
 		// Correcting timestamps is a journaled call of its own, so it must happen before the core begins to journal
 		// this one.
-		onlyIf(n.stampCorrector() != nil, n.reviewBeforeListing),
+		onlyIf(n.stampCorrector() != nil, n.correctStampsBeforeCopy),
 
 		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
 		forEngine(n.service, n.routingLayer),
@@ -57,7 +57,7 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// These two layers are inside the trial layer, because they read optional arguments, from which a trial must
 		// first remove its request.
-		forMethod("get_columns", n.skew.addRemarks),
+		forMethod("get_columns", n.skew.addSkewRemarks),
 		forMethod("predict", noAnswer.explain),
 
 		// The trial layer is inside the one that records queries. Otherwise, the queries that score a model would count

@@ -25,7 +25,7 @@ func (n *Node) Open(configuration string) error {
 		return withDetails(err)
 	}
 	n.journal = replica.Memory(n.replica)
-	if err := n.bindMethods(inProcess); err != nil {
+	if err := n.bindMethods(startedInProcess); err != nil {
 		return err
 	}
 	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})

@@ -50,7 +50,7 @@ func TestModelFigures(t *testing.T) {
 	n.model.Lock()
 	began := time.Now()
 	check("locked again", want)
-	if took := time.Since(began); took < modelWait {
+	if took := time.Since(began); took < modelLockTimeout {
 		t.Errorf("the figures of a locked model were read after %v", took)
 	}
 	n.model.Unlock()

@@ -178,7 +178,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
-	n.previous = previousModels{opts: &n.opts, writeEmpty: n.writeEmpty, replay: n.replay}
+	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replay}
 	// The memory budget for requests is an eighth of all memory, so this limit is a quarter.
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
 	n.growth = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, sharing: n.mixState, updateSignal: make(chan struct{}, 1)}

@@ -85,13 +85,13 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 			result, err = h(ctx, req, out)
 			return err
 		})
-		return result, asRefusal(err)
+		return result, convertHandoverRefusal(err)
 	}
 }
 
-// asRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not logged as a
+// convertHandoverRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not logged as a
 // failure of this node.
-func asRefusal(err error) error {
+func convertHandoverRefusal(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
 		return lifecycle.Refusal(err.Error())
 	}
@@ -128,6 +128,6 @@ func (n *Node) registerRouting() {
 			return nil, err
 		}
 		result, err := c.handover.Barrier(ctx, stamp, reserve)
-		return append(out, result...), asRefusal(err)
+		return append(out, result...), convertHandoverRefusal(err)
 	})
 }

@@ -24,8 +24,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// maxSetting is the maximum length of a setting in the log.
-const maxSetting = 900
+// maxLoggedSettingLength is the maximum length of a setting in the log.
+const maxLoggedSettingLength = 900
 
 // logStartup logs the program and its settings.
 func (n *Node) logStartup() {
@@ -59,7 +59,7 @@ func (n *Node) logStartup() {
 		{"interconnect timeout", strconv.Itoa(o.InterconnectTimeout)},
 		{"program version", version.Program},
 	} {
-		fmt.Fprintf(&b, "\n    %-21s: %s", line[0], activity.Visible(line[1], maxSetting))
+		fmt.Fprintf(&b, "\n    %-21s: %s", line[0], activity.Visible(line[1], maxLoggedSettingLength))
 	}
 	n.log.InfoContext(activity.Lines, b.String())
 }
@@ -129,7 +129,7 @@ func (n *Node) assemble() error {
 		n.durable = n.newStore()
 		n.journal = n.durable
 	}
-	if err := n.bindMethods(withPort); err != nil {
+	if err := n.bindMethods(startedWithPort); err != nil {
 		return err
 	}
 	// Make a first report now, because get_status falls back on the last one while the model is locked.
@@ -234,7 +234,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 func (n *Node) buildEngine(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {
-		return n.configError("syntax error in configuration: "+activity.Visible(source+":"+syntax.Error(), maxSetting), err)
+		return n.configError("syntax error in configuration: "+activity.Visible(source+":"+syntax.Error(), maxLoggedSettingLength), err)
 	}
 	if err != nil {
 		return &config.FileError{Path: source, Err: err}
@@ -284,13 +284,13 @@ func (n *Node) startFrom(path string) error {
 	}
 	// No lock is needed, because nothing else uses the model yet.
 	n.replica.Replace(commit, changes.Model{}.Cleared())
-	n.warnOfPart(path)
+	n.warnIfPartialModel(path)
 	return nil
 }
 
-// warnOfPart logs a warning if the model that a standalone node has loaded from path is only one server's part of a
+// warnIfPartialModel logs a warning if the model that a standalone node has loaded from path is only one server's part of a
 // cluster's model.
-func (n *Node) warnOfPart(path string) {
+func (n *Node) warnIfPartialModel(path string) {
 	if n.capabilities.Coverer == nil {
 		return
 	}

@@ -38,8 +38,8 @@ type previousModel struct {
 type previousModels struct {
 	opts *Options
 
-	// writeEmpty writes the file of an empty model, and returns path.
-	writeEmpty func(path string) (string, error)
+	// writeEmptyModel writes the file of an empty model, and returns path.
+	writeEmptyModel func(path string) (string, error)
 
 	// replay turns the journal in dir into a checkpoint. It is used if Options.Checkpoint is nil.
 	replay func(ctx context.Context, dir string) error
@@ -102,7 +102,7 @@ func (m *previousModels) withFile(ctx context.Context, p *previousModel, use fun
 // aside means an empty model.
 func (m *previousModels) convert(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
-		return m.writeEmpty(filepath.Join(dir, "empty.jubatus"))
+		return m.writeEmptyModel(filepath.Join(dir, "empty.jubatus"))
 	}
 
 	list, err := checkpoint.List(aside)
@@ -137,8 +137,8 @@ func (n *Node) offlineEngine() (engine.Engine, error) {
 	return n.factory(n.config, env)
 }
 
-// writeEmpty writes a model file with an empty model, and returns its path.
-func (n *Node) writeEmpty(path string) (string, error) {
+// writeEmptyModel writes a model file with an empty model, and returns its path.
+func (n *Node) writeEmptyModel(path string) (string, error) {
 	e, err := n.offlineEngine()
 	if err != nil {
 		return "", err

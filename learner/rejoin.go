@@ -67,9 +67,9 @@ func (n *Node) compareWithOwners(ctx context.Context) error {
 // it is back, they change data on the other nodes alone, for a few seconds at most.
 var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// compareLater repeats the comparison after each of recompareDelays, and starts over whenever the copies may have
+// startRecomparing repeats the comparison after each of recompareDelays, and starts over whenever the copies may have
 // diverged again. It ends when stop is called, or once the manifest has a ring, for which the handover compares.
-func (n *Node) compareLater(ctx context.Context) (stop func()) {
+func (n *Node) startRecomparing(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
 		for ctx.Err() == nil {
@@ -99,7 +99,7 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 }
 
 // tryCompare makes one attempt to compare the data. While the manifest's ring is being created, the handover may call
-// it concurrently with compareLater.
+// it concurrently with startRecomparing.
 func (n *Node) tryCompare(ctx context.Context) error {
 	if err := n.comparing.LockContext(ctx); err != nil {
 		return err

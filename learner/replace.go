@@ -46,20 +46,20 @@ type replacement struct {
 // replace replaces the model by that of the file in r. It returns the version that contains the old model, or why there
 // is none.
 func (h *history) replace(ctx context.Context, r replacement) (undo versions.Undo, err error) {
-	err = h.withTurn(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
+	err = h.withArchiverLock(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
 		old := replacedModel{history: h, base: h.settings.Base}
-		if err := h.switchTo(ctx, &r, &old.previousModel); err != nil {
+		if err := h.switchToFile(ctx, &r, &old.previousModel); err != nil {
 			return err
 		}
-		undo = h.keepReplaced(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.from.Number})
+		undo = h.archiveReplacedModel(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.from.Number})
 		return nil
 	})
 	return undo, err
 }
 
-// switchTo stages the model in the file of r, switches to it, and describes the replaced model in old. It updates the
+// switchToFile stages the model in the file of r, switches to it, and describes the replaced model in old. It updates the
 // lineage as soon as the new model answers, even if that is not on disk yet.
-func (h *history) switchTo(ctx context.Context, r *replacement, old *previousModel) error {
+func (h *history) switchToFile(ctx context.Context, r *replacement, old *previousModel) error {
 	n := h.n
 	n.files.loading.Lock()
 	defer n.files.loading.Unlock()
@@ -76,7 +76,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previousMod
 	if n.loadsExactly(f) {
 		s.File = filepath.Join(n.opts.State, stagedFile)
 		defer os.Remove(s.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
-		if err := n.writeStaged(s.File, f); err != nil {
+		if err := n.writeStagedModel(s.File, f); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func (h *history) switchTo(ctx context.Context, r *replacement, old *previousMod
 	return err
 }
 
-func (n *Node) writeStaged(path string, f *modelfile.File) error {
+func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
 	model, err := f.Model()
 	if err == nil {
 		err = member.CheckStaging(n.opts.State, len(f.User))
@@ -122,8 +122,8 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	return nil
 }
 
-// keepReplaced archives old as a version. If that fails, the directory in which it was set aside stays.
-func (h *history) keepReplaced(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
+// archiveReplacedModel archives old as a version. If that fails, the directory in which it was set aside stays.
+func (h *history) archiveReplacedModel(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
 	if !h.keepsVersions() {
 		undo.Lacking = "the server keeps no versions"
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
@@ -173,7 +173,7 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
 		return undo, withDetails(err)
 	}
-	if err := h.checkAvailable(); err != nil {
+	if err := h.checkVersionsAvailable(); err != nil {
 		return versions.Undo{}, err
 	}
 	target, ok := versions.Find(h.archiver.Store.List(standaloneID), r.Number)
@@ -205,11 +205,11 @@ func (h *history) upload(id string, part []byte) (string, error) {
 	flags := os.O_WRONLY | os.O_APPEND
 	if id == "" {
 		// A new upload begins, so delete those that interrupted commands have left.
-		h.removeRemains(uploadPrefix + "*")
+		h.removeStateFiles(uploadPrefix + "*")
 		id, flags = rand.Text(), flags|os.O_CREATE
 	}
 	if err := saves.CheckSpace(h.n.opts.State, int64(len(part))); err != nil {
-		h.removeRemains(uploadPrefix + "*")
+		h.removeStateFiles(uploadPrefix + "*")
 		return "", err
 	}
 	f, err := os.OpenFile(h.uploadPath(id), flags, files.Private)
@@ -223,8 +223,8 @@ func (h *history) upload(id string, part []byte) (string, error) {
 	return id, errors.Join(err, f.Close())
 }
 
-// removeRemains deletes the entries of the state directory that match any of patterns.
-func (h *history) removeRemains(patterns ...string) {
+// removeStateFiles deletes the entries of the state directory that match any of patterns.
+func (h *history) removeStateFiles(patterns ...string) {
 	for _, pattern := range patterns {
 		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
 		for _, name := range names {

@@ -15,15 +15,15 @@ type engineReport struct {
 	quality []engine.Figure
 }
 
-// modelWait is how long a report waits for the model's lock. Learning from a large datum, or saving while updates wait,
+// modelLockTimeout is how long a report waits for the model's lock. Learning from a large datum, or saving while updates wait,
 // takes longer.
-const modelWait = 100 * time.Millisecond
+const modelLockTimeout = 100 * time.Millisecond
 
 // currentReport returns the engine's current report or, if the model stays locked, the last
 // one.
 func (n *Node) currentReport() *engineReport {
 	for began := time.Now(); !n.model.TryRLock(); time.Sleep(time.Millisecond) {
-		if time.Since(began) > modelWait {
+		if time.Since(began) > modelLockTimeout {
 			if last := n.lastReport.Load(); last != nil {
 				return last
 			}

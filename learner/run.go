@@ -117,7 +117,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 	}
 	r.stops = append(r.stops, r.names.follow(ctx, c.coordinator))
 	if offline {
-		err = r.checkCached(ctx)
+		err = r.verifyOfflineStart(ctx)
 	} else if err = r.prepare(ctx); err == nil {
 		r.startBackground()
 	}
@@ -143,7 +143,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 		c.stopHandover = c.handover.Start()
 	}
 	if r.mustCompareOnRejoin() {
-		r.stops = append(r.stops, r.compareLater(ctx))
+		r.stops = append(r.stops, r.startRecomparing(ctx))
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (r *runner) enterCluster(ctx context.Context) error {
 			return err
 		}
 		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
-	} else if s := r.life.State(); !s.Cached || !r.servesCached() {
+	} else if s := r.life.State(); !s.Cached || !r.cachedManifestAllowsServing() {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: "it is registering with its cluster"})
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
@@ -277,12 +277,12 @@ func (n *Node) shutdownCluster(leave bool) {
 					n.drain.grace = labelGrace
 				}
 			}
-			bequeath := n.lateLabels.Bequeath
+			handOverPredictions := n.lateLabels.Bequeath
 			// A node that has not joined must not hand over its predictions, because they may be from before a clear.
 			if !joined {
-				bequeath = func(context.Context) error { return nil }
+				handOverPredictions = func(context.Context) error { return nil }
 			}
-			n.cluster.stopMixing(leave, size, n.drain.grace, bequeath)
+			n.cluster.stopMixing(leave, size, n.drain.grace, handOverPredictions)
 		}
 		if joined {
 			n.unshared.Report()
@@ -346,7 +346,7 @@ func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, 
 	if err := r.restore(ctx); err != nil {
 		return true, err
 	}
-	if !r.servesCached() {
+	if !r.cachedManifestAllowsServing() {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is waiting for the coordination service at " + r.opts.Coordinator})
 		return true, nil
 	}
@@ -356,15 +356,15 @@ func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, 
 	return true, nil
 }
 
-// servesCached reports whether the cached manifest lets the node serve.
-func (n *Node) servesCached() bool {
+// cachedManifestAllowsServing reports whether the cached manifest lets the node serve.
+func (n *Node) cachedManifestAllowsServing() bool {
 	m, version := n.cluster.member, n.replica.Current()
 	return m.Serving() && version.Name != 0 && m.Cached().Admits(version)
 }
 
-// checkCached joins the cluster after an offline start, and returns an error if what was cached
+// verifyOfflineStart joins the cluster after an offline start, and returns an error if what was cached
 // has turned out to be wrong.
-func (r *runner) checkCached(ctx context.Context) error {
+func (r *runner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
 	if err := r.join(ctx); err != nil {
 		return err

@@ -23,8 +23,8 @@ type secondCopies struct {
 	partial chan struct{}
 }
 
-// noteOrigin is the layer that notes whether updates of rows come from this implementation's proxy.
-func (s *secondCopies) noteOrigin(m *service.Method, h rpc.Handler) rpc.Handler {
+// noteUpdateOrigin is the layer that notes whether updates of rows come from this implementation's proxy.
+func (s *secondCopies) noteUpdateOrigin(m *service.Method, h rpc.Handler) rpc.Handler {
 	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
 	if !updatesRow {
 		return h

@@ -62,9 +62,9 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// addRemarks is the layer that adds to the result of get_columns, if the caller asks for it, how the queries differ
+// addSkewRemarks is the layer that adds to the result of get_columns, if the caller asks for it, how the queries differ
 // from the examples in each column.
-func (w *skewWatcher) addRemarks(_ *service.Method, usual rpc.Handler) rpc.Handler {
+func (w *skewWatcher) addSkewRemarks(_ *service.Method, usual rpc.Handler) rpc.Handler {
 	if w == nil {
 		return usual
 	}

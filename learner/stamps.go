@@ -18,11 +18,11 @@ import (
 // stamps.
 
 const (
-	// reviewPeriod is how soon a running node notices that a clock was corrected.
-	reviewPeriod = 2 * time.Second
-	// reviewLimit is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting for
+	// stampReviewPeriod is how soon a running node notices that a clock was corrected.
+	stampReviewPeriod = 2 * time.Second
+	// clockCheckTimeout is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting for
 	// that check.
-	reviewLimit = time.Second
+	clockCheckTimeout = time.Second
 )
 
 // stampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or the
@@ -40,14 +40,14 @@ func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
 			n.reviewStamps(ctx)
-			wait.Sleep(ctx, reviewPeriod)
+			wait.Sleep(ctx, stampReviewPeriod)
 		}
 	})
 }
 
-// reviewBeforeListing is the layer that corrects timestamps from the future before other nodes copy them. These nodes
+// correctStampsBeforeCopy is the layer that corrects timestamps from the future before other nodes copy them. These nodes
 // would take such a timestamp for that of a change which has just been made.
-func (n *Node) reviewBeforeListing(m *service.Method, next rpc.Handler) rpc.Handler {
+func (n *Node) correctStampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
 	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
@@ -104,7 +104,7 @@ func (n *Node) reviewStamps(ctx context.Context) {
 
 // clockIsConfirmed reports whether other nodes confirm that this node's clock is not behind.
 func (n *Node) clockIsConfirmed(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, reviewLimit)
+	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
 	defer cancel()
 	c := n.cluster
 	nodes, err := coord.FetchNodes(ctx, c.coordinator, coord.NodesPath(c.Type, c.Name))

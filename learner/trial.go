@@ -135,8 +135,8 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 	return c.train(ctx, req, report.Begin(out))
 }
 
-// maxChunk is the largest number of examples in one query.
-const maxChunk = 32
+// maxScoringBatch is the largest number of examples in one query.
+const maxScoringBatch = 32
 
 // scoreSample queries the model with the examples in sample, as far as the budget allows, and returns their scores.
 func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
@@ -144,7 +144,7 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 	began := now()
 	limit := c.budget.available(began)
 	defer func() { c.budget.charge(now().Sub(began)) }()
-	for size := 1; len(sample) > 0 && now().Sub(began) < limit; size = min(2*size, maxChunk) {
+	for size := 1; len(sample) > 0 && now().Sub(began) < limit; size = min(2*size, maxScoringBatch) {
 		chunk := sample[:min(size, len(sample))]
 		sample = sample[len(chunk):]
 		data := mpack.AppendArrayHeader(nil, len(chunk))
@@ -223,9 +223,9 @@ type scoringBudget struct {
 }
 
 const (
-	scoringBurst   = time.Second
-	scoringShare   = 10 // scoring may take 1/scoringShare of the time
-	scoringPerCall = 50 * time.Millisecond
+	scoringBurst          = time.Second
+	scoringShare          = 10 // scoring may take 1/scoringShare of the time
+	maxScoringTimePerCall = 50 * time.Millisecond
 )
 
 // available returns how much time a call at the time now may spend on scoring.
@@ -237,7 +237,7 @@ func (b *scoringBudget) available(now time.Time) time.Duration {
 	if b.spent >= scoringBurst {
 		return 0
 	}
-	return scoringPerCall
+	return maxScoringTimePerCall
 }
 
 func (b *scoringBudget) charge(took time.Duration) {

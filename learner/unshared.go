@@ -20,7 +20,7 @@ func (n *Node) newUnshared() *unshared.Persister {
 			Complete: func() bool { return n.journal.Ready() == nil },
 			Fresh:    func() bool { return n.durable.Fresh() },
 			Updated:  func() bool { return n.updates.Load() > 0 },
-			Loaded:   n.files.lastLoaded, Load: n.loadPart, Save: n.saveAs, Close: n.closeState,
+			Loaded:   n.files.lastLoaded, Load: n.loadOwnModelPart, Save: n.saveAs, Close: n.closeState,
 		},
 	})
 }
@@ -37,8 +37,8 @@ func (n *Node) useAgentState(state *supervised.State) {
 	}
 }
 
-// loadPart gives a starting node the model in the file at path.
-func (n *Node) loadPart(path string) error {
+// loadOwnModelPart gives a starting node the model in the file at path.
+func (n *Node) loadOwnModelPart(path string) error {
 	f, err := modelfile.Read(path)
 	if err != nil {
 		return err
