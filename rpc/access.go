@@ -44,7 +44,8 @@ type callerState struct {
 	role      role.Role
 	encrypted bool
 
-	// rejected is set once the connection reads no more requests.
+	// rejected is set once the server has decided to read no more requests from this caller, and to close the
+	// connection.
 	rejected bool
 
 	// wrongTokens counts the invalid tokens that the caller has presented.
@@ -165,7 +166,8 @@ func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 
 // changeCaller replaces the caller of an open connection.
 func (c *conn) changeCaller(caller cert.Caller) {
-	c.async.waitUntilIdle() // calls in flight read the caller on other goroutines
+	// Wait for the calls in flight, because they read the caller on other goroutines.
+	c.async.waitUntilIdle()
 	c.setCaller(caller)
 	c.setReadDeadline()
 }
@@ -279,7 +281,8 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	}
 	c := req.conn
 	if c == nil {
-		return nil, ErrArgument // a call without a connection has no caller to authenticate
+		// The call has no connection, so there is no caller to authenticate.
+		return nil, ErrArgument
 	}
 	if c.role == role.None && !c.encrypted {
 		c.rejected = true
@@ -292,7 +295,8 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		return mpack.AppendBool(out, false), nil
 	}
 	c.s.mu.Lock()
-	if caller != req.Caller || c.token == (token.Token{}) { // otherwise an earlier token still gives the role
+	// Keep an earlier token if this one changes nothing, because the role still depends on the earlier one.
+	if caller != req.Caller || c.token == (token.Token{}) {
 		c.token = t
 	}
 	c.s.mu.Unlock()
@@ -315,8 +319,8 @@ func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (c
 	return caller, t, true
 }
 
-// closeInvalid closes the connections of callers whose certificate or token is no longer
-// valid, until the server stops. It rests while there are no connections.
+// closeInvalid periodically closes the connections of callers whose certificate or token is no longer valid, until the
+// server stops. It sleeps while there are no connections.
 func (s *Server) closeInvalid() {
 	certs := s.opt.Access.Certs
 	for {
@@ -333,7 +337,9 @@ func (s *Server) closeInvalid() {
 
 		s.mu.Lock()
 		if len(s.conns) > 0 {
-			wait.Wake(s.connected) // so that the next pass also runs
+			// Signal this loop itself, or its next iteration would wait for a new connection before it checks the open
+			// ones.
+			wait.Wake(s.connected)
 		}
 		for c := range s.conns {
 			if c.lostAccess(certs) {

@@ -12,9 +12,10 @@ import (
 // read meanwhile, which keeps its calls in order and bounds their memory.
 
 const (
-	// holdCheck is the time between two checks whether the client of a held query is still connected.
+	// holdCheck is the time between two checks whether the client of a query that waits for admission is still
+	// connected.
 	holdCheck = 100 * time.Millisecond
-	// maxHold keeps a caller without a timeout from waiting forever.
+	// maxHold limits how long a query waits for admission, so that a caller without a timeout does not wait forever.
 	maxHold = 30 * time.Second
 )
 

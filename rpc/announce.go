@@ -56,7 +56,8 @@ type probers struct {
 func (p *probers) add(client net.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last == nil || len(p.last) == maxProbers { // hosts that still wait will send another probe
+	// Bound the map by emptying it when it is full. Hosts that still wait will send another probe.
+	if p.last == nil || len(p.last) == maxProbers {
 		p.last = map[string]time.Time{}
 	}
 	p.last[proberHost(client)] = time.Now()
@@ -69,6 +70,7 @@ func (p *probers) has(client net.Addr) bool {
 }
 
 func proberHost(client net.Addr) string {
-	host, _, _ := net.SplitHostPort(client.String()) // clients without a port count as one host
+	// The error is ignored, so all clients whose address has no port count as one host.
+	host, _, _ := net.SplitHostPort(client.String())
 	return host
 }

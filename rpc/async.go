@@ -307,8 +307,7 @@ func (a *replyQueue) beginWrite() (buf []byte) {
 	return buf
 }
 
-// endWrite is called with the lock after buf has been written. An error ends
-// the connection.
+// endWrite records that buf has been written with the result err. An error ends the connection. The caller holds a.mu.
 func (a *replyQueue) endWrite(buf []byte, err error) {
 	a.writing = false
 	a.writingBytes = 0
@@ -336,8 +335,7 @@ func (a *replyQueue) countMemory() {
 	}
 }
 
-// signalChange wakes the connection's goroutine if it waits. It is called with the
-// lock.
+// signalChange wakes the connection's goroutine if it waits. The caller holds a.mu.
 func (a *replyQueue) signalChange() {
 	if a.waiting {
 		a.waiting = false
@@ -373,11 +371,13 @@ func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 		case <-canceled:
 		}
 		a.mu.Lock()
-		if a.waiting { // still on the list, because no change has woken this goroutine
+		// signalChange clears the flag. If it is still set, the wait was canceled or the connection has ended.
+		if a.waiting {
 			a.waiting = false
 			return false
 		}
-		select { // a change has come meanwhile, so consume its signal
+		// signalChange has sent a value. Consume it if the select above has not, or it would end the next wait early.
+		select {
 		case <-a.wake:
 		default:
 		}

@@ -41,7 +41,7 @@ func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int)
 			continue
 		}
 
-		// If this fails, the server executes the calls, which does no harm.
+		// Errors are ignored: the server then executes the calls, which does no harm.
 		if other, err := through.Client(c.addr, 0); err == nil {
 			_ = other.Start(new(Call), discardResponse{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
 		}

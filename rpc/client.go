@@ -152,7 +152,8 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	c := p.c
 	kind := p.wait(ctx)
 	if kind != nil && !c.forgetCall(&p.call) {
-		<-p.done // the response has arrived at the last moment
+		// The response has arrived at the last moment, so wait for its handler and return it after all.
+		<-p.done
 		kind = nil
 	}
 	p.timer.Stop()
@@ -194,7 +195,8 @@ type pendingHandler Pending
 
 // HandleResponse implements ResponseHandler.
 func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err error) {
-	w.c.opt.Memory.Add(budgetedSize(len(result))) // counted until the caller has taken the result
+	// The result counts against the memory budget until Wait returns it.
+	w.c.opt.Memory.Add(budgetedSize(len(result)))
 	w.result, w.err = result, err
 	w.done <- struct{}{}
 }

@@ -238,8 +238,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	return nil
 }
 
-// sendTime returns how long it may take to send all requests so far. It is called with the
-// lock.
+// sendTime returns how long it may take to send all requests so far. The caller holds c.mu.
 func (c *Client) sendTime() time.Duration { return TransferTime(int(c.queued-c.written) + c.sending) }
 
 // wakeWriter makes the writer look at c.out.

@@ -50,7 +50,8 @@ func (c *Client) readLoop() {
 		}
 		ca, last := c.takeCall(id, now)
 		switch {
-		case ca == nil: // the call for this response has timed out
+		case ca == nil:
+			// The call for this response has timed out, so the response is dropped.
 		case len(errObj) == 1 && errObj[0] == 0xc0:
 			if _, keeps := ca.handler.(*pendingHandler); keeps {
 				result = in.keep(result)

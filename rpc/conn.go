@@ -53,7 +53,7 @@ type conn struct {
 	broken      atomic.Bool
 	deadline    writeDeadline
 
-	// These counts have not been added to the server's yet. flush does that.
+	// These statistics have not been added to the server's counters yet; flush adds them.
 	requests, unknown, failed, received uint64
 	latencies                           latencyBatch
 
@@ -128,7 +128,7 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	return c
 }
 
-// newInput returns an input without a limit for messages: setCaller sets it.
+// newInput returns a reader for the connection's messages. Its size limit is not set until setLimits is called.
 func (c *conn) newInput() *messageReader {
 	in := newInput(0)
 	in.memory, in.ctx = c.memory, c.ctx
@@ -226,7 +226,8 @@ func (c *conn) executeAll() (executed bool, err error) {
 			}
 			continue
 		case msg == nil:
-			c.req.Method, c.req.Params = nil, nil // these slices would keep a large buffer alive
+			// Drop these slices, which would keep a large buffer alive.
+			c.req.Method, c.req.Params = nil, nil
 			return executed, err
 		case !executed:
 			executed = true
@@ -270,8 +271,7 @@ func (c *conn) dispatch() {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()
 	}
-	// Replies may wait for those to later requests, but not for a call that
-	// takes long.
+	// Write the finished replies before a slow call. They may be batched with later replies, but must not wait long.
 	if m != nil && m.slow.Load() && len(c.out) > 0 {
 		c.flush()
 	}
@@ -322,7 +322,8 @@ func (c *conn) execute(m *method) {
 		c.auditCall(m, c.termsFor(m), err)
 	}
 	switch {
-	case errors.Is(err, errCanceled): // not a failure: a proxy also cancels the loser of a hedge
+	// A canceled call is not counted as a failure, because a proxy also cancels the slower call of a hedged pair.
+	case errors.Is(err, errCanceled):
 		c.req.detach()
 		c.out = appendError(c.out[:head], err)
 	case err != nil:
@@ -371,12 +372,14 @@ func (c *conn) recoverPanic(m *method, err *error) {
 // reportFailure logs a failed call.
 func (c *conn) reportFailure(req *Request, err error) {
 	if denied := (*access.Denied)(nil); errors.As(err, &denied) {
-		return // this error has been logged already
+		// Access control has already logged the denial.
+		return
 	}
 	if errors.Is(err, errDisconnected) {
 		return
 	}
-	if errors.Is(err, budget.ErrFull) { // a full budget can fail many calls at once
+	// An exhausted memory budget can fail many calls at once, so limit the rate of log lines.
+	if errors.Is(err, budget.ErrFull) {
 		c.s.logExcess(c.req.Remote, err)
 		return
 	}

@@ -73,7 +73,7 @@ func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	return excess, true
 }
 
-// removeConnection reverses add for a connection that has ended. It is called with the lock.
+// removeConnection reverses addConnection for a connection that has ended. The caller holds s.mu.
 func (s *Server) removeConnection(from net.Addr, excess error) {
 	if excess != nil {
 		s.open.excess--
@@ -120,7 +120,7 @@ func (c *conn) refuseExcessConnection() error {
 	}
 }
 
-// turnAwayHTTP is refuseExcessConnection for a connection that speaks HTTP.
+// turnAwayHTTP answers an HTTP connection above the limits with an error response.
 func (c *conn) turnAwayHTTP() error {
 	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.excess.Error()}})
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 // This file finds out whether the client of asynchronous calls has left.
 
-// probePauses are the times between the end of a client's requests and the probes of awaitDeparture.
+// probePauses are the pauses before each byte that awaitDeparture writes to find out whether a client has left.
 var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond}
 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
@@ -33,8 +33,8 @@ func (a *replyQueue) awaitDeparture() {
 	}
 }
 
-// appendEarlyByte queues one more byte of the next reply, if that does not depend on the call's result.
-// It is called with the lock.
+// appendEarlyByte queues one more byte of the next reply, if that byte does not depend on the call's result. The caller
+// holds a.mu.
 func (a *replyQueue) appendEarlyByte() {
 	r := a.head
 	if r == nil || r.notify || a.closed {

@@ -77,7 +77,8 @@ func parseReply(reply []byte) ([]byte, error) {
 	d.Uint32() // the id of the message
 	failure := mpack.Read(d, (*mpack.Reader).Object)
 	switch {
-	case d.Err() != nil: // the server was closed before the call began
+	// There is no reply, because the server was closed before the call began.
+	case d.Err() != nil:
 		return nil, ErrClosed
 	case failure[0] != nilObject[0]:
 		return nil, &RemoteError{Object: failure, Result: r.Rest()}

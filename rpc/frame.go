@@ -124,7 +124,8 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			pos += int(s.skip)
 			s.skip = 0
 		}
-		if d > 1 { // the fast path, for most objects
+		// Inside the message's elements, skip small objects in a tight loop. This is the path of most objects.
+		if d > 1 {
 			for n > 0 && pos < len(b) {
 				if size := shortPairLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
 					pos += size

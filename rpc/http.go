@@ -97,7 +97,8 @@ type httpConn struct {
 // httpConnOf returns the connection of the HTTP request whose context is ctx, or nil for other contexts.
 func httpConnOf(ctx context.Context) *httpConn {
 	if c, ok := ctx.Value(connKey{}).(*conn); ok {
-		return c.http // set before the HTTP server gets the connection
+		// No lock is needed, because c.http is set before the HTTP server gets the connection.
+		return c.http
 	}
 	return nil
 }

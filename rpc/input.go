@@ -52,7 +52,7 @@ type messageReader struct {
 	// eager allows buf to grow to the declared size of a string, up to largeBuffer, before the string has arrived.
 	eager bool
 
-	// fitted is set if buf was allocated that way.
+	// fitted is set if buf was sized for a string that had not arrived yet, as eager allows.
 	fitted bool
 
 	// max is the size limit for messages.
@@ -182,7 +182,8 @@ func (in *messageReader) makeRoom() error {
 		return nil
 	}
 	if in.full || in.w-in.r > size/2 {
-		// Most of a large message is often one raw, which may need less than twice the size.
+		// Double the buffer, but not far beyond the message's end: most of a large message is often one string, whose
+		// size is known.
 		end := in.s.pos + int(min(in.s.skip, uint64(size))) + minBuffer
 		if size *= 2; size > busyBuffer && end > size*5/8 {
 			size = min(size, end)
@@ -202,7 +203,8 @@ func (in *messageReader) resize(size int) error {
 		} else {
 			released -= budgetedSize(size)
 		}
-		released += budgetedSize(len(to)) // both exist until the bytes have been copied
+		// Release the old buffer's budget only afterwards, because both buffers exist until the bytes have been copied.
+		released += budgetedSize(len(to))
 		to = make([]byte, size)
 	}
 	in.full, in.fitted = false, false

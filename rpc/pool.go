@@ -86,7 +86,8 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 		p.hosts[addr] = conns
 	}
 	if expired := conns[i]; expired != nil {
-		p.wg.Go(expired.retire) // closing can block
+		// Retire the client in a goroutine, because closing can block and p.mu is held.
+		p.wg.Go(expired.retire)
 	}
 
 	p.wg.Add(1)
@@ -162,8 +163,7 @@ func (p *Pool) remove(c *Client) {
 	p.wg.Done()
 }
 
-// unlink makes sure that c is not used for new calls. It is called with the
-// lock.
+// unlink makes sure that c is not used for new calls. The caller holds p.mu.
 func (p *Pool) unlink(c *Client) {
 	conns := p.hosts[c.addr]
 	others := false
@@ -178,7 +178,7 @@ func (p *Pool) unlink(c *Client) {
 	}
 }
 
-// expireIdle drops, once per second, the connections that were idle too long. It rests while there are none.
+// expireIdle drops, once per second, the connections that were idle too long. It sleeps while the pool is empty.
 func (p *Pool) expireIdle() {
 	for {
 		if p.Len() == 0 {

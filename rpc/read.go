@@ -81,7 +81,8 @@ func (c *conn) setReadDeadline() {
 	c.readUntil = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
 		c.readUntil = c.closeAt()
-		if now := c.s.now(); c.readUntil <= now { // calls are in flight
+		// The idle time has passed, but calls are in flight, so check again after another timeout.
+		if now := c.s.now(); c.readUntil <= now {
 			c.readUntil = now + t
 		}
 	}
@@ -126,7 +127,8 @@ func (c *conn) drain() (more bool) {
 		c.drainUntil = now + drainTime
 	}
 	defer c.interruptRead()
-	c.nc.SetReadDeadline(time.Time{}) // or reading would fail at once
+	// Clear the deadline that interruptRead has set, or reading would fail at once.
+	c.nc.SetReadDeadline(time.Time{})
 	if !c.refusing && now < c.drainUntil && c.in.fill(sock.Available{Conn: c.nc}) == nil {
 		c.clock = now
 		return true

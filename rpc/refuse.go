@@ -50,7 +50,8 @@ func (c *conn) refuseMessage(reason error) error {
 		return errGarbage
 	}
 	c.in.skip()
-	c.req.Method = bytes.Clone(c.req.Method) // the original slice would keep the large buffer alive
+	// Copy the name, because the original slice would keep the large buffer alive.
+	c.req.Method = bytes.Clone(c.req.Method)
 	if c.async != nil {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()

@@ -129,7 +129,7 @@ type Server struct {
 	// threads is nil if the number of concurrent calls is unlimited.
 	threads *threads
 
-	// base is the zero point of the server's monotonic clock; see now.
+	// base is the zero point of the server's monotonic clock, which the method now reads.
 	base time.Time
 
 	methods   atomic.Pointer[map[string]*method]
@@ -143,7 +143,7 @@ type Server struct {
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc
 	stop      chan struct{} // closed when draining
-	connected chan struct{} // wakes closeInvalid
+	connected chan struct{} // wakes the goroutine that closes connections with invalid credentials
 
 	// http is set by HandleHTTP. While it is nil, connections that speak HTTP are closed.
 	http *httpPort
@@ -156,7 +156,7 @@ type Server struct {
 
 	// excessLogged has the addresses that were recently logged for exceeding a limit.
 	excessLogged access.Recent
-	wg           sync.WaitGroup // every goroutine of the server, and Serve
+	wg           sync.WaitGroup // counts the server's goroutines, and calls of Serve and Execute
 }
 
 // method is a registered handler.

@@ -20,7 +20,7 @@ import (
 const (
 	// shortCall is how long a call runs before it becomes a long one.
 	shortCall = 10 * time.Millisecond
-	// longTurn is how long a long call runs before it lets others continue.
+	// longTurn is how long a long call runs before it gives its thread to another long call that waits.
 	longTurn = 100 * time.Millisecond
 	// clientCheck is the least time between two checks whether the client of a call is still connected. After a call
 	// has waited for a thread, the shorter waitCheck applies.
@@ -75,7 +75,8 @@ func (r *Request) Check(mayWait bool) error {
 	case t.group == &threads.long && (ran < longTurn || !threads.long.hasWaiters()):
 		return nil
 	case t.group == &threads.short && threads.short.isAlone(t.serial):
-		return nil // other calls do not need the thread
+		// No other call needs the thread, so this one keeps it.
+		return nil
 	case !mayWait:
 		if t.group == &threads.short {
 			c.releaseThread()
@@ -135,6 +136,7 @@ func GiveWay(ctx context.Context) {
 	}
 }
 
+// turnKey is the context key for the *conn on which a handler's call executes.
 type turnKey struct{}
 
 // callSchedule is the scheduling state of a connection's current call. Its times are readings of the server's clock.
@@ -178,7 +180,8 @@ func (c *conn) acquireThread(m *method) bool {
 		return true
 	}
 
-	// This call has to wait, so first write the earlier replies and forwarded requests, which need not.
+	// This call has to wait, so first write the earlier replies and forwarded requests, which would otherwise wait with
+	// it.
 	c.batch.Flush()
 	c.flush()
 	if c.waitForTurn(short) != nil {
@@ -231,8 +234,8 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 	}
 }
 
-// checkCall returns why the current call should end, or nil. It only polls the connection if the last poll was at least
-// ago before now.
+// checkCall returns why the current call should end, or nil. It checks whether the client is still connected only if
+// the duration ago has passed since the last such check.
 func (c *conn) checkCall(now, ago time.Duration) error {
 	t := &c.turn
 	if t.failed == nil {
