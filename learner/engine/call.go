@@ -39,7 +39,7 @@ type Call struct {
 	// MaxOut is the size limit in bytes for the result of a method that takes a list of data. Zero means no limit.
 	MaxOut int
 
-	// steps counts the steps since the last check.
+	// steps counts the units of work passed to Steps since the last Check.
 	steps int
 
 	// checkedSize is the size of the result at the last call of CheckOut.

@@ -35,7 +35,8 @@ type Env struct {
 	// VersionBefore, if set, returns the number of the model's newest version from at or before the given time, or 0.
 	VersionBefore func(time.Time) uint64
 
-	// Clears returns how often the cluster's model was cleared or replaced (shared lock). It may be nil.
+	// Clears returns how often the cluster's model was cleared or replaced. It may be nil, and must be called with the
+	// model locked, at least for reading.
 	Clears func() uint64
 
 	// Combine is set for an engine that answers no calls, but builds this node's model from the models that the nodes

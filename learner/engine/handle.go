@@ -11,7 +11,7 @@ import (
 // declares for the method, and calls do, which appends the result. Only do is called with the model locked. Later calls
 // reuse the state, unless the call was large. A state that embeds Current receives the call.
 func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mpack.Reader, s *S) error) Handler {
-	const large = 1 << 18 // bytes of arguments and result
+	const large = 1 << 18 // the size of arguments and result, in bytes, from which a state is not reused
 	var pool sync.Pool    // holds unused *S values
 	return func(c *Call) error {
 		s, ok := pool.Get().(*S)
@@ -40,7 +40,8 @@ func runHandler[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error),
 	c.Acquire()
 	out, err := do(c.Out, s)
 	if err == nil {
-		err = c.Ended() // a search that was ended early may have returned an incomplete result
+		// A search that was ended early may have returned an incomplete result, which must not be sent.
+		err = c.Ended()
 	}
 	if err != nil {
 		return err

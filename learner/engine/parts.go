@@ -39,7 +39,7 @@ func (p Parts) Unpack(r *mpack.Reader, from Source) (commit func(), err error) {
 	}, nil
 }
 
-// State implements Stateful: it passes the state of each part.
+// State implements Stateful: it writes or reads the state of each part.
 func (p Parts) State(s *State) {
 	for _, part := range p {
 		s.Of(part)

@@ -43,7 +43,7 @@ type recording struct {
 	// inParts is set if the call makes its changes in parts.
 	inParts bool
 
-	// recorded is set once Change has been passed to recorder.
+	// recorded is set once the embedded Change has been passed to recorder.
 	recorded bool
 
 	// substitute, if not nil, is recorded next in place of Change; see Call.Instead.
@@ -149,7 +149,8 @@ func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 func (c *Call) Time(now func() time.Time) time.Time {
 	r := &c.record
 	if r.replayed != nil {
-		n, _ := r.replayed.Int64() // 1970 if the record is not valid
+		// An invalid record yields the zero of Unix time, because Time cannot return an error.
+		n, _ := r.replayed.Int64()
 		return time.Unix(0, n)
 	}
 	t := now()
