@@ -146,17 +146,23 @@ func (s *Service) RoleOf(method string) Role {
 		}
 	}
 	switch method {
-	case "get_activity", "get_manifest", "get_trial", "get_positions": // for HTTP's overview, proxies, "jubatus model compare" and consumers
+	// The HTTP overview, proxies, "jubatus model compare" and consumers of topics call these.
+	case "get_activity", "get_manifest", "get_trial", "get_positions":
 		return Read
-	case "check_health", "probe_link": // from "jubatus cluster check", and from servers that may have withdrawn
+	// "jubatus cluster check" calls these, and so do servers that may have withdrawn.
+	case "check_health", "probe_link":
 		return Read
-	case "discard_predictions": // from callers of predict
+	// Callers of predict call this.
+	case "discard_predictions":
 		return Read
-	case "missed_updates", "set_positions": // from proxies and consumers
+	// Proxies and consumers of topics call these.
+	case "missed_updates", "set_positions":
 		return Write
-	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model": // from "jubatus model"
+	// "jubatus model" calls these.
+	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model":
 		return Admin
-	case "mix_before_save": // from proxies and jubactl
+	// Proxies and jubactl call this.
+	case "mix_before_save":
 		return Admin
 	}
 	return Node
