@@ -126,7 +126,8 @@ func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
 	}
 	var syntax *config.SyntaxError
 	switch _, err := config.Parse(text); {
-	case errors.As(err, &syntax): // the text of a syntax error starts with its position
+	// The text of a syntax error starts with its position, so it follows the file's name without a space.
+	case errors.As(err, &syntax):
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s:%v", *r.file, err))
 	case err != nil:
 		return config.RuntimeError(fmt.Sprintf("syntax error in configuration: %s: %v", *r.file, err))

@@ -19,7 +19,8 @@ import (
 )
 
 func main() {
-	member.Main() // returns, unless this process was started to run a member
+	// member.Main returns at once, unless this process was started to run an etcd member.
+	member.Main()
 	os.Exit(run(os.Args, os.Stdout, os.Stderr))
 }
 
