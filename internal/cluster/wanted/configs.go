@@ -175,7 +175,7 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	if len(nodes) == 0 {
 		return nil
 	}
-	if usableBefore180(stored) {
+	if usableByOldReleases(stored) {
 		machines, err := Machines(ctx, c)
 		if err != nil {
 			return err
@@ -206,17 +206,17 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	return nil
 }
 
-// usableBefore180 reports whether releases before 1.8.0 can still read and change the record whose text is stored. If
-// so, references must wait until all machines are upgraded. A restore by such a release can leave a record that is too
-// large to change, and only references make that cluster usable again.
-func usableBefore180(stored []byte) bool {
+// usableByOldReleases reports whether releases before 1.8.0 can still read and change the record whose text is stored.
+// If so, references must wait until all machines are upgraded. A restore by such a release can leave a record that is
+// too large to change, and only references make that cluster usable again.
+func usableByOldReleases(stored []byte) bool {
 	// The caller has already parsed stored, so this cannot fail.
 	r, _ := Parse(stored)
-	return len(stored) <= maxRecordBytes && r.Version < referencesVersion
+	return len(stored) <= maxRecordBytes && r.Version < configRefsFormatVersion
 }
 
-// sweepPause is the minimum time between two calls of sweepConfigs.
-const sweepPause = time.Second
+// configSweepPause is the minimum time between two calls of sweepConfigs.
+const configSweepPause = time.Second
 
 // runConfigSweeps deletes the configuration nodes that completed or failed changes have left behind, until ctx is done.
 func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator) {
@@ -235,7 +235,7 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 			default:
 				return
 			}
-			wait.Sleep(ctx, sweepPause)
+			wait.Sleep(ctx, configSweepPause)
 		}
 	})
 }

@@ -57,7 +57,7 @@ func TestEncodeKeepsTheEarlierFormWhileItFits(t *testing.T) {
 	large := sized(maxRecordBytes + 1)
 	text, nodes, err := large.Encode(0)
 	succeed(t, err)
-	if r, _ := Parse(text); len(nodes) != 1 || r.Version != referencesVersion {
+	if r, _ := Parse(text); len(nodes) != 1 || r.Version != configRefsFormatVersion {
 		t.Errorf("a record that is too large has %d references, and version %d", len(nodes), r.Version)
 	}
 	if isReference(large.Models["m"].NextConfig) {
@@ -122,7 +122,7 @@ func TestRefusedConfigurations(t *testing.T) {
 func TestUsableBefore180(t *testing.T) {
 	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxRecordBytes), configsPath + "/0-a"}} {
 		for _, config := range configs {
-			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); usableBefore180(r.Text()) != want {
+			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); usableByOldReleases(r.Text()) != want {
 				t.Errorf("with the configuration %.40q, want %v", config, want)
 			}
 		}
@@ -155,7 +155,7 @@ func TestSweepConfigs(t *testing.T) {
 
 	succeed(t, Update(ctx, c, setModel("m", Model{})))
 	sweep("without references", 0)
-	if r, _ := Read(ctx, c); r.Version >= referencesVersion {
+	if r, _ := Read(ctx, c); r.Version >= configRefsFormatVersion {
 		t.Errorf("a record without references has version %d", r.Version)
 	}
 }
@@ -179,7 +179,7 @@ func TestLineagesGiveWay(t *testing.T) {
 	if len(text) > maxRecordBytes || len(kept) < 20 || !slices.Equal(kept, lineage[len(lineage)-len(kept):]) {
 		t.Errorf("the record has %d bytes, and the lineage %v", len(text), kept)
 	}
-	if got := stored.Models["short"].Lineage; len(got) != 2 || stored.Version >= referencesVersion {
+	if got := stored.Models["short"].Lineage; len(got) != 2 || stored.Version >= configRefsFormatVersion {
 		t.Errorf("the short lineage is %v, and the version %d", got, stored.Version)
 	}
 }

@@ -205,7 +205,7 @@ func TestForgetDeletedKeepsWhatExists(t *testing.T) {
 	r := &reconcileLoop{c: openFake(t), generations: map[string]generation{"wanted": {}, "running": {}}, deletedModels: map[activity.Cluster]bool{}}
 	record := Record{Models: map[string]Model{"wanted": {}, "m": {Type: "stat"}}}
 	own := []Server{{Type: "stat", Name: "running"}, {Type: "stat", Name: "m", Wanted: true}}
-	succeed(t, r.forgetDeleted(t.Context(), record, own))
+	succeed(t, r.cleanUpDeletedModels(t.Context(), record, own))
 
 	if len(r.generations) != 2 || len(r.deletedModels) > 0 {
 		t.Errorf("the reconciler remembers %v, and is to delete %v", r.generations, r.deletedModels)
@@ -219,7 +219,7 @@ func TestGenerationsWithinASession(t *testing.T) {
 		record := x.record()
 		record.Models["unconfigured"] = Model{ID: "new", Type: "classifier"}
 		expect := func(version int64, config string) {
-			x.must(r.followGenerations(x.Context(), record, version))
+			x.must(r.updateGenerations(x.Context(), record, version))
 			if g := r.generations["m"]; g.config != config || !g.changedAt.IsZero() {
 				x.Errorf("at version %d, the generation is %+v", version, g)
 			}
@@ -241,13 +241,13 @@ func TestReconcilerSweepsConfigurations(t *testing.T) {
 		x.must(coord.CreateDirs(x.Context(), x.c, configsPath, path(0), path(1), path(2), configsPath+"/0-unused"))
 		x.changeModel(func(m *Model) { m.Servers++ }) // so that no writer can add a reference of version 0
 		x.runReconciler()
-		pass(2 * sweepPause)
+		pass(2 * configSweepPause)
 		if got := storedConfigs(x.T, x.c); !slices.Equal(got, names) {
 			x.Errorf("the configurations are %v, want %v", got, names)
 		}
 
 		x.changeModel(func(m *Model) { m.Fallback = nil })
-		pass(2 * sweepPause)
+		pass(2 * configSweepPause)
 		if got := storedConfigs(x.T, x.c); !slices.Equal(got, names[1:]) {
 			x.Errorf("the configurations are %v, want %v", got, names[1:])
 		}

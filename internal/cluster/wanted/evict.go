@@ -33,8 +33,9 @@ func (h Holdings) awayMembers(machine Machine) []string {
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countWithdrawn counts the servers in the roster that have no session and are on one of machines that is degraded.
-func (h Holdings) countWithdrawn(machines []Machine) (n int) {
+// countWithdrawnMembers counts the servers in the roster that have no session and are on one of machines that is
+// degraded.
+func (h Holdings) countWithdrawnMembers(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
 			n += len(h.awayMembers(machine))
@@ -87,7 +88,7 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 	}
 
 	for _, machine := range f.connected {
-		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.movesRows(m))
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.mustMoveRows(m))
 		hasServers := f.excused[machine.Name] > 0 || len(h.awayMembers(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
@@ -107,11 +108,11 @@ func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 		}
 	}
 	onlyAbsent := len(c.awayFor) > 0 && len(c.awayFor) <= absent
-	return onlyAbsent && f.hasEnoughServers(m, c) && f.movesRows(m) && h.Manifest.Covered(h.Registered.Has)
+	return onlyAbsent && f.hasEnoughServers(m, c) && f.mustMoveRows(m) && h.Manifest.Covered(h.Registered.Has)
 }
 
-// movesRows reports whether m has a surplus server that must hand its rows to the others.
-func (f fleet) movesRows(m Model) bool {
+// mustMoveRows reports whether m has a surplus server that must hand its rows to the others.
+func (f fleet) mustMoveRows(m Model) bool {
 	working, _ := f.countWorking(m)
 	return f.ownsRows && working > m.Servers
 }
@@ -121,8 +122,8 @@ func (f fleet) movesRows(m Model) bool {
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
-	since := p.forgottenAt[m.ID]
-	delete(p.forgottenAt, m.ID)
+	since := p.evictionBeganAt[m.ID]
+	delete(p.evictionBeganAt, m.ID)
 
 	if shouldForgetAbsent(*m, f, c, h) {
 		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
@@ -152,7 +153,7 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 		since = now
 	}
 	if now.Sub(since) < evictionDelay {
-		p.forgottenAt[m.ID] = since
+		p.evictionBeganAt[m.ID] = since
 		return true, nil
 	}
 

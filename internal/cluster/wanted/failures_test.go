@@ -228,13 +228,13 @@ func TestLateConfirmationOfAHold(t *testing.T) {
 		delay time.Duration
 		want  []string
 	}{
-		"in time":  {holdTimeout / 2, []string{"keep before " + versions.Load}},
-		"too late": {2 * holdTimeout, nil},
+		"in time":  {holdConfirmTimeout / 2, []string{"keep before " + versions.Load}},
+		"too late": {2 * holdConfirmTimeout, nil},
 	} {
 		onSite(t, name, "b", loading(Source{Replace: true}), func(x *site) {
 			x.equip(nil)
 			x.reconciler.Transfer = lateTransfer{from: time.Now().Add(test.delay)}
-			x.reconciler.keepReplaced(x.Context(), x.store, x.model(), versions.Request{Hold: "F"})
+			x.reconciler.archiveReplacedModel(x.Context(), x.store, x.model(), versions.Request{Hold: "F"})
 			x.expectEffects("versions", test.want...)
 		})
 	}

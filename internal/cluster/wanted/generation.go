@@ -48,13 +48,13 @@ func (g generation) withConfig(config string, now time.Time) generation {
 	return g
 }
 
-// followGenerations updates the generations after the record has been read. A machine that was frozen or cut off may have
-// missed an update and the end of its fallback, so it compares the configurations in each new session.
+// updateGenerations updates the generations after the record has been read. A machine that was frozen or cut off may
+// have missed an update and the end of its fallback, so it compares the configurations in each new session.
 //
 // version is the version of the record's node. If a configuration differs although version has not grown, the
 // coordination data were restored from an earlier snapshot. Servers then keep running, because a restart with the
 // snapshot's configuration would lose their models.
-func (r *reconcileLoop) followGenerations(ctx context.Context, record Record, version int64) error {
+func (r *reconcileLoop) updateGenerations(ctx context.Context, record Record, version int64) error {
 	session := r.c.Session().ID
 	advanced := version > r.readVersion
 	for name, m := range record.Models {

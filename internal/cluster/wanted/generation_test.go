@@ -48,7 +48,7 @@ func TestAMissedUpdateOutdatesServers(t *testing.T) {
 		err := errors.Join(
 			coord.Prepare(t.Context(), c, "classifier", "mail"),
 			coord.WriteConfig(t.Context(), c, "classifier", "mail", []byte(step.config)),
-			r.followGenerations(t.Context(), record, step.version))
+			r.updateGenerations(t.Context(), record, step.version))
 		if since := r.generations["mail"].changedAt; err != nil || since.IsZero() == step.outdated {
 			t.Errorf("%s: servers are outdated since %v: %v", step.config, since, err)
 		}

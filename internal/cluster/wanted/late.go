@@ -12,8 +12,8 @@ import (
 const (
 	// suspicionPeriod is how long a machine stays suspected after it was last seen degraded.
 	suspicionPeriod = time.Minute
-	// headStart is how long a suspected machine waits for a server on another machine to become active.
-	headStart = 15 * time.Second
+	// suspectStartDelay is how long a suspected machine waits for a server on another machine to become active.
+	suspectStartDelay = 15 * time.Second
 )
 
 // suspects maps each recently degraded machine to the time at which it was last seen degraded.
@@ -50,7 +50,7 @@ func (l lateStarts) shouldDelay(machine string, suspected bool, m Model, active 
 	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {
 		l[m.ID] = cmp.Or(l[m.ID], now)
-		if now.Sub(l[m.ID]) < headStart {
+		if now.Sub(l[m.ID]) < suspectStartDelay {
 			return true
 		}
 	}

@@ -13,7 +13,7 @@ func TestASuspectedMachineStartsLate(t *testing.T) {
 		active   int
 		want     time.Duration
 	}{
-		"no server is active":        {time.Second, shared, 0, headStart},
+		"no server is active":        {time.Second, shared, 0, suspectStartDelay},
 		"another server is active":   {time.Second, shared, 1, 0},
 		"no other machine has one":   {time.Second, own, 0, 0},
 		"the fault has ended before": {suspicionPeriod, shared, 0, 0},

@@ -10,10 +10,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-// forgetDeleted deletes the coordination nodes that this machine's servers of deleted models leave behind, once those
-// servers have exited. If the machine was absent during the deletion, its servers have started again and recreated
-// these nodes.
-func (r *reconcileLoop) forgetDeleted(ctx context.Context, record Record, own []Server) error {
+// cleanUpDeletedModels deletes the coordination nodes that this machine's servers of deleted models leave behind, once
+// those servers have exited. If the machine was absent during the deletion, its servers have started again and
+// recreated these nodes.
+func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record, own []Server) error {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
 	}

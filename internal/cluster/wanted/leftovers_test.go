@@ -26,14 +26,14 @@ func TestReturningMachineLeavesNoKeys(t *testing.T) {
 		own = append(own, Server{Type: "stat", Name: name, Wanted: true})
 	}
 	r := &reconcileLoop{c: c, generations: map[string]generation{"deleted": {}}, deletedModels: map[activity.Cluster]bool{}}
-	must(r.forgetDeleted(ctx, Record{}, own))
+	must(r.cleanUpDeletedModels(ctx, Record{}, own))
 
 	must(coord.WriteConfig(ctx, c, "stat", "configured", []byte("{}")))
 	must(Update(ctx, c, func(record *Record) error {
 		record.Models["created"] = Model{Type: "stat"}
 		return nil
 	}))
-	must(r.forgetDeleted(ctx, Record{}, own[3:]))
+	must(r.cleanUpDeletedModels(ctx, Record{}, own[3:]))
 
 	left, err := c.Children(ctx, coord.TypePath("stat"))
 	must(err)

@@ -21,8 +21,9 @@ import (
 // users and backups call the models NAME and NAME@challenger. The name of a new model cannot contain @.
 
 const (
-	// secondClusterSuffix turns NAME into NAME@2, the other of the two clusters in which the models called NAME can run.
-	secondClusterSuffix = "@2"
+	// alternateClusterSuffix turns NAME into NAME@2, the other of the two clusters in which the models called NAME can
+	// run.
+	alternateClusterSuffix = "@2"
 	// ChallengerSuffix is appended to a model's name to form the name by which users know its challenger.
 	ChallengerSuffix = "@challenger"
 )
@@ -39,15 +40,17 @@ func ValidName(name string) bool {
 
 // Base strips the suffix @2 or @challenger from name. The result is the name by which clients call the current model.
 func Base(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, secondClusterSuffix), ChallengerSuffix)
+	return strings.TrimSuffix(strings.TrimSuffix(name, alternateClusterSuffix), ChallengerSuffix)
 }
 
 // Clusters returns the two cluster names that belong to name: NAME and NAME@2.
-func Clusters(name string) [2]string { return [2]string{Base(name), Base(name) + secondClusterSuffix} }
+func Clusters(name string) [2]string {
+	return [2]string{Base(name), Base(name) + alternateClusterSuffix}
+}
 
 // Side returns the index of cluster in the result of Clusters: 0 for NAME, and 1 for NAME@2.
 func Side(cluster string) int {
-	if strings.HasSuffix(cluster, secondClusterSuffix) {
+	if strings.HasSuffix(cluster, alternateClusterSuffix) {
 		return 1
 	}
 	return 0
@@ -59,7 +62,7 @@ func TalliesPath(name string) string { return coord.Root + "/trials/" + Base(nam
 // Rival returns NAME@2 for the cluster NAME, and NAME for the cluster NAME@2.
 func Rival(cluster string) string {
 	if cluster == Base(cluster) {
-		return cluster + secondClusterSuffix
+		return cluster + alternateClusterSuffix
 	}
 	return Base(cluster)
 }

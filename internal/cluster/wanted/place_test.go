@@ -162,7 +162,7 @@ func TestSteps(t *testing.T) {
 		"shares first":           {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
 		"forgotten":              {model(1), []Server{server("1", func(s *Server) { s.Active, s.Forgotten = false, true }), two}, step(Retire, 0, "1")},
 		"failed just now":        {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
-		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, startupPatience })}, step(Start, 1, "")},
+		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, serverStartupTimeout })}, step(Start, 1, "")},
 		"new configuration":      {Model{Type: "graph", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
 		"deleted":                {Model{Type: "graph", Deleted: true}, []Server{one}, step(Pause, 0, "1")},
 		"deleted and stopped":    {Model{Type: "graph", Deleted: true}, nil, step(Erase, 0, "")},
@@ -273,7 +273,7 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
 	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
 		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
-		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.countWithdrawn([]Machine{degraded, healthy})}
+		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.countWithdrawnMembers([]Machine{degraded, healthy})}
 
 		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
 		if got := placeServers(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {

@@ -342,7 +342,7 @@ func TestRostersFollowChanges(t *testing.T) {
 		expectAway("after a session has ended", 1)
 
 		x.changeManifest(func(m *manifest.Manifest) { *m = m.Forget("a") })
-		time.Sleep(awayPeriod)
+		time.Sleep(rosterPollPeriod)
 		expectAway("after it was forgotten", 0)
 
 		x.changeManifest(func(m *manifest.Manifest) { *m = m.Admit(serverOn("b"), nil).Admit(serverOn("c"), nil) })
@@ -489,7 +489,7 @@ func TestPlannerSparesInTwoSteps(t *testing.T) {
 		x.plan("abc")
 		x.expectMembers("after the first step", "ab")
 
-		time.Sleep(awayPeriod)
+		time.Sleep(rosterPollPeriod)
 		x.plan("abc")
 		time.Sleep(evictionDelay - time.Millisecond)
 		x.plan("abc")

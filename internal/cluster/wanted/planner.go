@@ -21,9 +21,9 @@ import (
 // defaultReplaceAfter is the default of Reconciler.ReplaceAfter. It leaves a machine enough time to reboot.
 const defaultReplaceAfter = 10 * time.Minute
 
-// batchTime is how long the planner collects changes of models before it stores them. Each write has the whole record,
-// so writing one change at a time would make a restore cost the square of its models.
-const batchTime = time.Second
+// maxPlanBatchTime is how long the planner collects changes of models before it stores them. Each write has the whole
+// record, so writing one change at a time would make a restore cost the square of its models.
+const maxPlanBatchTime = time.Second
 
 // planner decides where servers run, and writes that to the record. Every machine has one, but only that of the first
 // connected machine that is not leaving acts. The others only track since when machines are absent, so that they can
@@ -42,9 +42,9 @@ type planner struct {
 	// absentSince maps each absent machine to the time at which it was first missed.
 	absentSince map[string]time.Time
 
-	// forgottenAt maps the id of a model to the time at which its roster was first seen without the servers that are
+	// evictionBeganAt maps the id of a model to the time at which its roster was first seen without the servers that are
 	// being evicted. They leave the placement evictionDelay later.
-	forgottenAt map[string]time.Time
+	evictionBeganAt map[string]time.Time
 }
 
 // plan takes the next step for each model in r, and stores the changes. If no model changes, it advances the removal of
@@ -75,7 +75,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 		// A record that was restored from another cluster must be adopted before anything else. storeChanges drops all
 		// changes in that round, so planning more would be wasted.
 		foreign := r.Authority != p.Authority
-		if len(changes) > 0 && (foreign || time.Since(began) >= batchTime) {
+		if len(changes) > 0 && (foreign || time.Since(began) >= maxPlanBatchTime) {
 			break
 		}
 	}
@@ -200,7 +200,7 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	}
 	known, reports := p.rosters.known[m.ID], p.reports.Of(m.Type, name)
 	f.excused = m.Excused(f.connected, known.servers, reports)
-	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawn(f.connected)
+	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawnMembers(f.connected)
 	f.ownsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)

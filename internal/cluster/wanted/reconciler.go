@@ -175,7 +175,7 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 		Reconciler: rec, c: c, view: view, agent: agent, recordReread: reread,
 		generations: map[string]generation{}, lateStarts: lateStarts{}, deletedModels: map[activity.Cluster]bool{},
 	}
-	r.planner = &planner{Reconciler: rec, c: c, view: view, rosters: &rosterCache{c: c, view: view}, suspects: suspects{}, forgottenAt: map[string]time.Time{}}
+	r.planner = &planner{Reconciler: rec, c: c, view: view, rosters: &rosterCache{c: c, view: view}, suspects: suspects{}, evictionBeganAt: map[string]time.Time{}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	reports := c.Watch(ctx, health.Path)
 	tick := time.NewTicker(reconcilePeriod)
@@ -194,7 +194,7 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 		}
 
 		// A round that takes long may be waiting for a hung disk, which the other machines need to know.
-		late := time.AfterFunc(slowRound, probes.Begin)
+		late := time.AfterFunc(slowRoundThreshold, probes.Begin)
 		err := r.reconcile(ctx)
 		late.Stop()
 
@@ -248,7 +248,7 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 	if !r.c.Session().Valid {
 		r.cacheIsFresh = false
 		r.planner.absentSince, r.planner.rosters.known = nil, nil
-		clear(r.planner.forgottenAt)
+		clear(r.planner.evictionBeganAt)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
@@ -266,7 +266,7 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := r.followGenerations(ctx, record, node.Version); err != nil {
+		if err := r.updateGenerations(ctx, record, node.Version); err != nil {
 			return err
 		}
 		r.cacheIsFresh = true
@@ -333,7 +333,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	for i, s := range own {
 		own[i].Forgotten = r.isForgotten(s, record.Models[s.Name])
 	}
-	err = errors.Join(err, r.forgetDeleted(ctx, record, own))
+	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, own))
 	if len(own) == 0 {
 		err = errors.Join(err, r.reportDrained(ctx, record))
 	}
@@ -360,7 +360,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error {
 	// If s.Count exceeds the placement, the step restarts a server that has not finished leaving. That server cannot
 	// leave while another owner of rows is away, so put it back into the placement instead.
-	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.lacksOwner(s.Name, m) {
+	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isRowOwnerAway(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
 
@@ -375,9 +375,9 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	return r.agent.Do(ctx, s)
 }
 
-// lacksOwner reports whether a server on another machine that owns rows of m is away. No server can hand over its rows
-// and leave until that one is back.
-func (r *reconcileLoop) lacksOwner(name string, m Model) bool {
+// isRowOwnerAway reports whether a server on another machine that owns rows of m is away. No server can hand over its
+// rows and leave until that one is back.
+func (r *reconcileLoop) isRowOwnerAway(name string, m Model) bool {
 	known := r.planner.rosters.known[m.ID]
 	disks := r.Disks(m.Type, name)
 	elsewhere := func(id string) bool { return !slices.Contains(disks, id) }
@@ -473,7 +473,7 @@ func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, o
 
 		// The cached roster may be old, so confirm that the member has not been forgotten since.
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) {
-			away, failed := readStopped(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
+			away, failed := readStoppedMembers(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
 			names[name] = slices.ContainsFunc(away, here)
 			err = errors.Join(err, failed)
 		}

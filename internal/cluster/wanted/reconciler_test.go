@@ -79,7 +79,7 @@ func TestReconcilerStartsAndRetires(t *testing.T) {
 	here := Model{Servers: 1, Machines: placedOn("b")}
 	moved := Model{Servers: 1, Machines: placedOn("a")}
 	young := []Server{ownServer(0)}
-	old := []Server{ownServer(startupPatience)}
+	old := []Server{ownServer(serverStartupTimeout)}
 	starts := []string{"start 1"}
 	retires := []string{"retire b_9199"}
 
@@ -199,7 +199,7 @@ func TestDegradedReconcilerStartsLate(t *testing.T) {
 		pass(reconcilePeriod) // the reconciler registers its machine beside its first round
 		close(reachable)
 
-		pass(headStart - reconcilePeriod)
+		pass(suspectStartDelay - reconcilePeriod)
 		x.expectEffects("during the head start")
 		x.expectSoon("afterwards", "start 1")
 	})
@@ -434,8 +434,8 @@ func TestReconcilerReportsAHungDisk(t *testing.T) {
 				return len(reports.OfAgents()) > 0
 			}
 
-			x.runReconcilerWith(x.c, fixedAgent{effects: x.effects, delay: 2 * slowRound})
-			pass(slowRound + HungProbe + reconcilePeriod)
+			x.runReconcilerWith(x.c, fixedAgent{effects: x.effects, delay: 2 * slowRoundThreshold})
+			pass(slowRoundThreshold + HungProbe + reconcilePeriod)
 			if got := reported(); got != hangs {
 				x.Errorf("there is a report: %t", got)
 			}

@@ -24,12 +24,12 @@ const (
 	// machinesPath has one ephemeral child for each connected machine, which contains its Machine as JSON.
 	machinesPath = coord.Root + "/machines"
 
-	// recordVersion is the version of the record's format. Release 1.3.0 reads version 1, and would drop sources,
+	// recordFormatVersion is the version of the record's format. Release 1.3.0 reads version 1, and would drop sources,
 	// departures, versions and challengers when it changes the record. So only a record without these is written as
 	// version 1.
-	recordVersion = 2
-	// referencesVersion is the format version of a record that refers to configurations; see configs.go.
-	referencesVersion = 3
+	recordFormatVersion = 2
+	// configRefsFormatVersion is the format version of a record that refers to configurations; see configs.go.
+	configRefsFormatVersion = 3
 
 	// DefaultMaxServers is how many servers a machine can run without --max_servers.
 	DefaultMaxServers = 16
@@ -322,7 +322,7 @@ func decodeRecord(text []byte) (Record, error) {
 	if len(text) > 0 {
 		err = json.Unmarshal(text, &r)
 	}
-	if later := format.Check(Path, r.Version, referencesVersion); later != nil {
+	if later := format.Check(Path, r.Version, configRefsFormatVersion); later != nil {
 		return Record{}, later
 	}
 	if err != nil {
@@ -365,10 +365,10 @@ func (r Record) Text() []byte {
 	r.Version = 1
 	later := func(m Model) bool { return m.Source != nil || m.Versions.ID != "" }
 	if len(r.Leaving) > 0 || len(r.Pairs()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), later) {
-		r.Version = recordVersion
+		r.Version = recordFormatVersion
 	}
 	if len(r.configReferences()) > 0 {
-		r.Version = referencesVersion
+		r.Version = configRefsFormatVersion
 	}
 	text, _ := json.MarshalIndent(r, "", "  ") // strings, numbers and times always encode
 	return text

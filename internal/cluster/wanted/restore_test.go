@@ -87,7 +87,7 @@ func TestCheckReleases(t *testing.T) {
 func TestHistoriesAndChallengersNeedALaterFormat(t *testing.T) {
 	versioned := Record{Models: map[string]Model{"m": {Versions: Versions{ID: "H"}}}}
 	for _, r := range []Record{versioned, rivals(Model{}, Model{Challenger: true})} {
-		if got, err := Parse(r.Text()); err != nil || got.Version != recordVersion {
+		if got, err := Parse(r.Text()); err != nil || got.Version != recordFormatVersion {
 			t.Errorf("%s: %v", r.Text(), err)
 		}
 	}

@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	// awayPeriod is how often the roster of a model is read while a server in that roster has no session.
-	awayPeriod = 2 * reconcilePeriod
-	// modelsPerAwayPeriod limits the rate of these reads: the interval is one awayPeriod for each modelsPerAwayPeriod
-	// models. Otherwise, the absence of a machine with a hundred servers would cost each other machine hundreds of
-	// requests a second.
-	modelsPerAwayPeriod = 32
+	// rosterPollPeriod is how often the roster of a model is read while a server in that roster has no session.
+	rosterPollPeriod = 2 * reconcilePeriod
+	// modelsPerRosterPoll limits the rate of these reads: the interval is one rosterPollPeriod for each
+	// modelsPerRosterPoll models. Otherwise, the absence of a machine with a hundred servers would cost each other
+	// machine hundreds of requests a second.
+	modelsPerRosterPoll = 32
 )
 
 // rosterCache remembers the roster of each model, and since when its members are away.
@@ -54,7 +54,7 @@ func (rs *rosterCache) retainModels(r Record) {
 
 // maxAge returns how long a cached roster stays valid while one of its members is away.
 func (rs *rosterCache) maxAge() time.Duration {
-	return awayPeriod * time.Duration(max(len(rs.known)/modelsPerAwayPeriod, 1))
+	return rosterPollPeriod * time.Duration(max(len(rs.known)/modelsPerRosterPoll, 1))
 }
 
 // takeCensus counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
@@ -106,11 +106,11 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 	return servers, record.Manifest, err
 }
 
-// readStopped returns the ids of the servers in the roster of s that have no session. own lists the servers that run on
-// this machine. If one of those belongs to the model and has no session, it returns none, because that running server
-// could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a server has
-// withdrawn.
-func readStopped(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
+// readStoppedMembers returns the ids of the servers in the roster of s that have no session. own lists the servers that
+// run on this machine. If one of those belongs to the model and has no session, it returns none, because that running
+// server could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a server
+// has withdrawn.
+func readStoppedMembers(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {
 		return nil, err

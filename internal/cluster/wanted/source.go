@@ -49,15 +49,15 @@ type Importer interface {
 }
 
 const (
-	// sourcePeriod is how often runSources checks the cached record while this machine has a source.
-	sourcePeriod = 100 * time.Millisecond
+	// sourcePollPeriod is how often runSources checks the cached record while this machine has a source.
+	sourcePollPeriod = 100 * time.Millisecond
 
 	// sourceRetryDelay is how long runSources waits after a failed attempt to load a source.
 	sourceRetryDelay = 5 * time.Second
 
-	// holdTimeout is how long servers have to confirm that they have suspended or resumed client calls. It is longer than
-	// a session's timeout.
-	holdTimeout = 15 * time.Second
+	// holdConfirmTimeout is how long servers have to confirm that they have suspended or resumed client calls. It is
+	// longer than a session's timeout.
+	holdConfirmTimeout = 15 * time.Second
 )
 
 // runSources loads the sources on this machine until ctx is done. While there are none, it sleeps until reread signals
@@ -72,7 +72,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 
 	// used lists the source files that the record named for this machine in the previous iteration.
 	var used []string
-	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
+	for swept := time.Now(); wait.Sleep(ctx, sourcePollPeriod); {
 		r := rec.record.Load()
 		if r == nil || !c.Session().Valid {
 			continue
@@ -137,7 +137,7 @@ func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s man
 		return true
 	}
 
-	complete, err := allRegistered(ctx, s, m)
+	complete, err := allServersRegistered(ctx, s, m)
 	return err == nil && !complete
 }
 
@@ -165,7 +165,7 @@ func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cach
 	}
 	begins := m.Source.Replace && !m.Source.Begun
 	if begins || now.Hold == m.Source.File {
-		if placed, err := allRegistered(ctx, s, m); !placed {
+		if placed, err := allServersRegistered(ctx, s, m); !placed {
 			return cmp.Or(err, errUnregistered)
 		}
 	}
@@ -175,7 +175,7 @@ func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cach
 	var failed error
 	switch {
 	case now.Hold == m.Source.File && m.Source.Config != "":
-		return restartWithSource(ctx, s, m, rec.keepReplaced(ctx, s, m, versions.Request{Hold: now.Hold}))
+		return restartWithSource(ctx, s, m, rec.archiveReplacedModel(ctx, s, m, versions.Request{Hold: now.Hold}))
 	case now.Hold == m.Source.File:
 		var pending bool
 		if pending, failed = rec.loadSource(ctx, s, m); pending {
@@ -296,7 +296,7 @@ func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Mod
 	}
 	undo := versions.Undo{Version: versions.Version{Number: m.Source.Undo}, Lacking: m.Source.NoUndo}
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
-		undo = rec.keepReplaced(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
+		undo = rec.archiveReplacedModel(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
@@ -321,9 +321,9 @@ func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo vers
 // setAsideHint completes a message that says why a replaced model was not archived as a version.
 const setAsideHint = "Its servers have set it aside in their state directories; see their logs"
 
-// keepReplaced archives the model that the source of m replaces as a version. A failure does not prevent the
+// archiveReplacedModel archives the model that the source of m replaces as a version. A failure does not prevent the
 // replacement, which may be the repair of a model that cannot be saved.
-func (rec *Reconciler) keepReplaced(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
+func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
 	if rec.History == nil || !m.Versions.Keeps() {
 		return versions.Undo{Lacking: "the model keeps none. " + setAsideHint}
 	}
@@ -368,10 +368,10 @@ func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undon
 	return undone && err == nil, err
 }
 
-// allRegistered reports whether exactly the servers of m that are placed on connected machines have registered. It does
-// not wait for servers that a fault keeps from registering. They get the new model when they rejoin, like the servers
-// of an absent machine.
-func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
+// allServersRegistered reports whether exactly the servers of m that are placed on connected machines have registered.
+// It does not wait for servers that a fault keeps from registering. They get the new model when they rejoin, like the
+// servers of an absent machine.
+func allServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
 	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
 		return false, err
@@ -425,16 +425,16 @@ func setHold(ctx context.Context, s manifest.Store, from, to string, replacing b
 	return err
 }
 
-// awaitHold waits, for at most holdTimeout, until every registered server has suspended client calls for the load or
-// save of the file named hold. If hold is empty, it waits until they have all resumed.
+// awaitHold waits, for at most holdConfirmTimeout, until every registered server has suspended client calls for the
+// load or save of the file named hold. If hold is empty, it waits until they have all resumed.
 func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
-	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	ctx, cancel := context.WithTimeout(ctx, holdConfirmTimeout)
 	defer cancel()
 	registered, err := s.Registered(ctx)
 	for _, server := range registered {
 		addr := server.Identity.Addr()
 		for has, failed := rec.Transfer.Hold(ctx, addr, s.Name); failed != nil || has != hold; has, failed = rec.Transfer.Hold(ctx, addr, s.Name) {
-			if failed != nil || !wait.Sleep(ctx, sourcePeriod/5) {
+			if failed != nil || !wait.Sleep(ctx, sourcePollPeriod/5) {
 				return errors.Join(fmt.Errorf("the server %s has not confirmed the hold", addr), failed)
 			}
 		}

@@ -59,7 +59,7 @@ func TestSourceWaitsWithoutRequests(t *testing.T) {
 		}
 
 		succeed(t, coord.CreateDirs(ctx, c, coord.NodePath("stat", "m", coord.Identity{Host: "10.0.0.1", Port: 9199})))
-		if !wait.Within(ctx, transfer.loads, 2*sourcePeriod) {
+		if !wait.Within(ctx, transfer.loads, 2*sourcePollPeriod) {
 			t.Error("the source is not loaded once the server has registered")
 		}
 	})

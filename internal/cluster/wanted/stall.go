@@ -16,8 +16,8 @@ import (
 // no step. It then publishes a health report, so that other machines and commands do not wait for it.
 
 const (
-	// slowRound is how long a round may take before the reconciler probes its disk.
-	slowRound = time.Second
+	// slowRoundThreshold is how long a round may take before the reconciler probes its disk.
+	slowRoundThreshold = time.Second
 	// HungProbe is how long a probe may take before the disk counts as hung. Servers have the same limit.
 	HungProbe = 3 * time.Second
 )

@@ -67,9 +67,9 @@ type Step struct {
 	ID string
 }
 
-// startupPatience is how long a surplus server has to become active before it is retired anyway. It is also the time
-// after which a failed server is started again.
-const startupPatience = time.Minute
+// serverStartupTimeout is how long a surplus server has to become active before it is retired anyway. It is also the
+// time after which a failed server is started again.
+const serverStartupTimeout = time.Minute
 
 // planSteps returns what machine must do next so that its servers, own, match r.
 //
@@ -110,13 +110,13 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 			if i := slices.IndexFunc(servers, func(s Server) bool { return s.Forgotten }); i >= 0 {
 				last = servers[i]
 			}
-			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < startupPatience
+			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < serverStartupTimeout
 			if last.Others < m.Servers || joining {
 				// Do not retire the server yet. It may have the only copy of the model, or updates that it has not shared.
 				continue
 			}
 			step.Verb, step.ID = Retire, last.ID
-		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= startupPatience }):
+		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= serverStartupTimeout }):
 			step.Verb, step.Count = Start, want
 		default:
 			continue
