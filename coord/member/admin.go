@@ -149,7 +149,7 @@ func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx contex
 		if failed != nil {
 			return failed
 		}
-		limited, cancel := context.WithTimeout(ctx, changeLimit)
+		limited, cancel := context.WithTimeout(ctx, changeTimeout)
 		err = f(limited, c)
 		cancel()
 		c.Close()
@@ -209,9 +209,9 @@ func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	return sortAddresses(wanted), nil
 }
 
-// encryptLimit is the timeout for switching one member to TLS. The others may have
+// encryptTimeout is the timeout for switching one member to TLS. The others may have
 // to connect to it again first.
-const encryptLimit = 5 * time.Second
+const encryptTimeout = 5 * time.Second
 
 // Encrypt makes the members of an ensemble use TLS, and refuse all connections
 // without it. Each must have been started with certificates.
@@ -238,7 +238,7 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	}
 	defer c.Close()
 	for _, m := range s.Ensemble.Members {
-		ctx, cancel := context.WithTimeout(ctx, encryptLimit)
+		ctx, cancel := context.WithTimeout(ctx, encryptTimeout)
 		_, err := c.MemberUpdate(ctx, uint64(m.ID), []string{peerURL(m.Peer, true)})
 		cancel()
 		if err != nil {

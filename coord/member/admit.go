@@ -21,8 +21,8 @@ import (
 // process sends an HTTP join request to one of them. Only a wanted slot gets a member, and only if its process has
 // really sent the request, which the member checks by calling the slot back.
 
-// An application is the request with which a slot asks a voter to add a member for it.
-type application struct {
+// A joinRequest is the request with which a slot asks a voter to add a member for it.
+type joinRequest struct {
 	Slot     string `json:"slot"`
 	Ensemble ID     `json:"ensemble"`
 
@@ -41,23 +41,23 @@ type admission struct {
 	Open bool `json:"open"`
 }
 
-// applicationPath is the HTTP path at which a voter asks a slot to confirm that it has sent a join request.
-const applicationPath = slotPath + "/application"
+// joinConfirmPath is the HTTP path at which a voter asks a slot to confirm that it has sent a join request.
+const joinConfirmPath = slotPath + "/application"
 
-// confirmLimit is how long a voter waits for a slot to confirm that it has sent a join request.
-const confirmLimit = time.Second
+// joinConfirmTimeout is how long a voter waits for a slot to confirm that it has sent a join request.
+const joinConfirmTimeout = time.Second
 
-// addLimit is the timeout for adding a member, which takes several changes. It is
+// addMemberTimeout is the timeout for adding a member, which takes several changes. It is
 // longer than necessary, since another attempt would have to begin by removing
 // the member that this one may have added.
-const addLimit = 4 * changeLimit
+const addMemberTimeout = 4 * changeTimeout
 
-// maxApplication is the size limit for the body of a slot's request to join the ensemble.
-const maxApplication = 4 << 10
+// maxJoinRequestBytes is the size limit for the body of a slot's request to join the ensemble.
+const maxJoinRequestBytes = 4 << 10
 
 // requestAdmission asks one voter of ensemble after the other to add a member for this slot, until one does.
 func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble ID) (*admission, error) {
-	a := application{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
+	a := joinRequest{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
 	h.token.Store(&a.Token)
 	defer h.token.Store(nil)
 	err := fmt.Errorf("no member of ensemble %s answers", ensemble)
@@ -71,8 +71,8 @@ func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble I
 	return nil, err
 }
 
-func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*admission, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit+confirmLimit+addLimit)
+func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*admission, error) {
+	ctx, cancel := context.WithTimeout(ctx, askSlotTimeout+joinConfirmTimeout+addMemberTimeout)
 	defer cancel()
 	text, err := json.Marshal(a)
 	if err != nil {
@@ -87,7 +87,7 @@ func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*
 		return nil, err
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes))
 	if err != nil {
 		return nil, err
 	}
@@ -98,8 +98,9 @@ func (a *application) send(ctx context.Context, client *http.Client, to Slot) (*
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
-// handleConfirmation tells a voter whether the token in r belongs to this slot's pending request to join the ensemble.
-func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
+// handleJoinConfirmation tells a voter whether the token in r belongs to this slot's pending request to join the
+// ensemble.
+func (h *slotHost) handleJoinConfirmation(w http.ResponseWriter, r *http.Request) {
 	if token := h.token.Load(); token == nil || *token != r.URL.Query().Get("token") {
 		http.Error(w, "there is no such application", http.StatusNotFound)
 		return
@@ -108,12 +109,12 @@ func (h *slotHost) handleConfirmation(w http.ResponseWriter, r *http.Request) {
 }
 
 // verify calls slot back, and returns an error unless it confirms that it has sent the join request a.
-func (a *application) verify(ctx context.Context, slot Slot, client *http.Client) error {
+func (a *joinRequest) verify(ctx context.Context, slot Slot, client *http.Client) error {
 	defer client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, confirmLimit)
+	ctx, cancel := context.WithTimeout(ctx, joinConfirmTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
-		"http://"+slot.Addr()+applicationPath+"?token="+url.QueryEscape(a.Token), nil)
+		"http://"+slot.Addr()+joinConfirmPath+"?token="+url.QueryEscape(a.Token), nil)
 	if err != nil {
 		return err
 	}
@@ -128,14 +129,14 @@ func (a *application) verify(ctx context.Context, slot Slot, client *http.Client
 	return nil
 }
 
-// handleApplication serves the HTTP request with which another slot asks to join the ensemble.
-func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
-	var a application
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxApplication)).Decode(&a); err != nil {
+// handleJoinRequest serves the HTTP request with which another slot asks to join the ensemble.
+func (f *front) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
+	var a joinRequest
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxJoinRequestBytes)).Decode(&a); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	admitted, err := f.admitApplicant(r.Context(), a)
+	admitted, err := f.admitSlot(r.Context(), a)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
@@ -144,8 +145,8 @@ func (f *front) handleApplication(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(admitted) // fails if the client has disconnected
 }
 
-// admitApplicant adds a learner for the slot that a names, if the ensemble wants that slot and the slot confirms a.
-func (f *front) admitApplicant(ctx context.Context, a application) (*admission, error) {
+// admitSlot adds a learner for the slot that a names, if the ensemble wants that slot and the slot confirms a.
+func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {
 		return nil, err
@@ -166,7 +167,7 @@ func (f *front) admitApplicant(ctx context.Context, a application) (*admission, 
 	defer f.adding.Unlock()
 	c := &ensembleClient{v3client.New(f.server)}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, addLimit)
+	ctx, cancel := context.WithTimeout(ctx, addMemberTimeout)
 	defer cancel()
 	id, members, err := c.addMember(ctx, &e, slot)
 	if err != nil {

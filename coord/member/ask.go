@@ -21,23 +21,23 @@ import (
 // exists whether its member runs or not.
 const slotPath = "/jubatus/slot"
 
-// askLimit is the timeout for asking a slot for its state. It exceeds readLimit, which the slot's member may need to
-// answer.
-const askLimit = readLimit + 500*time.Millisecond
+// askSlotTimeout is the timeout for asking a slot for its state. It exceeds quorumReadTimeout, which the slot's member
+// may need to answer.
+const askSlotTimeout = quorumReadTimeout + 500*time.Millisecond
 
-// maxAnswer is the largest size of an Answer that is read.
-const maxAnswer = 1 << 20
+// maxAnswerBytes is the largest size of an Answer that is read.
+const maxAnswerBytes = 1 << 20
 
-// connectLimit is the timeout for connecting to a slot. It is short because
+// connectTimeout is the timeout for connecting to a slot. It is short because
 // addresses that no machine has any more would delay every decision.
-const connectLimit = 400 * time.Millisecond
+const connectTimeout = 400 * time.Millisecond
 
 // newClient returns an HTTP client for asking slots repeatedly. certs and insecure are passed to etcd.Dialer.
 func newClient(certs *cert.Folder, insecure bool) *http.Client {
-	dial := etcd.Dialer(certs, insecure, connectLimit)
+	dial := etcd.Dialer(certs, insecure, connectTimeout)
 	return &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, askLimit) // the limit also covers the TLS handshake
+			ctx, cancel := context.WithTimeout(ctx, askSlotTimeout) // the limit also covers the TLS handshake
 			defer cancel()
 			return dial(ctx, addr)
 		},
@@ -68,7 +68,7 @@ func askAll(ctx context.Context, client *http.Client, addresses []string) map[st
 
 // askEach returns an Answer or an error for each address.
 func askEach(ctx context.Context, client *http.Client, addresses []string) (map[string]*Answer, map[string]error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, askSlotTimeout)
 	defer cancel()
 	answers := make(map[string]*Answer, len(addresses))
 	failures := make(map[string]error)
@@ -123,7 +123,7 @@ func askSlot(ctx context.Context, client *http.Client, address, query string) (*
 		return nil, fmt.Errorf("status %s", resp.Status)
 	}
 	a := &Answer{}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(a); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswerBytes)).Decode(a); err != nil {
 		return nil, err
 	}
 	if a.Address != address {

@@ -17,10 +17,10 @@ import (
 
 // This file changes an ensemble: its members and its own keys.
 
-// changeLimit is the timeout of an attempt to change an ensemble. It is short
+// changeTimeout is the timeout of an attempt to change an ensemble. It is short
 // because attempts are repeated, and etcd may not answer one that coincides
 // with another.
-const changeLimit = time.Second
+const changeTimeout = time.Second
 
 // ensembleClient is a client that can change an ensemble.
 type ensembleClient struct {
@@ -140,7 +140,7 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, from string, to 
 
 // transferLeadership makes another voter the leader. The client must be connected to the present leader.
 func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	_, err := c.MoveLeader(ctx, uint64(to))
 	return err
@@ -151,7 +151,7 @@ func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	_, err := c.MemberRemove(ctx, uint64(id))
 	return err
@@ -189,7 +189,7 @@ func (c *ensembleClient) addMember(ctx context.Context, e *Ensemble, slot Slot) 
 // addLearner adds a learner with the URL peer, and returns all members. After an error it checks the list of members,
 // because etcd may have added the learner without answering in time.
 func (c *ensembleClient) addLearner(ctx context.Context, peer string) ([]*pb.Member, error) {
-	adding, cancel := context.WithTimeout(ctx, changeLimit)
+	adding, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	added, err := c.MemberAddAsLearner(adding, []string{peer})
 	if err == nil {

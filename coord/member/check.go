@@ -17,8 +17,9 @@ type Problem struct {
 	Do   string `json:"do"` // how to repair it
 }
 
-// expirySoon is how long before its expiry a certificate is reported as a problem. Automatic renewal happens earlier.
-const expirySoon = 7 * 24 * time.Hour
+// certExpiryWarningTime is how long before its expiry a certificate is reported as a problem. Automatic renewal happens
+// earlier.
+const certExpiryWarningTime = 7 * 24 * time.Hour
 
 // Check returns the problems of the ensemble, the worst first.
 func (s *Survey) Check() []Problem {
@@ -29,7 +30,7 @@ func (s *Survey) Check() []Problem {
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
-		return append(s.checkAlarms(), s.checkLost()...)
+		return append(s.checkAlarms(), s.checkLostMajority()...)
 	}
 	e := s.Ensemble
 	problems := s.checkAlarms()
@@ -119,7 +120,7 @@ func (s *Survey) checkSlot(w string) Problem {
 		return Problem{w + " has no member: " + cmp.Or(a.Waits, "it is starting"), "see the log of " + a.Process.String()}
 	case w != s.Ensemble.Learner && !slices.ContainsFunc(s.Ensemble.membersAt(w), func(m Member) bool { return !m.Learner }):
 		return Problem{w + " is catching up", "wait; it votes in a few seconds"}
-	case !a.Expires.IsZero() && time.Until(a.Expires) < expirySoon:
+	case !a.Expires.IsZero() && time.Until(a.Expires) < certExpiryWarningTime:
 		return Problem{
 			fmt.Sprintf("the certificate of %s expires at %s UTC", w, a.Expires.UTC().Format(time.DateTime)),
 			"see in the log of \"jubatus up\" there why it was not renewed. If it is your own, replace the files that --tls names",
@@ -133,11 +134,11 @@ func (s *Survey) checkSlot(w string) Problem {
 	return Problem{}
 }
 
-const noMajority = "most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX"
+const noMajorityText = "most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX"
 
-// checkLost returns the reasons why there is no majority.
-func (s *Survey) checkLost() []Problem {
-	if moved := s.checkMoved(); len(moved) > 0 {
+// checkLostMajority returns the reasons why there is no majority.
+func (s *Survey) checkLostMajority() []Problem {
+	if moved := s.checkMovedSlots(); len(moved) > 0 {
 		return moved
 	}
 
@@ -185,18 +186,18 @@ func (s *Survey) checkLost() []Problem {
 		}
 	case len(stopped) > 0 && data > len(silent)+len(empty):
 		// Most slots still have their data, so do not advise a recovery.
-		problems = append(problems, Problem{noMajority, "repair what is named above"})
+		problems = append(problems, Problem{noMajorityText, "repair what is named above"})
 	case data > 0:
 		lost := ""
 		if len(silent) > 0 {
 			lost = " --destroyed " + shell.Quote(joinAddresses(silent))
 		}
 		problems = append(problems, Problem{
-			noMajority,
+			noMajorityText,
 			"start them. If their disks are lost for good: jubatus cluster recover" + lost + ", on a machine that still has its data",
 		})
 	case len(silent) > 0:
-		problems = append(problems, Problem{noMajority, "start them. If their disks are lost for good: jubatus cluster restore FILE, with a backup"})
+		problems = append(problems, Problem{noMajorityText, "start them. If their disks are lost for good: jubatus cluster restore FILE, with a backup"})
 	default:
 		problems = append(problems, Problem{
 			"no member has any data left",
@@ -206,9 +207,9 @@ func (s *Survey) checkLost() []Problem {
 	return problems
 }
 
-// checkMoved returns the problems of slots that have their data at a new address, and wait for the other members.
+// checkMovedSlots returns the problems of slots that have their data at a new address, and wait for the other members.
 // The old addresses do not answer then, although nothing is lost.
-func (s *Survey) checkMoved() (problems []Problem) {
+func (s *Survey) checkMovedSlots() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]
 		if a == nil || a.Record == nil || !a.Data || a.Member != nil {
@@ -224,7 +225,7 @@ func (s *Survey) checkMoved() (problems []Problem) {
 	if len(problems) == 0 {
 		return nil
 	}
-	return append(problems, Problem{noMajority, "repair what is named above. Only if the other disks are lost for good: jubatus cluster recover"})
+	return append(problems, Problem{noMajorityText, "repair what is named above. Only if the other disks are lost for good: jubatus cluster recover"})
 }
 
 // String returns the program's name and process id.

@@ -103,7 +103,7 @@ func (c *child) stop() {
 	c.input.Close()
 	select {
 	case <-c.done:
-	case <-time.After(stopLimit + time.Second):
+	case <-time.After(stopTimeout + time.Second):
 		_ = c.cmd.Process.Kill() // fails if the process has just ended
 		<-c.done
 	}

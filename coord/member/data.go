@@ -158,9 +158,9 @@ func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.W
 	return w, at, err
 }
 
-// commitAll marks all entries of the log in dir as committed. The ensemble may have committed the last ones without
-// this member knowing it. etcd would drop them when it makes the member the only one.
-func commitAll(dir string) error {
+// commitAllLogEntries marks all entries of the log in dir as committed. The ensemble may have committed the last ones
+// without this member knowing it. etcd would drop them when it makes the member the only one.
+func commitAllLogEntries(dir string) error {
 	w, _, err := openLog(dir, wal.Open)
 	if err != nil {
 		return fmt.Errorf("log: %w", err)

@@ -37,8 +37,8 @@ type situation struct {
 	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is set.
 	voters int
 
-	// offers lists the addresses of the slots that machines have made available for new members of the ensemble.
-	offers []string
+	// offeredSlots lists the addresses of the slots that machines have made available for new members of the ensemble.
+	offeredSlots []string
 
 	// lost lists the slots that have had no running member for longer than Config.ReplaceAfter.
 	lost []string
@@ -84,7 +84,7 @@ func decideStep(s situation) step {
 			if s.hasData {
 				return step{action: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
 			}
-			return s.entryStep(e)
+			return s.joinOrAbstainStep(e)
 		}
 	}
 	forming := r != nil && !r.Permanent
@@ -106,7 +106,7 @@ func decideStep(s situation) step {
 		return step{action: actionForget, reason: "the member never started"}
 	}
 	if e := s.servingEnsemble(); e != nil {
-		return s.entryStep(e)
+		return s.joinOrAbstainStep(e)
 	}
 	reason := s.waitReason()
 
@@ -118,9 +118,9 @@ func decideStep(s situation) step {
 	return step{action: actionWait, reason: reason}
 }
 
-// entryStep returns the step for a slot without data that has found e: to join if e wants the slot, and otherwise to
-// wait or abstain.
-func (s situation) entryStep(e *Ensemble) step {
+// joinOrAbstainStep returns the step for a slot without data that has found e: to join if e wants the slot, and
+// otherwise to wait or abstain.
+func (s situation) joinOrAbstainStep(e *Ensemble) step {
 	if len(e.Wanted) == 0 {
 		return step{action: actionWait, reason: "the ensemble is being founded"}
 	}

@@ -12,17 +12,17 @@ import (
 type duty int
 
 const (
-	dutyNone          duty = iota
-	dutyWant               // write the list of wanted slots of a new ensemble
-	dutyInherit            // write the list of wanted slots for an ensemble that was founded without one
-	dutyRelocate           // write this slot's new address
-	dutyCorrectPeer        // correct a member's peer address
-	dutyMakePermanent      // make this slot's record permanent
-	dutyConfirm            // tell the ensemble that this slot's record is permanent
-	dutyOpen               // open the ensemble for writes
-	dutyPromote            // make a learner a voter
-	dutyRemove             // remove a member whose slot is not wanted
-	dutyPlace              // change the placement of members
+	dutyNone               duty = iota
+	dutyInitWanted              // write the list of wanted slots of a new ensemble
+	dutyWantCurrentMembers      // write the list of wanted slots for an ensemble that was founded without one
+	dutyRelocate                // write this slot's new address
+	dutyCorrectPeer             // correct a member's peer address
+	dutyMakePermanent           // make this slot's record permanent
+	dutyConfirm                 // tell the ensemble that this slot's record is permanent
+	dutyOpen                    // open the ensemble for writes
+	dutyPromote                 // make a learner a voter
+	dutyRemove                  // remove a member whose slot is not wanted
+	dutyPlace                   // change the placement of members
 )
 
 func (d duty) String() string {
@@ -55,9 +55,9 @@ func nextTask(s situation) task {
 	}
 	switch {
 	case len(e.Wanted) == 0 && m.Leader && s.record.Permanent:
-		return task{duty: dutyInherit, member: m.ID}
+		return task{duty: dutyWantCurrentMembers, member: m.ID}
 	case len(e.Wanted) == 0 && m.Leader:
-		return task{duty: dutyWant, member: m.ID}
+		return task{duty: dutyInitWanted, member: m.ID}
 	case len(e.Wanted) == 0:
 		return task{}
 	case s.record.Address != s.self:

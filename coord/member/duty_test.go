@@ -52,11 +52,11 @@ func TestNext(t *testing.T) {
 	}{
 		"the founder writes which slots it wants": {
 			own:  leads(running(forming(1), unwritten)),
-			want: task{duty: dutyWant, member: 1},
+			want: task{duty: dutyInitWanted, member: 1},
 		},
 		"an ensemble older than such lists wants the members it has": {
 			own:  leads(running(permanent(1), unwritten)),
-			want: task{duty: dutyInherit, member: 1},
+			want: task{duty: dutyWantCurrentMembers, member: 1},
 		},
 		"a follower leaves the list to the leader": {
 			own: running(forming(1), unwritten),

@@ -210,7 +210,7 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	if _, err := os.Stat(string(to)); !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	old, err := findAbandoned(dir, ours)
+	old, err := findAbandonedFolder(dir, ours)
 	if err != nil {
 		return "", err
 	}
@@ -230,8 +230,8 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// findAbandoned returns the newest folder in dir of a slot for which ours reports false, or "".
-func findAbandoned(dir string, ours func(Slot) bool) (found folder, err error) {
+// findAbandonedFolder returns the newest folder in dir of a slot for which ours reports false, or "".
+func findAbandonedFolder(dir string, ours func(Slot) bool) (found folder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {
 		return "", err

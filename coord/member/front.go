@@ -38,9 +38,9 @@ const (
 	confirmedKeys = etcd.EnsembleKeys + "confirmed/" // prefix of a key for each member's id, whose value is its slot's address
 )
 
-// readLimit is the timeout of the linearizable read that shows whether the
+// quorumReadTimeout is the timeout of the linearizable read that shows whether the
 // ensemble serves.
-const readLimit = 700 * time.Millisecond
+const quorumReadTimeout = 700 * time.Millisecond
 
 // keepalivePolicy permits pings as often as etcd's own server does. By default, gRPC disconnects clients that send one
 // more often than every five minutes.
@@ -74,13 +74,13 @@ type front struct {
 }
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launchSpec, certs *cert.Folder) *front {
-	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStall()}
+	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStallDetector()}
 	f.grpc = v3rpc.Server(server, nil, f.guardUnary, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
 	f.privileged = newPrivilegedServer(server)
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answerHandler(l.Folder, f.buildAnswer))
-	mux.HandleFunc("POST "+slotPath, f.handleApplication)
+	mux.HandleFunc("POST "+slotPath, f.handleJoinRequest)
 	etcdhttp.HandleHealth(server.Logger(), mux, server)
 	etcdhttp.HandleMetrics(mux)
 	etcdhttp.HandleVersion(mux, server)
@@ -92,7 +92,7 @@ func (f *front) serve(l net.Listener) {
 	f.listener = newGate(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
 	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
-	own, web, api := m.Match(startsWith(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
+	own, web, api := m.Match(matchSecret(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
 	// Each of these goroutines ends when the listener is closed.
 	f.wg.Go(func() { _ = f.privileged.Serve(secretListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
@@ -188,7 +188,7 @@ func (f *front) authorize(ctx context.Context, method string, req any) error {
 		return nil
 	}
 	what := path.Base(method)
-	if writesOwnKeys(req) {
+	if writesMembershipKeys(req) {
 		what += " of the ensemble's own keys"
 	}
 	return status.Errorf(codes.PermissionDenied, "%s accepts %s only from its own machine", f.launch.Slot, what)
@@ -255,7 +255,7 @@ func (f *front) buildAnswer(ctx context.Context) Answer {
 
 // readEnsemble returns the state of the ensemble, from a linearizable read if possible, and otherwise from local data.
 func (f *front) readEnsemble(ctx context.Context) Ensemble {
-	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	ctx, cancel := context.WithTimeout(ctx, quorumReadTimeout)
 	defer cancel()
 	all := &pb.RangeRequest{Key: []byte(etcd.EnsembleKeys), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(etcd.EnsembleKeys))}
 	e := Ensemble{ID: ID(f.server.Cluster().ID()), Encrypted: f.certs != nil && isEncrypted(f.server.Cluster().Members())}

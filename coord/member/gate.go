@@ -17,8 +17,8 @@ import (
 // This file accepts connections with TLS, which only nodes of the cluster may
 // open.
 
-// handshakeLimit is the time for a connection to begin, including TLS.
-const handshakeLimit = 10 * time.Second
+// handshakeTimeout is the time for a connection to begin, including TLS.
+const handshakeTimeout = 10 * time.Second
 
 // recordTypeHandshake is the first byte of a TLS connection.
 const recordTypeHandshake = 0x16
@@ -83,7 +83,7 @@ func (g *tlsGate) run() {
 			return
 		}
 		g.wg.Go(func() {
-			ctx, cancel := context.WithTimeout(g.ctx, handshakeLimit)
+			ctx, cancel := context.WithTimeout(g.ctx, handshakeTimeout)
 			defer cancel()
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			ready, err := g.screenConn(ctx, conn)

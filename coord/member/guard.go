@@ -36,22 +36,22 @@ func isPublic(method string, req any) bool {
 	if alarm, ok := req.(*pb.AlarmRequest); ok && alarm.Action != pb.AlarmRequest_GET {
 		return false
 	}
-	return slices.Contains(publicCalls, method) && !writesOwnKeys(req)
+	return slices.Contains(publicCalls, method) && !writesMembershipKeys(req)
 }
 
-// ownKeys are prefixes of the keys that determine which slots have members.
-var ownKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnKeys}
+// membershipKeys are prefixes of the keys that determine which slots have members.
+var membershipKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnKeys}
 
-// writesOwnKeys reports whether a request writes ownKeys.
-func writesOwnKeys(req any) bool {
+// writesMembershipKeys reports whether a request writes membershipKeys.
+func writesMembershipKeys(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
-		return overlaps(ownKeys, r.GetKey(), nil)
+		return overlaps(membershipKeys, r.GetKey(), nil)
 	case *pb.DeleteRangeRequest:
-		return overlaps(ownKeys, r.GetKey(), r.GetRangeEnd())
+		return overlaps(membershipKeys, r.GetKey(), r.GetRangeEnd())
 	case *pb.TxnRequest:
 		return slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
-			return writesOwnKeys(op.GetRequestPut()) || writesOwnKeys(op.GetRequestDeleteRange()) || writesOwnKeys(op.GetRequestTxn())
+			return writesMembershipKeys(op.GetRequestPut()) || writesMembershipKeys(op.GetRequestDeleteRange()) || writesMembershipKeys(op.GetRequestTxn())
 		})
 	}
 	return false

@@ -310,7 +310,7 @@ func TestRecover(t *testing.T) {
 	m.lose(0)
 	m.lose(1)
 	// A running member that was too slow to answer must not make Recover wait for its database.
-	if _, err := new(Survey).collectRemains(t.Context(), m.dirs[2], []localSlot{{Slot: m.slots[2]}}); !errors.Is(err, errRunning) {
+	if _, err := new(Survey).collectRemainingData(t.Context(), m.dirs[2], []localSlot{{Slot: m.slots[2]}}); !errors.Is(err, errRunning) {
 		t.Errorf("read the database of a running member: %v", err)
 	}
 	if _, err := Recover(t.Context(), m.config(2, m.slots), nil); err == nil || !strings.Contains(err.Error(), "--destroyed") {

@@ -41,7 +41,7 @@ type writeLimiter struct {
 func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) error {
 	r := w.limiterFor(host).ReserveN(time.Now(), bytes)
 	delay := r.Delay()
-	if bytes <= smallWrite {
+	if bytes <= maxSmallWriteBytes {
 		delay -= maxWriteDelay
 	}
 	if delay <= 0 {
@@ -61,10 +61,10 @@ func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) err
 	}
 }
 
-func (w *writeLimiter) limiterFor(limiterFor netip.Addr) *rate.Limiter {
+func (w *writeLimiter) limiterFor(host netip.Addr) *rate.Limiter {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.hosts[limiterFor]
+	l := w.hosts[host]
 	if l != nil {
 		return l
 	}
@@ -79,7 +79,7 @@ func (w *writeLimiter) limiterFor(limiterFor netip.Addr) *rate.Limiter {
 		w.hosts = make(map[netip.Addr]*rate.Limiter)
 	}
 	l = rate.NewLimiter(writeRate, writeBurst)
-	w.hosts[limiterFor] = l
+	w.hosts[host] = l
 	return l
 }
 

@@ -16,10 +16,10 @@ import (
 
 // This file finds the slots that belong to this machine.
 
-// localLimit is the timeout for finding the local slots. It includes the
+// localSlotsTimeout is the timeout for finding the local slots. It includes the
 // resolution of host names, and waiting for a process that still has the slot's
 // old address.
-const localLimit = 2 * time.Second
+const localSlotsTimeout = 2 * time.Second
 
 // SlotNone as Config.SlotFlag means that this process hosts no slot.
 const SlotNone = "none"
@@ -133,7 +133,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 			return nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, localLimit)
+	ctx, cancel := context.WithTimeout(ctx, localSlotsTimeout)
 	defer cancel()
 	slots := slices.Concat(c.Slots, c.recordedSlots())
 	m, err := c.thisMachine(ctx, slots)

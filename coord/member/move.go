@@ -73,8 +73,8 @@ func (s situation) currentPeers() map[ID]string {
 	return now
 }
 
-// maxFormer is the largest number of former addresses in a record.
-const maxFormer = 100
+// maxFormerAddresses is the largest number of former addresses in a record.
+const maxFormerAddresses = 100
 
 // updateRecord returns r with the state of the ensemble that m reports. It returns r unchanged if that state may be
 // outdated.
@@ -84,7 +84,7 @@ func updateRecord(r Record, m *Status) Record {
 		return r
 	}
 	for _, address := range r.Wanted {
-		if !slices.Contains(e.Wanted, address) && !slices.Contains(r.Former, address) && len(r.Former) < maxFormer {
+		if !slices.Contains(e.Wanted, address) && !slices.Contains(r.Former, address) && len(r.Former) < maxFormerAddresses {
 			r.Former = append(slices.Clone(r.Former), address)
 		}
 	}

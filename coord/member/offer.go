@@ -18,8 +18,8 @@ import (
 // defaultReplaceAfter is the default of Config.ReplaceAfter. It is longer than a reboot takes.
 const defaultReplaceAfter = 10 * time.Minute
 
-// offerPause is the time between a failed offer and the next.
-const offerPause = time.Second
+// offerRetryPause is the time between a failed offer and the next.
+const offerRetryPause = time.Second
 
 // Use gives the host a client of its ensemble, with which it makes and reads offers. The client must stay open until
 // Stop is called.
@@ -61,16 +61,16 @@ func (h *Host) keepOffer(c *etcd.Client, slot string) {
 			return
 		case err != nil:
 			h.logger.Warn("cannot offer this machine to the cluster's coordination for now", "error", err)
-			retry = time.After(offerPause)
+			retry = time.After(offerRetryPause)
 		default:
 			offered = session
 		}
 	}
 }
 
-// lookForMachines adds to s what is needed to choose members: the slots that have been down too long, the slots that
+// addPlacementInputs adds to s what is needed to choose members: the slots that have been down too long, the slots that
 // machines offer, and the number of voters.
-func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
+func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
 		// Without a majority, this machine may be the one that is cut off, so do not count the other slots as down.
@@ -90,14 +90,14 @@ func (h *slotHost) lookForMachines(ctx context.Context, s *situation) {
 	if client == nil || !own.Member.Leader || e.Voters == 0 || e.Voters == len(e.Wanted) && len(s.lost) == 0 {
 		return
 	}
-	limited, cancel := context.WithTimeout(ctx, changeLimit)
+	limited, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	var err error
-	if s.offers, err = client.Offers(limited); err != nil {
+	if s.offeredSlots, err = client.Offers(limited); err != nil {
 		h.logger.Debug("cannot read which machines offer themselves", "error", err)
 		return
 	}
-	unused := slices.DeleteFunc(slices.Clone(s.offers), e.includes)
+	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.includes)
 	rand.Shuffle(len(unused), func(i, j int) { unused[i], unused[j] = unused[j], unused[i] })
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }

@@ -75,7 +75,7 @@ func TestOffers(t *testing.T) {
 	m.placed(-1, 0, 1, 2)
 
 	first.kill()
-	if took := m.placed(-1, 1, 2, 3); took > restPeriod {
+	if took := m.placed(-1, 1, 2, 3); took > unwantedSlotPause {
 		t.Errorf("the members did not wake the fourth machine: it votes after %v", took)
 	}
 	if n, err := m.client(m.slots[3]).Get(soon(t), "/p"); err != nil || string(n.Data) != "x" {

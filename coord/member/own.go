@@ -30,10 +30,10 @@ import (
 // newSecret returns a secret. Its first byte distinguishes it from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
-// startsWith returns a cmux matcher for connections whose first bytes are secret. Apart from the fixed first byte, it
+// matchSecret returns a cmux matcher for connections whose first bytes are secret. Apart from the fixed first byte, it
 // reads all len(secret) bytes and compares them in constant time, so that an attacker cannot guess the secret byte by
 // byte.
-func startsWith(secret string) cmux.Matcher {
+func matchSecret(secret string) cmux.Matcher {
 	return func(r io.Reader) bool {
 		got := make([]byte, len(secret))
 		if _, err := io.ReadFull(r, got[:1]); err != nil || got[0] != secret[0] {

@@ -97,7 +97,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	case size > len(wanted):
 		wanted = append(wanted, available[:size-len(wanted)]...)
 	case size < len(wanted):
-		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offers, w) })
+		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offeredSlots, w) })
 		if i < 0 {
 			// No other wanted slot is offered by its machine, and only offered slots are removed automatically.
 			return now
@@ -127,7 +127,7 @@ func (s situation) availableSlots(e *Ensemble) (slots []string) {
 	if slices.ContainsFunc(e.membersAt(e.Learner), s.isRunning) {
 		slots = append(slots, e.Learner)
 	}
-	for _, o := range s.offers {
+	for _, o := range s.offeredSlots {
 		a := s.answers[o]
 		if a == nil || a.Member != nil || e.includes(o) {
 			continue

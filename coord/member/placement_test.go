@@ -86,7 +86,7 @@ func TestPlace(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, voters: c.voters, offers: c.offers, lost: c.lost, answers: answers{}}
+			s := situation{self: slotA, voters: c.voters, offeredSlots: c.offers, lost: c.lost, answers: answers{}}
 			for _, o := range c.offers {
 				s.answers[o] = neverJoined(o)
 			}
@@ -119,7 +119,7 @@ func letters(p placement) string {
 func TestAvailable(t *testing.T) {
 	e := confirmed(voter(1, slotA))
 	e.Wanted, e.Ancestors = []string{slotA}, []ID{old, 50}
-	s := situation{self: slotA, offers: []string{slotA, slotB, slotC, slotD, slotE, slotF, "127.0.0.1:2379", "x:y"}, answers: answers{
+	s := situation{self: slotA, offeredSlots: []string{slotA, slotB, slotC, slotD, slotE, slotF, "127.0.0.1:2379", "x:y"}, answers: answers{
 		slotA: running(permanent(1), e),
 		slotB: neverJoined(),
 		slotC: stopped(permanent(3).of(other, slotC)),
@@ -159,7 +159,7 @@ func (c *cluster) situation() situation {
 		default:
 			s.answers[address] = neverJoined(address)
 		}
-		s.offers = append(s.offers, address)
+		s.offeredSlots = append(s.offeredSlots, address)
 		if s.self == "" && len(members) > 0 && !members[0].Learner {
 			s.self = address
 		}

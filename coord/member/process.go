@@ -37,12 +37,12 @@ const (
 const exitDamaged = 3
 
 const (
-	// stopLimit is the time for a clean stop. After it the process exits, which
+	// stopTimeout is the time for a clean stop. After it the process exits, which
 	// is like a crash and does not damage the data.
-	stopLimit = 3 * time.Second
+	stopTimeout = 3 * time.Second
 
-	// transferLimit is how much of stopLimit the transfer of leadership may take.
-	transferLimit = 500 * time.Millisecond
+	// leaderTransferTimeout is how much of stopTimeout the transfer of leadership may take.
+	leaderTransferTimeout = 500 * time.Millisecond
 )
 
 // A launchSpec describes the member to run. The member's process reads it from the first line of its standard input.
@@ -115,10 +115,10 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	}
 	stop := make(chan struct{})
 	go func() {
-		// The input ends when the hosting process closes the pipe or exits. Then stop, and exit anyway after stopLimit.
+		// The input ends when the hosting process closes the pipe or exits. Then stop, and exit anyway after stopTimeout.
 		_, _ = io.Copy(io.Discard, in)
 		close(stop)
-		time.Sleep(stopLimit)
+		time.Sleep(stopTimeout)
 		os.Exit(1)
 	}()
 	listener, err := net.FileListener(os.NewFile(listenerFile, "client port"))
@@ -184,6 +184,6 @@ func transferLeadership(server *etcdserver.EtcdServer) {
 	}()
 	select {
 	case <-done:
-	case <-time.After(transferLimit):
+	case <-time.After(leaderTransferTimeout):
 	}
 }

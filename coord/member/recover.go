@@ -99,7 +99,7 @@ func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	resp, err := c.Get(ctx, coord.Configs+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
@@ -140,11 +140,11 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 		return "", err
 	}
 	s := Look(ctx, config.TLS, config.Slots)
-	left, err := s.collectRemains(ctx, config.Dir, local)
+	left, err := s.collectRemainingData(ctx, config.Dir, local)
 	for end := time.Now().Add(time.Minute); errors.Is(err, errRunning) && ctx.Err() == nil && time.Now().Before(end); {
 		time.Sleep(maxPause)
 		s = Look(ctx, config.TLS, config.Slots)
-		left, err = s.collectRemains(ctx, config.Dir, local)
+		left, err = s.collectRemainingData(ctx, config.Dir, local)
 	}
 	if err != nil {
 		return "", err
@@ -182,9 +182,9 @@ type remainingData struct {
 	members []Member
 }
 
-// collectRemains returns the data that slots still have, by address. It reads the folders of local in dir itself, since
-// no process may be hosting them.
-func (s *Survey) collectRemains(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
+// collectRemainingData returns the data that slots still have, by address. It reads the folders of local in dir itself,
+// since no process may be hosting them.
+func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
 	left := make(map[string]remainingData)
 	for address, a := range s.Answers {
 		if !a.Data {

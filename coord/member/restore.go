@@ -31,9 +31,9 @@ import (
 // of those that it replaces, and continues with ids and revisions that are
 // larger than theirs.
 
-// revisionsAhead is added to the revision of a restored database, so that clients never see revisions go back. It
+// restoreRevisionBump is added to the revision of a restored database, so that clients never see revisions go back. It
 // exceeds the number of changes that can have been made after a backup.
-const revisionsAhead = 1 << 20
+const restoreRevisionBump = 1 << 20
 
 // replacementDir is the directory of new data that the process with the slot's
 // lock will install.
@@ -73,7 +73,7 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wan
 	force := from.memberDir != ""
 	if force {
 		if err = os.CopyFS(old, os.DirFS(from.memberDir)); err == nil {
-			err = commitAll(old)
+			err = commitAllLogEntries(old)
 		}
 		if err == nil {
 			err = makeVoter(old, from.member)
@@ -161,7 +161,7 @@ func restoreDatabase(database, dir string, slot Slot, r Record) error {
 		SnapshotPath: database, SkipHashCheck: true,
 		Name: slot.String(), OutputDataDir: dir, PeerURLs: []string{peerURL(slot.peerAddr(), r.Encrypted)},
 		InitialCluster: r.initialCluster(slot), InitialClusterToken: r.Token,
-		RevisionBump: revisionsAhead, MarkCompacted: true,
+		RevisionBump: restoreRevisionBump, MarkCompacted: true,
 	})
 }
 

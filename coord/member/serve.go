@@ -68,12 +68,12 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 		h.logger.Info("cannot hand over the leadership before this member is removed: " + err.Error())
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	switch t.duty {
-	case dutyWant:
+	case dutyInitWanted:
 		err = c.setWanted(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case dutyInherit:
+	case dutyWantCurrentMembers:
 		var wanted []string
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)

@@ -72,7 +72,7 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	// Disable etcd's quota, and let upkeep enforce one. etcd counts deleted data too, and its alarm stays in force until
 	// an operator ends it.
 	c.QuotaBackendBytes = -1
-	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntries, logEntries
+	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntriesPerSnapshot, logEntriesPerSnapshot
 	c.MaxWalFiles = keptSegments
 
 	// Compact in small batches, because writes wait for each batch, and its values may be large.

@@ -114,8 +114,8 @@ func (w *world) look(s *simSlot) {
 			others = append(others, m.Address)
 		}
 		if w.voters > 0 && own.Member.Leader {
-			now.offers = w.offers()
-			others = append(others, now.offers...)
+			now.offeredSlots = w.offers()
+			others = append(others, now.offeredSlots...)
 		}
 	}
 	slices.Sort(others)
@@ -150,7 +150,7 @@ func (w *world) offers() (slots []string) {
 	return slots
 }
 
-// findLost does what lookForMachines does, with steps as the clock.
+// findLost does what addPlacementInputs does, with steps as the clock.
 func (w *world) findLost(s *simSlot, now *situation) {
 	own := now.answers[s.address]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
@@ -347,7 +347,7 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 	e := w.ensembles[seen.ID]
 	var do func() bool
 	switch t.duty {
-	case dutyWant:
+	case dutyInitWanted:
 		do = func() bool {
 			return e.now().Wanted == nil && w.commit(e, func(to *Ensemble) { to.Wanted, to.Ancestors = now.record.Wanted, []ID{e.id} })
 		}

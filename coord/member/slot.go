@@ -28,13 +28,13 @@ const (
 	minPause = 50 * time.Millisecond
 	maxPause = time.Second
 
-	// restPeriod is the shortest pause between two decisions while the ensemble does not want the slot. It is long
+	// unwantedSlotPause is the shortest pause between two decisions while the ensemble does not want the slot. It is long
 	// because there may be a thousand such slots. The members ask for a slot's state as soon as they want it, which ends
 	// the pause.
-	restPeriod = 30 * time.Second
+	unwantedSlotPause = 30 * time.Second
 
-	// minFree is the disk space that a member needs to be started.
-	minFree = 2 * segmentSize
+	// minFreeDiskBytes is the disk space that a member needs to be started.
+	minFreeDiskBytes = 2 * segmentSize
 
 	// maxFailures is how often a member may fail before its data is moved aside, provided that the ensemble has a
 	// majority without it.
@@ -243,7 +243,7 @@ func (h *slotHost) answerWithoutMember() error {
 			Process: h.process, Waits: h.waitReason, Expires: certExpiry(h.certs),
 		}
 	}))
-	mux.HandleFunc("GET "+applicationPath, h.handleConfirmation)
+	mux.HandleFunc("GET "+joinConfirmPath, h.handleJoinConfirmation)
 	h.web = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Only HTTP/1 is served here. The gRPC clients of etcd are disconnected at once, and use another member.
 	h.gate = newGate(l, h.certs, h.isEncrypted)
@@ -328,7 +328,7 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	if h.failures >= maxFailures && s.damage == "" && s.record != nil && s.isDispensable() {
 		s.damage = fmt.Sprintf("the member ended %d times", h.failures)
 	}
-	h.lookForMachines(ctx, &s)
+	h.addPlacementInputs(ctx, &s)
 	return s
 }
 
@@ -383,7 +383,7 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
 		return true, h.folder.forget(time.Now())
 	case actionAbstain:
-		h.restUntil = time.Now().Add(restPeriod + rand.N(restPeriod))
+		h.restUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:
 		// Say already now that this process may not found an ensemble without certificates. It only tries that once all
 		// machines answer, and a daemon has left its terminal by then.

@@ -48,9 +48,9 @@ func listSnapshots(dir string, now time.Time) (copies []string, newest time.Time
 	return append(future, past...), newest
 }
 
-// countSurplus returns how many of the oldest snapshots to delete, given their sizes from oldest to newest. At most
-// snapshotCount remain, with at most limit bytes, but the newest always stays.
-func countSurplus(sizes []int64, limit int64) int {
+// countSurplusSnapshots returns how many of the oldest snapshots to delete, given their sizes from oldest to newest. At
+// most snapshotCount remain, with at most limit bytes, but the newest always stays.
+func countSurplusSnapshots(sizes []int64, limit int64) int {
 	kept := 0
 	for i, size := range slices.Backward(sizes) {
 		if limit -= size; kept > 0 && limit < 0 || kept == snapshotCount {
@@ -97,7 +97,7 @@ func (h *slotHost) keepSnapshots(ctx context.Context) error {
 			sizes[i] = info.Size()
 		}
 	}
-	for _, old := range copies[:countSurplus(sizes, h.quota)] {
+	for _, old := range copies[:countSurplusSnapshots(sizes, h.quota)] {
 		if err := os.Remove(old); err != nil {
 			return fmt.Errorf("remove an old copy of the database: %w", err)
 		}

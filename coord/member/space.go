@@ -16,16 +16,16 @@ const (
 	// defragments its database, which blocks the member.
 	defaultDefragmentAfter = 5 * time.Minute
 
-	// smallWrite is the largest write that may use the last part of the quota.
-	smallWrite = 4 << 10
+	// maxSmallWriteBytes is the largest write that may use the last part of the quota.
+	maxSmallWriteBytes = 4 << 10
 
-	// logEntries is the number of log entries after which etcd takes a snapshot and drops older entries. It is also the
-	// largest number that a restart reads.
-	logEntries = 1000
+	// logEntriesPerSnapshot is the number of log entries after which etcd takes a snapshot and drops older entries. It is
+	// also the largest number that a restart reads.
+	logEntriesPerSnapshot = 1000
 
-	// logBytes is the total size of recent log entries at which empty entries are appended. That makes etcd, which only
-	// counts entries, drop the large ones sooner.
-	logBytes = 32 << 20
+	// logPaddingThreshold is the total size of recent log entries at which empty entries are appended. That makes etcd,
+	// which only counts entries, drop the large ones sooner.
+	logPaddingThreshold = 32 << 20
 )
 
 // databaseUsage describes how full a member's database is, in bytes.
@@ -44,18 +44,18 @@ type databaseUsage struct {
 // may exceed the quota by an eighth.
 func (u databaseUsage) accepts(write int) bool {
 	room := u.quota - u.inUse
-	if write <= smallWrite {
+	if write <= maxSmallWriteBytes {
 		room += u.quota / 8
 	}
 	return int64(write) <= room
 }
 
 // needsCompaction reports whether to delete old revisions now, because the data has grown much since the last
-// compaction. afterWhile is set for the occasional check that needs no growth. etcd's own compaction always keeps the
-// last keepRevisions.
-func (u databaseUsage) needsCompaction(afterWhile bool) bool {
+// compaction. periodicCheckDue is set for the occasional check that needs no growth. etcd's own compaction always keeps
+// the last keepRevisions.
+func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8
-	isOccasionalDue := afterWhile && u.inUse >= u.quota/8
+	isOccasionalDue := periodicCheckDue && u.inUse >= u.quota/8
 	return hasGrown || isOccasionalDue
 }
 
@@ -67,8 +67,8 @@ func (u databaseUsage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8,
 // etcd drops entries by their number, whatever their size, and keeps the last ones in memory too. So a few large
 // entries must be pushed out by empty ones.
 func paddingEntries(entries uint64, bytes int64) int {
-	if bytes < logBytes || entries > 2*logEntries {
+	if bytes < logPaddingThreshold || entries > 2*logEntriesPerSnapshot {
 		return 0
 	}
-	return int(2*logEntries - entries)
+	return int(2*logEntriesPerSnapshot - entries)
 }

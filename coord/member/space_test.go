@@ -28,8 +28,8 @@ func TestUsage(t *testing.T) {
 		{"full of small values", 150, 144, 144, false, false, false, true, false},
 	} {
 		u := databaseUsage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, afterCompaction: test.kept * mb}
-		if u.accepts(mb) != test.large || u.accepts(smallWrite) != test.small {
-			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.accepts(mb), u.accepts(smallWrite))
+		if u.accepts(mb) != test.large || u.accepts(maxSmallWriteBytes) != test.small {
+			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.accepts(mb), u.accepts(maxSmallWriteBytes))
 		}
 		if u.needsCompaction(false) != test.stale || u.needsCompaction(true) != test.later || u.isSparse() != test.sparse {
 			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.needsCompaction(false), u.needsCompaction(true), u.isSparse())
@@ -44,9 +44,9 @@ func TestPadding(t *testing.T) {
 		want    int
 	}{
 		{0, 0, 0},
-		{10, logBytes - 1, 0},
-		{40, logBytes, 2*logEntries - 40},
-		{100_000, 10 * logBytes, 0},
+		{10, logPaddingThreshold - 1, 0},
+		{40, logPaddingThreshold, 2*logEntriesPerSnapshot - 40},
+		{100_000, 10 * logPaddingThreshold, 0},
 	} {
 		if got := paddingEntries(test.entries, test.bytes); got != test.want {
 			t.Errorf("%d entries with %d bytes: %d more, want %d", test.entries, test.bytes, got, test.want)
@@ -68,7 +68,7 @@ func TestSurplus(t *testing.T) {
 		{[]int64{90, 90, 5, 5}, 1},
 		{[]int64{1, 1, 200}, 2},
 	} {
-		if got := countSurplus(test.sizes, 101); got != test.want {
+		if got := countSurplusSnapshots(test.sizes, 101); got != test.want {
 			t.Errorf("%v: delete %d, want %d", test.sizes, got, test.want)
 		}
 	}

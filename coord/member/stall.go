@@ -12,8 +12,8 @@ import (
 // client would keep its session there, and its watches would never fire. So such a member refuses its clients, which
 // then use another one.
 
-// probeLimit is how long a probe may take before the disk counts as hung.
-const probeLimit = 3 * time.Second
+// diskProbeTimeout is how long a probe may take before the disk counts as hung.
+const diskProbeTimeout = 3 * time.Second
 
 // A stallDetector finds out whether a member's disk hangs. A failed read does not prove that, because reads also fail
 // on all members of a busy ensemble.
@@ -24,7 +24,7 @@ type stallDetector struct {
 	probeBegan atomic.Pointer[time.Time]
 }
 
-func newStall() *stallDetector { return &stallDetector{suspected: make(chan struct{}, 1)} }
+func newStallDetector() *stallDetector { return &stallDetector{suspected: make(chan struct{}, 1)} }
 
 // requestProbe makes run probe the disk. It does not block.
 func (s *stallDetector) requestProbe() {
@@ -54,5 +54,5 @@ func (s *stallDetector) run(ctx context.Context, dir string) {
 // isHung reports whether a probe is overdue.
 func (s *stallDetector) isHung() bool {
 	began := s.probeBegan.Load()
-	return began != nil && time.Since(*began) >= probeLimit
+	return began != nil && time.Since(*began) >= diskProbeTimeout
 }

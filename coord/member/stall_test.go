@@ -10,7 +10,7 @@ import (
 
 func TestStallLastsWhileAProbeIsOverdue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, dir := newStall(), t.TempDir()
+		s, dir := newStallDetector(), t.TempDir()
 		go s.run(t.Context(), dir)
 		after := func(d time.Duration, when string, want bool) {
 			t.Helper()
@@ -21,12 +21,12 @@ func TestStallLastsWhileAProbeIsOverdue(t *testing.T) {
 		}
 
 		s.requestProbe()
-		after(2*probeLimit, "with a healthy disk", false)
+		after(2*diskProbeTimeout, "with a healthy disk", false)
 
 		resume := disktest.Hang(dir)
 		s.requestProbe()
-		after(probeLimit/2, "with a slow disk", false)
-		after(probeLimit, "with a hung disk", true)
+		after(diskProbeTimeout/2, "with a slow disk", false)
+		after(diskProbeTimeout, "with a hung disk", true)
 
 		resume()
 		after(time.Millisecond, "after the repair", false)

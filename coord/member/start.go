@@ -30,8 +30,8 @@ func (h *slotHost) checkCanStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if free < minFree {
-		return fmt.Errorf("the disk is full: %s has %d MB left, %d are needed", h.folder, free>>20, minFree>>20)
+	if free < minFreeDiskBytes {
+		return fmt.Errorf("the disk is full: %s has %d MB left, %d are needed", h.folder, free>>20, minFreeDiskBytes>>20)
 	}
 	return nil
 }

@@ -28,8 +28,8 @@ const (
 	// others do not do the same.
 	defragmentingKey = etcd.EnsembleKeys + "defragmenting"
 
-	// defragmentLimit is how long defragmentingKey outlives a member that stops while it defragments.
-	defragmentLimit = time.Minute
+	// defragmentLeaseTTL is how long defragmentingKey outlives a member that stops while it defragments.
+	defragmentLeaseTTL = time.Minute
 )
 
 // upkeep frees disk space while a member runs.
@@ -54,8 +54,8 @@ type upkeep struct {
 	// lastSweep is when run last made its occasional check for old revisions.
 	lastSweep time.Time
 
-	// lastDense is when the database file was last found not to be sparse.
-	lastDense time.Time
+	// lastNotSparseAt is when the database file was last found not to be sparse.
+	lastNotSparseAt time.Time
 
 	// lastCommit is when run last forced a commit.
 	lastCommit time.Time
@@ -74,7 +74,7 @@ type upkeep struct {
 }
 
 func newUpkeep(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger) *upkeep {
-	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastDense: time.Now()}
+	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastNotSparseAt: time.Now()}
 	u.ctx, u.stop = context.WithCancel(context.Background())
 	u.wg.Go(u.run)
 	return u
@@ -101,7 +101,7 @@ func (u *upkeep) usage() databaseUsage {
 // is room for it.
 func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
 	hasRoom := func(s databaseUsage) bool { return s.accepts(write) }
-	if s := u.usage(); write > smallWrite && s.inUse >= s.quota/2 {
+	if s := u.usage(); write > maxSmallWriteBytes && s.inUse >= s.quota/2 {
 		// Commit first, because the usage does not include uncommitted writes.
 		u.server.Backend().ForceCommit()
 	}
@@ -136,14 +136,14 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 		u.padLog(ctx, n)
 		index = u.server.CommittedIndex()
 	}
-	if index-u.firstIndex > 2*logEntries {
+	if index-u.firstIndex > 2*logEntriesPerSnapshot {
 		u.firstIndex = index
 		u.written.Store(0)
 	}
 
 	now := time.Now()
-	afterWhile := now.Sub(u.lastSweep) >= u.defragmentAfter
-	if afterWhile {
+	periodicCheckDue := now.Sub(u.lastSweep) >= u.defragmentAfter
+	if periodicCheckDue {
 		u.lastSweep = now
 	}
 	if u.isLeader() {
@@ -151,13 +151,13 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 			return err
 		}
 		// Compact ahead of need, so that writes do not have to wait for it.
-		if err := u.compactUnless(ctx, func(s databaseUsage) bool { return !s.needsCompaction(afterWhile) }, false); err != nil {
+		if err := u.compactUnless(ctx, func(s databaseUsage) bool { return !s.needsCompaction(periodicCheckDue) }, false); err != nil {
 			return err
 		}
 	}
 	s := u.usage()
 	if !s.isSparse() {
-		u.lastDense = now
+		u.lastNotSparseAt = now
 		if s.size >= s.quota/8 && now.Sub(u.lastCommit) >= u.defragmentAfter/4 {
 			u.lastCommit = now
 
@@ -165,13 +165,13 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 			u.server.Backend().ForceCommit()
 		}
 	}
-	if now.Sub(u.lastDense) < u.defragmentAfter {
+	if now.Sub(u.lastNotSparseAt) < u.defragmentAfter {
 		return nil
 	}
 	done, err := u.defragment(ctx)
 	if done || err != nil {
 		// Start the wait over even after a failure, so that the next attempt comes only after defragmentAfter.
-		u.lastDense = now
+		u.lastNotSparseAt = now
 	}
 	return err
 }
@@ -254,7 +254,7 @@ func (u *upkeep) defragment(ctx context.Context) (done bool, err error) {
 	if err != nil || running.Count > 0 {
 		return false, err
 	}
-	lease, err := u.client.Grant(ctx, int64(defragmentLimit/time.Second))
+	lease, err := u.client.Grant(ctx, int64(defragmentLeaseTTL/time.Second))
 	if err != nil {
 		return false, err
 	}
