@@ -45,9 +45,9 @@ func timeoutPause(n int) time.Duration {
 	return min(500*time.Millisecond<<min(n, 10), 30*time.Second)
 }
 
-// probeLimit is how long a server is still probed after the last call that would have used it. After that, it has
-// probably left the cluster.
-const probeLimit = 30 * time.Second
+// unneededProbeDuration is how long a server is still probed after the last call that would have used it. After that,
+// it has probably left the cluster.
+const unneededProbeDuration = 30 * time.Second
 
 // backend is the proxy's view of one server: its address, health and load.
 type backend struct {
@@ -114,11 +114,11 @@ func (b *backend) state() condition {
 // hasUnreportedMisses reports whether the server has missed updates and has not been told so yet.
 func (b *backend) hasUnreportedMisses() bool { return b.missed.Load() != b.reported.Load() }
 
-// readOnlyPause is how long a server counts as read-only after it has failed to journal an update. Meanwhile, updates
-// that any server can execute go to the others.
-const readOnlyPause = time.Second
+// readOnlyDuration is how long a server counts as read-only after it has failed to journal an update. Meanwhile,
+// updates that any server can execute go to the others.
+const readOnlyDuration = time.Second
 
-// isReadOnly reports whether the server has failed to journal an update within the last readOnlyPause.
+// isReadOnly reports whether the server has failed to journal an update within the last readOnlyDuration.
 func (b *backend) isReadOnly() bool {
 	until := b.readOnlyUntil.Load()
 	if until == 0 {
@@ -151,7 +151,7 @@ type backendSet struct {
 	byID map[coord.Identity]*backend
 }
 
-func newBackends(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backendSet {
+func newBackendSet(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backendSet {
 	s := &backendSet{methods: methods, probe: probe, onHealthChange: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
@@ -298,7 +298,7 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 		return
 	}
 	if err != nil && isNotLearningError(err) {
-		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyPause)))
+		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyDuration)))
 	}
 	if err == nil && condition(b.condition.Load()) != healthy {
 		s.markHealthy(b, true)
@@ -326,7 +326,8 @@ func (s *backendSet) markHealthy(b *backend, answers bool) {
 	}
 }
 
-// probeUntilHealthy probes b until it answers a probe or a call, or until no call has needed it for probeLimit.
+// probeUntilHealthy probes b until it answers a probe or a call, or until no call has needed it for
+// unneededProbeDuration.
 func (s *backendSet) probeUntilHealthy(b *backend) {
 	for n := 0; ; n++ {
 		pause, over := s.nextProbe(b)
@@ -359,7 +360,7 @@ func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := condition(b.condition.Load())
-	if c != healthy && time.Duration(monotonic.Now()-b.lastNeeded.Load()) > probeLimit {
+	if c != healthy && time.Duration(monotonic.Now()-b.lastNeeded.Load()) > unneededProbeDuration {
 		b.condition.Store(uint32(healthy))
 		b.needsProbe, c = false, healthy
 	}

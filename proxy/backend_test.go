@@ -11,7 +11,7 @@ import (
 // Closing a proxy ends its calls with errors. These must not be logged as failures of the servers.
 func TestClosedProxyBlamesNoServer(t *testing.T) {
 	probe := func(context.Context, string) error { return nil }
-	all := newBackends(0, probe, func(b *backend, _ bool) { t.Errorf("the condition of %s has changed", b.addr) })
+	all := newBackendSet(0, probe, func(b *backend, _ bool) { t.Errorf("the condition of %s has changed", b.addr) })
 	b := all.get(coord.Identity{Host: "10.0.0.1", Port: 1})
 
 	all.close()
@@ -20,7 +20,7 @@ func TestClosedProxyBlamesNoServer(t *testing.T) {
 
 // The proxy forgets a server only if no cluster has it, and nothing is known against it.
 func TestRetain(t *testing.T) {
-	all := newBackends(0, nil, nil)
+	all := newBackendSet(0, nil, nil)
 	defer all.close()
 	get := func(name string) *backend { return all.get(coord.Identity{Host: name}) }
 	before := map[string]*backend{}

@@ -48,7 +48,7 @@ func (l *backlog) age(now time.Duration) time.Duration {
 func (l *backlog) addWait(d time.Duration) {
 	// Cap the number of calls. Otherwise, a short burst of pipelined calls would add as much waiting time as a lasting
 	// overload.
-	calls := min(l.sent.Load()+l.held.Load(), 2*manyCalls)
+	calls := min(l.sent.Load()+l.held.Load(), 2*overloadUnansweredCalls)
 	l.totalWait.Add(int64(d) * int64(calls))
 }
 

@@ -160,15 +160,15 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 		owner.withdrawn.Store(true)
 
 		for range 10 {
-			p.reportLater(owner)
+			p.reportMissLater(owner)
 		}
-		time.Sleep(reportLimit / 2)
+		time.Sleep(missReportDuration / 2)
 		if n := servers[0].called(); n > 0 {
 			t.Errorf("an owner that is not healthy has received %d reports", n)
 		}
 
 		owner.withdrawn.Store(false)
-		time.Sleep(reportLimit)
+		time.Sleep(missReportDuration)
 		if n := servers[0].called(); n != 1 || owner.hasUnreportedMisses() {
 			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.hasUnreportedMisses())
 		}

@@ -9,7 +9,7 @@ import (
 // prefers healthy servers.
 func chooseRandom(actives, tried []*backend) *backend {
 	if len(tried) == 0 {
-		i, j := twoOf(len(actives), rand.Uint64())
+		i, j := pickTwoIndexes(len(actives), rand.Uint64())
 		b := lessLoaded(actives[i], actives[j])
 		if b.state() == healthy {
 			return b
@@ -33,11 +33,11 @@ func chooseRandom(actives, tried []*backend) *backend {
 	return lessLoaded(actives[i], actives[j])
 }
 
-// chooseFor returns one of actives for a call that any server can execute. Calls with the same non-empty key go to the
-// same server while that is healthy, so that it can recognize retries.
-func chooseFor(key []byte, actives []*backend) *backend {
+// chooseByKeyOrRandom returns one of actives for a call that any server can execute. Calls with the same non-empty key
+// go to the same server while that is healthy, so that it can recognize retries.
+func chooseByKeyOrRandom(key []byte, actives []*backend) *backend {
 	if len(key) > 0 {
-		if b := healthyFor(key, actives); b != nil {
+		if b := chooseHealthyByHash(key, actives); b != nil {
 			return b
 		}
 	}

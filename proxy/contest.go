@@ -70,8 +70,8 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	}
 }
 
-// recordPeriod is the time between two writes of a tally that changes.
-const recordPeriod = 5 * time.Second
+// tallyStorePeriod is the time between two writes of a tally that changes.
+const tallyStorePeriod = 5 * time.Second
 
 // storeTally writes the tally to the coordination service if it has changed, so that it outlasts the proxy.
 func (t *contest) storeTally(ctx context.Context) {
@@ -86,7 +86,7 @@ func (t *contest) storeTally(ctx context.Context) {
 	run, text := t.tally.Run, t.tally.Text()
 	t.changed = false
 	t.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, recordPeriod)
+	ctx, cancel := context.WithTimeout(ctx, tallyStorePeriod)
 	defer cancel()
 	if err := paired.Record(ctx, c, t.name, run, text); err != nil {
 		t.mu.Lock()
@@ -142,12 +142,12 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 		maxBytes = min(maxBytes, limit/8)
 	}
 	for side, cluster := range wanted.Clusters(pair.Name) {
-		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueued), window: make(chan struct{}, maxInFlight)}
+		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), window: make(chan struct{}, maxCopiesInFlight)}
 		t.mirrors[side] = m
 		p.spawn(func() { m.run(ctx) })
 	}
 	p.spawn(func() {
-		for wait.Sleep(ctx, recordPeriod) {
+		for wait.Sleep(ctx, tallyStorePeriod) {
 			if s.isRunning(pair.Trial) {
 				t.storeTally(ctx)
 			}

@@ -27,7 +27,7 @@ type primaryIndex struct {
 	next *coord.Ring
 }
 
-func newNeighbors(ring *coord.Ring) *primaryIndex {
+func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
 	servers := map[string]coord.Identity{}
 	var points []string
 	for _, id := range ring.Successors(nil, nil, ring.Len()) {
@@ -50,7 +50,7 @@ func newNeighbors(ring *coord.Ring) *primaryIndex {
 func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
-		n = newNeighbors(ring)
+		n = newPrimaryIndex(ring)
 		c.primaries.Store(n)
 	}
 

@@ -18,8 +18,8 @@ type concurrency struct {
 	unanswered float64
 }
 
-// manyCalls is a number of unanswered calls that network latency alone does not explain.
-const manyCalls = 8
+// overloadUnansweredCalls is a number of unanswered calls that network latency alone does not explain.
+const overloadUnansweredCalls = 8
 
 // overloads reports whether one server would keep calls waiting at the concurrency l.
 //
@@ -38,15 +38,15 @@ func (l concurrency) overloads() bool {
 	// Unanswered calls only indicate a queue if the server is busy too. They may merely be in transit to a distant server
 	// that is mostly idle.
 	queued := l.unanswered > severalCalls && l.executing > busy
-	return l.executing > severalCalls || queued || l.unanswered > manyCalls
+	return l.executing > severalCalls || queued || l.unanswered > overloadUnansweredCalls
 }
 
 const (
-	// learningMemory and queryMemory are the time constants of the moving averages in demand. Examples are spread over
-	// all servers only after two seconds of overload, so that one server learns a small import. Spreading queries only
-	// makes answers older, so it begins sooner.
-	learningMemory = 3 * time.Second
-	queryMemory    = 500 * time.Millisecond
+	// learningTimeConstant and queryTimeConstant are the time constants of the moving averages in demand. Examples are
+	// spread over all servers only after two seconds of overload, so that one server learns a small import. Spreading
+	// queries only makes answers older, so it begins sooner.
+	learningTimeConstant = 3 * time.Second
+	queryTimeConstant    = 500 * time.Millisecond
 	// demandLifetime is how long an overload counts without a further survey. Only calls cause surveys.
 	demandLifetime = 3 * time.Second
 )
@@ -77,8 +77,8 @@ func (d demand) afterSurvey(now time.Time, learning, querying concurrency) deman
 	all := concurrency{learning.executing + querying.executing, learning.unanswered + querying.unanswered}
 	return demand{
 		at:       now,
-		learning: approach(d.learning, learning, learningMemory),
-		all:      approach(d.all, all, queryMemory),
+		learning: approach(d.learning, learning, learningTimeConstant),
+		all:      approach(d.all, all, queryTimeConstant),
 	}
 }
 

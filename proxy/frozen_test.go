@@ -55,7 +55,7 @@ func answers(t *testing.T, c *rpc.Client, limit time.Duration, method string, ar
 }
 
 // hedging is the longest time after which a call goes to another server, too.
-const hedging = minHedge + 2*clockTick
+const hedging = minHedgeDelay + 2*clockTick
 
 // Two of five servers stop answering. Analyses get their answers from others, updates go to
 // others, and the servers are used again when they answer.
@@ -195,7 +195,7 @@ func TestLateResponses(t *testing.T) {
 		for _, s := range servers {
 			s.does(func(_ string, params []byte) ([]byte, error) {
 				if rand.IntN(50) == 0 {
-					time.Sleep(rand.N(4 * minHedge))
+					time.Sleep(rand.N(4 * minHedgeDelay))
 				}
 				return params, nil
 			})

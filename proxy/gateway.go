@@ -86,8 +86,8 @@ func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
 	return activity.Cluster{Type: p.typ, Name: string(name)}
 }
 
-// handleByName registers the methods of a gateway.
-func (p *Proxy) handleByName() {
+// registerGatewayMethods registers the methods of a gateway.
+func (p *Proxy) registerGatewayMethods() {
 	byName := map[string]map[*service.Service]forwardedMethod{}
 	for _, m := range p.methods {
 		if byName[m.Name] == nil {
@@ -131,9 +131,9 @@ func routesOf(opt Options) *routes.Table {
 	return &routes.Table{View: opt.View, Coordinator: opt.Coordinator, Log: opt.Log}
 }
 
-// modelsUpdated drops the cached state of deleted models. It also fetches the manifests of the models in changed, whose
-// servers have changed, so that the first call for a key does not depend on a single server.
-func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
+// handleModelsUpdate drops the cached state of deleted models. It also fetches the manifests of the models in changed,
+// whose servers have changed, so that the first call for a key does not depend on a single server.
+func (p *Proxy) handleModelsUpdate(changed []activity.Cluster) {
 	p.mu.Lock()
 	for key := range p.clusters {
 		if _, err := p.routes.Clusters.Find([]byte(key)); err != nil {

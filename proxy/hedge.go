@@ -6,8 +6,8 @@ import "time"
 // has stopped answering. Times are those of the proxy's clock.
 
 const (
-	// minHedge is the least time to wait for a server before another one is called, too.
-	minHedge = 20 * time.Millisecond
+	// minHedgeDelay is the least time to wait for a server before another one is called, too.
+	minHedgeDelay = 20 * time.Millisecond
 	// hedgeShare is the share of all calls that may be hedged, and hedgeBurst how many
 	// of these can be saved up.
 	hedgeShare = 0.05
@@ -20,7 +20,7 @@ const (
 // shouldHedge reports whether to call a second server, because one in condition c has not answered for the duration
 // waited. usual is that server's latency estimate for the method.
 func shouldHedge(waited, usual time.Duration, c condition) bool {
-	return waited >= minHedge && (c != healthy || waited >= 2*usual)
+	return waited >= minHedgeDelay && (c != healthy || waited >= 2*usual)
 }
 
 // refillHedgeBudget returns how many hedges are allowed now. budget is how many were allowed before, and calls is the

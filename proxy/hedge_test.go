@@ -114,14 +114,14 @@ func TestPreferSecond(t *testing.T) {
 
 // TestTwoOf checks that all pairs are equally likely.
 func TestTwoOf(t *testing.T) {
-	if i, j := twoOf(1, 1<<63); i != 0 || j != 0 {
+	if i, j := pickTwoIndexes(1, 1<<63); i != 0 || j != 0 {
 		t.Errorf("of one: %d and %d", i, j)
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	const n, each = 4, 10000
 	var counts [n * n]int
 	for range n * (n - 1) * each {
-		i, j := twoOf(n, random.Uint64())
+		i, j := pickTwoIndexes(n, random.Uint64())
 		counts[i*n+j]++
 	}
 	for k, got := range counts {

@@ -24,8 +24,9 @@ const (
 	// updatePatience is how long a server may leave updates unanswered before further ones go to the next server. It is
 	// longer than queryPatience, because an update on another server makes the model worse.
 	updatePatience = 500 * time.Millisecond
-	// holdPause is how often an update that waits in the proxy for a slow learning server checks whether it can be sent.
-	holdPause = time.Millisecond
+	// heldUpdatePollPeriod is how often an update that waits in the proxy for a slow learning server checks whether it
+	// can be sent.
+	heldUpdatePollPeriod = time.Millisecond
 )
 
 // rankServers sorts servers into the order in which they become the learning server of the cluster name. The order
@@ -63,7 +64,7 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 			b.Flush()
 		}
 		updates.held.Add(1)
-		running := wait.Sleep(c.p.ctx, holdPause)
+		running := wait.Sleep(c.p.ctx, heldUpdatePollPeriod)
 		updates.held.Add(-1)
 		if !running {
 			return nil

@@ -191,7 +191,7 @@ func TestOtherModelsAreAlwaysSpread(t *testing.T) {
 			m.expectAll(0, 1, 2)
 
 			m.view.set("classifier", "c", m.servers[0].id, m.servers[1].id, m.servers[2].id)
-			m.repeat("train", spreadInterval, 20*time.Millisecond, m.client)
+			m.repeat("train", alwaysSpreadSurveyInterval, 20*time.Millisecond, m.client)
 			m.used("train")
 			m.trickle(m.client)
 			m.expectAll(0)
@@ -206,7 +206,7 @@ func TestConsumersKeepTheirServers(t *testing.T) {
 		for i := range 20 {
 			key := fmt.Appendf(nil, "consumer %d of a topic", i)
 			c := &call{request: request{p: m.proxy, m: &service.Method{}, class: workload.Update, cluster: to, key: key}}
-			if err := c.route(t.Context(), nil, key); err != nil || c.attempts[0].server != healthyFor(key, actives) {
+			if err := c.route(t.Context(), nil, key); err != nil || c.attempts[0].server != chooseHealthyByHash(key, actives) {
 				t.Errorf("the consumer %d has got the server %v, %v", i, c.attempts[0].server.addr, err)
 			}
 		}
@@ -396,7 +396,7 @@ func TestQueriesOfAFrozenLearningServerAreHedged(t *testing.T) {
 func TestAFrozenIdleServerDoesNotBecomeTheLearningServer(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
 		t.Cleanup(m.servers[1].accept.freeze())
-		m.repeat("train", 2*reportTimeout+silenceLimit(waitLimit), 100*time.Millisecond, m.client)
+		m.repeat("train", 2*workloadReportTimeout+unreachableTimeout(waitLimit), 100*time.Millisecond, m.client)
 		m.expect("train", 0)
 
 		m.servers[0].kill()

@@ -37,15 +37,15 @@ type mirror struct {
 }
 
 const (
-	// maxQueued is the capacity of a mirror's queue of copies.
-	maxQueued = 1 << 16
+	// maxQueuedCopies is the capacity of a mirror's queue of copies.
+	maxQueuedCopies = 1 << 16
 
 	// maxQueuedBytes limits the total size of a mirror's pending copies. The limit is lowered to an eighth of the memory
 	// for calls if that is less.
 	maxQueuedBytes = 32 << 20
 
-	// maxInFlight limits the copies that a mirror has sent and that have not ended.
-	maxInFlight = 256
+	// maxCopiesInFlight limits the copies that a mirror has sent and that have not ended.
+	maxCopiesInFlight = 256
 
 	// scoreBytes is roughly the memory that one trial.Score takes.
 	scoreBytes = 96
@@ -90,16 +90,16 @@ func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 
 // isBacklogged reports whether the queue is more than half full. The other half is reserved for updates.
 func (m *mirror) isBacklogged() bool {
-	return m.pending.Load() > maxQueued/2 || m.bytes.Load() > m.maxBytes/2
+	return m.pending.Load() > maxQueuedCopies/2 || m.bytes.Load() > m.maxBytes/2
 }
 
-// stallLimit is how long a cluster may leave copies unanswered before the models are no longer compared.
-const stallLimit = time.Second
+// mirrorStallTimeout is how long a cluster may leave copies unanswered before the models are no longer compared.
+const mirrorStallTimeout = time.Second
 
 // isStalled reports whether a copy that is queued at the time now would probably not succeed.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
-	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(stallLimit)
+	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
 }
 
 // enqueue queues c without blocking. If there is no room, the copy counts as missed.
@@ -160,7 +160,7 @@ func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	key, err := c.key()
 	for err == nil && time.Now().Before(c.deadline) {
 		to := p.clusterNamed(c.m.table.Type, m.cluster)
-		if server := healthyFor(c.id, to.actives(ctx, nil)); server != nil {
+		if server := chooseHealthyByHash(c.id, to.actives(ctx, nil)); server != nil {
 			r := outgoing{m: c.m, params: c.params, key: key, deadline: c.deadline}
 			if c.id != nil {
 				r.server = cmp.Or(to.awaitLearningServer(ctx, nil, c.m.class), server)
@@ -168,17 +168,17 @@ func (m *mirror) send(ctx context.Context, c *copiedCall) {
 			p.start(ctx, nil, r, to, c)
 			return
 		}
-		if !wait.Sleep(ctx, replacePause) {
+		if !wait.Sleep(ctx, replacingRetryPause) {
 			break
 		}
 	}
 	c.end(nil, errMissed)
 }
 
-// healthyFor returns the healthy one of servers that ranks highest for id, or nil. By this rendezvous hashing, all
-// proxies choose the same server, so the copy of a label finds that of its prediction even if the cluster has no
+// chooseHealthyByHash returns the healthy one of servers that ranks highest for id, or nil. By this rendezvous hashing,
+// all proxies choose the same server, so the copy of a label finds that of its prediction even if the cluster has no
 // learning server.
-func healthyFor(id []byte, servers []*backend) (best *backend) {
+func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 	var highest uint64
 	for _, server := range servers {
 		h := fnv.New64a()
@@ -203,7 +203,7 @@ func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	p := c.to.contest.p
 	again := func() {
-		wait.Sleep(p.ctx, replacePause)
+		wait.Sleep(p.ctx, replacingRetryPause)
 		c.to.send(p.ctx, c)
 	}
 	if !errors.Is(err, errConnect) || c.m.Routing != service.Random || !p.spawn(again) {

@@ -225,13 +225,13 @@ func TestKeyChoosesOneServer(t *testing.T) {
 	reversed := []*backend{servers[2], servers[1], servers[0]}
 	for n := range 30 {
 		key := fmt.Append(nil, n)
-		chosen := chooseFor(key, servers)
-		if other := chooseFor(key, reversed); other != chosen {
+		chosen := chooseByKeyOrRandom(key, servers)
+		if other := chooseByKeyOrRandom(key, reversed); other != chosen {
 			t.Fatalf("the key %s goes to %s and to %s", key, chosen.addr, other.addr)
 		}
 
 		chosen.withdrawn.Store(true)
-		if chooseFor(key, servers) == chosen {
+		if chooseByKeyOrRandom(key, servers) == chosen {
 			t.Fatalf("the key %s goes to a server that has withdrawn", key)
 		}
 		chosen.withdrawn.Store(false)

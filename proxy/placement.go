@@ -23,8 +23,8 @@ func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 	return nil
 }
 
-// askPause is the minimum time between two requests for the manifest, unless a server has refused a call.
-const askPause = 100 * time.Millisecond
+// manifestFetchPause is the minimum time between two requests for the manifest, unless a server has refused a call.
+const manifestFetchPause = 100 * time.Millisecond
 
 // refreshPlacement fetches the manifest from refuser, a server that has refused a call which was routed by the
 // placement used. It does nothing if another call has fetched a new one meanwhile. If refuser is nil, it asks any
@@ -40,7 +40,7 @@ func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement
 	}
 	if from == nil {
 		actives := c.actives(ctx, nil)
-		if time.Since(c.manifestAskedAt) < askPause || len(actives) == 0 {
+		if time.Since(c.manifestAskedAt) < manifestFetchPause || len(actives) == 0 {
 			return
 		}
 		if from = chooseRandom(actives, nil); from.state() != healthy {
@@ -48,17 +48,17 @@ func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement
 		}
 		c.manifestAskedAt = time.Now()
 	}
-	next, err := c.p.askManifest(ctx, from)
+	next, err := c.p.fetchPlacement(ctx, from)
 	switch {
 	case err != nil:
 		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
 	case refuser != nil || known == nil || supersedes(next, known):
 		c.adoptPlacement(known, next)
 	case known.Stamp == next.Stamp:
-		c.aheadSince = time.Time{}
-	case c.aheadSince.IsZero():
-		c.aheadSince = time.Now()
-	case time.Since(c.aheadSince) > aheadLimit:
+		c.manifestAheadSince = time.Time{}
+	case c.manifestAheadSince.IsZero():
+		c.manifestAheadSince = time.Now()
+	case time.Since(c.manifestAheadSince) > manifestAheadTimeout:
 		c.p.log.Warn("the servers have an earlier manifest than this proxy, as after a restore; it follows them", "server", from.addr)
 		c.adoptPlacement(known, next)
 	}
@@ -69,11 +69,11 @@ func supersedes(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
 
-// aheadLimit is how long the proxy keeps its manifest while servers report an earlier one. It is longer than an active
-// server takes to read a new manifest.
-const aheadLimit = 10 * time.Second
+// manifestAheadTimeout is how long the proxy keeps its manifest while servers report an earlier one. It is longer than
+// an active server takes to read a new manifest.
+const manifestAheadTimeout = 10 * time.Second
 
-func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Placement, error) {
+func (p *Proxy) fetchPlacement(ctx context.Context, server *backend) (*manifest.Placement, error) {
 	result, err := p.probes.Call(ctx, server.addr, 0, manifest.GetMethod, nil)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
 			c.p.backends.markHealthy(b, true)
 		}
 	}
-	c.aheadSince = time.Time{}
+	c.manifestAheadSince = time.Time{}
 	c.placement.Store(next)
 }
 
@@ -108,7 +108,7 @@ func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte
 	var memory [4]string
 	for _, id := range placement.Successors(memory[:0], key, n) {
 		// Skip duplicates, which occur if a new server has the address of one that is away.
-		dst = appendNew(dst, p.backends.get(placement.Identity(id)))
+		dst = appendUnique(dst, p.backends.get(placement.Identity(id)))
 	}
 	return dst
 }

@@ -66,10 +66,10 @@ func TestProxyFollowsARestoredManifest(t *testing.T) {
 	onRing(t, "the servers keep it", "recommender", 2, func(x *testRing) {
 		c, later := ahead(x)
 		ask(x, c, 0)
-		ask(x, c, aheadLimit)
+		ask(x, c, manifestAheadTimeout)
 		x.expectVersion("while they may only be late", c, later)
 
-		ask(x, c, askPause)
+		ask(x, c, manifestFetchPause)
 		x.expectVersion("afterwards", c, x.first)
 	})
 
@@ -77,10 +77,10 @@ func TestProxyFollowsARestoredManifest(t *testing.T) {
 		c, later := ahead(x)
 		ask(x, c, 0)
 		x.publish(later, 0, 1, 2)
-		ask(x, c, askPause)
+		ask(x, c, manifestFetchPause)
 
 		x.publish(x.first, 0, 1, 2)
-		ask(x, c, 2*aheadLimit)
+		ask(x, c, 2*manifestAheadTimeout)
 		x.expectVersion("when one is late again", c, later)
 	})
 }

@@ -105,7 +105,7 @@ func TestReadOnlyServerIsAvoided(t *testing.T) {
 			return full.called()
 		}
 		for range 2 {
-			time.Sleep(readOnlyPause)
+			time.Sleep(readOnlyDuration)
 			if updates, queries := reached("train"), reached("classify"); updates != 1 || queries == 0 {
 				t.Errorf("the server got %d updates and %d queries", updates, queries)
 			}

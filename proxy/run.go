@@ -87,15 +87,15 @@ func (p *Proxy) Run(ctx context.Context) error {
 	}
 }
 
-// awaitModelsLimit is how long a starting gateway keeps its port closed while it does not know the models.
-const awaitModelsLimit = 5 * time.Second
+// awaitModelsTimeout is how long a starting gateway keeps its port closed while it does not know the models.
+const awaitModelsTimeout = 5 * time.Second
 
-// awaitModels waits until a gateway has looked for the cluster's models once, but at most for awaitModelsLimit.
+// awaitModels waits until a gateway has looked for the cluster's models once, but at most for awaitModelsTimeout.
 //
 // Until then, the gateway would answer every call with an error. A load balancer without health checks, such as nginx,
 // passes that error to its client, while it tries another gateway if the port is still closed.
 func (p *Proxy) awaitModels(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, awaitModelsLimit)
+	ctx, cancel := context.WithTimeout(ctx, awaitModelsTimeout)
 	defer cancel()
 
 	for {

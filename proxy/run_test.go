@@ -47,7 +47,7 @@ func TestAwaitModelsIsBounded(t *testing.T) {
 		p := &Proxy{models: &catalog.Catalog{}}
 		began := time.Now()
 		p.awaitModels(t.Context())
-		if waited := time.Since(began); waited != awaitModelsLimit {
+		if waited := time.Since(began); waited != awaitModelsTimeout {
 			t.Errorf("the gateway has waited for %v", waited)
 		}
 	})

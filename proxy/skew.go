@@ -16,8 +16,9 @@ import (
 //
 // The columns are those of the server that has learned the most. An idle server lacks the examples since the last MIX.
 
-// skewWait is how long a call of get_columns that asks for skew waits for further servers after the first has answered.
-const skewWait = 250 * time.Millisecond
+// skewGatherTimeout is how long a call of get_columns that asks for skew waits for further servers after the first has
+// answered.
+const skewGatherTimeout = 250 * time.Millisecond
 
 // gatherSkew sends r to all healthy servers if it is a call of get_columns that asks for skew, and reports whether it
 // did.
@@ -81,7 +82,7 @@ func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	maps.Copy(g.skew, skew)
 	first := g.fullest == nil
 	if first {
-		g.timer = time.AfterFunc(skewWait, g.expire)
+		g.timer = time.AfterFunc(skewGatherTimeout, g.expire)
 	}
 	if first || values > g.values {
 		g.fullest, g.values = bytes.Clone(result), values

@@ -30,7 +30,7 @@ func TestSkewOfAllServersIsMerged(t *testing.T) {
 			began := time.Now()
 			result, err := client.CallArgs(t.Context(), "get_columns", "c", true, true)
 			got, _ := optional.ReadSkew(result)
-			if err != nil || !maps.Equal(got, map[string]string{"a": "first", "b": "second"}) || time.Since(began) > skewWait {
+			if err != nil || !maps.Equal(got, map[string]string{"a": "first", "b": "second"}) || time.Since(began) > skewGatherTimeout {
 				t.Errorf("%s: %v, %v after %v", situation, got, err, time.Since(began))
 			}
 		}

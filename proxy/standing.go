@@ -14,8 +14,9 @@ import (
 const (
 	// quorumInterval is the minimum time between the starts of two reads from the coordination service.
 	quorumInterval = 250 * time.Millisecond
-	// quorumPatience is how long a read from the coordination service may take before the proxy counts as isolated.
-	quorumPatience = 300 * time.Millisecond
+	// slowQuorumReadThreshold is how long a read from the coordination service may take before the proxy counts as
+	// isolated.
+	slowQuorumReadThreshold = 300 * time.Millisecond
 	// quorumTimeout is the timeout of a read from the coordination service. It leaves the coordinator time to try other
 	// members.
 	quorumTimeout = 5 * time.Second
@@ -30,7 +31,7 @@ const (
 func (p *Proxy) handleStanding() {
 	var q *quorumChecker
 	if p.opt.Coordinator != nil {
-		q = newQuorum(p.opt.Coordinator)
+		q = newQuorumChecker(p.opt.Coordinator)
 		p.goroutines.Go(func() { q.run(p.ctx) })
 	}
 
@@ -75,7 +76,7 @@ type quorumChecker struct {
 	ended chan struct{}
 }
 
-func newQuorum(c coord.Coordinator) *quorumChecker {
+func newQuorumChecker(c coord.Coordinator) *quorumChecker {
 	return &quorumChecker{coordinator: c, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
@@ -104,7 +105,7 @@ func (q *quorumChecker) read(ctx context.Context) {
 	if failed {
 		q.confirmedAt = time.Time{}
 	}
-	if failed || now.Sub(began) >= quorumPatience {
+	if failed || now.Sub(began) >= slowQuorumReadThreshold {
 		q.troubledAt = now
 	}
 
@@ -143,7 +144,7 @@ func (q *quorumChecker) level() standing.Level {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
-	case time.Since(q.confirmedAt) >= quorumInterval+quorumPatience:
+	case time.Since(q.confirmedAt) >= quorumInterval+slowQuorumReadThreshold:
 		return standing.Isolated
 	case time.Since(q.troubledAt) < catchUpTime:
 		return standing.Unready

@@ -55,7 +55,7 @@ func TestStanding(t *testing.T) {
 		expect(time.Second, standing.Unready, 0)
 		coordinator.Cut()
 		expect(quorumInterval, standing.Unready, 0)
-		expect(quorumPatience, standing.Isolated, 0)
+		expect(slowQuorumReadThreshold, standing.Isolated, 0)
 
 		fail := func(host string, port int) {
 			p.backends.get(coord.Identity{Host: host, Port: port}).condition.Store(uint32(suspect))

@@ -17,13 +17,13 @@ import (
 const (
 	// surveyInterval is the least time between two surveys of a cluster.
 	surveyInterval = 250 * time.Millisecond
-	// spreadInterval is the least time between two surveys of a cluster whose calls always go to all servers. It is long,
-	// because only a restart of servers can change that.
-	spreadInterval = 5 * time.Second
+	// alwaysSpreadSurveyInterval is the least time between two surveys of a cluster whose calls always go to all servers.
+	// It is long, because only a restart of servers can change that.
+	alwaysSpreadSurveyInterval = 5 * time.Second
 	// firstSurveyWait is how long the first calls of a cluster wait for its survey.
 	firstSurveyWait = 100 * time.Millisecond
-	// reportTimeout is how long a server may take for its report.
-	reportTimeout = time.Second
+	// workloadReportTimeout is how long a server may take for its report.
+	workloadReportTimeout = time.Second
 )
 
 // survey is the state of the surveys of one cluster.
@@ -66,7 +66,7 @@ func (d *demand) isOutdated() bool {
 	case d == nil:
 		return true
 	case d.alwaysSpread:
-		return time.Since(d.at) >= spreadInterval
+		return time.Since(d.at) >= alwaysSpreadSurveyInterval
 	}
 	return time.Since(d.at) >= surveyInterval
 }
@@ -139,7 +139,7 @@ func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
 
 // askWorkload returns the report of a server, and whether it has answered.
 func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
-	ctx, cancel := context.WithTimeout(p.ctx, reportTimeout)
+	ctx, cancel := context.WithTimeout(p.ctx, workloadReportTimeout)
 	defer cancel()
 	result, err := p.probes.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {

@@ -152,7 +152,7 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 
 	// Subtract one tick to get a lower bound, because the clock advances only in ticks.
 	waited := now - a.began - clockTick
-	if waited < minHedge || a.unwanted || !c.isRead() {
+	if waited < minHedgeDelay || a.unwanted || !c.isRead() {
 		return
 	}
 	if c.isUnwanted() {
@@ -165,7 +165,7 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	}
 
 	health := condition(a.server.condition.Load())
-	if rival := c.findRival(i); rival != nil && health == healthy {
+	if rival := c.findConcurrentServer(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
 		bothAnswer := a.server.heardAfter(a.began) && rival.heardAfter(a.began)
 		if bothAnswer && waited >= announceAfter {
@@ -199,8 +199,8 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	}
 }
 
-// findRival returns a healthy server that is working on the same query as the i-th attempt, or nil.
-func (c *call) findRival(i int) *backend {
+// findConcurrentServer returns a healthy server that is working on the same query as the i-th attempt, or nil.
+func (c *call) findConcurrentServer(i int) *backend {
 	// In a broadcast, every server must answer, so none can take the place of another.
 	if c.m.Routing == service.Broadcast {
 		return nil

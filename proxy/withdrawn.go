@@ -14,8 +14,8 @@ import (
 // A server that has withdrawn still accepts connections, and may answer probes. So a proxy reads the servers' reports,
 // and treats it like one whose process has ended.
 
-// reportsLimit is the timeout for reading the servers' health reports from the coordination service.
-const reportsLimit = 5 * time.Second
+// healthReadTimeout is the timeout for reading the servers' health reports from the coordination service.
+const healthReadTimeout = 5 * time.Second
 
 // followWithdrawals tracks which servers have withdrawn, until the proxy is closed.
 func (p *Proxy) followWithdrawals() {
@@ -40,7 +40,7 @@ func (p *Proxy) followWithdrawals() {
 			continue
 		}
 
-		ctx, cancel := context.WithTimeout(p.ctx, reportsLimit)
+		ctx, cancel := context.WithTimeout(p.ctx, healthReadTimeout)
 		reports, err := health.Read(ctx, c)
 		cancel()
 		if err != nil {
