@@ -104,7 +104,7 @@ func New(o Options) *Agent {
 		calls:     make(chan func()),
 		loopEnded: make(chan struct{}),
 	}
-	a.plan.pace = newPace(runtime.GOMAXPROCS(0))
+	a.plan.pace = newRestartPacer(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
 	a.watchCtx, a.stopWatching = context.WithCancel(context.Background())
 	a.server = a.newServer()
@@ -208,7 +208,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 	if a.Wanted != nil {
 		reachable = a.Wanted.Reachable
 	}
-	a.plan.restartsHeld = reachable != nil
+	a.plan.restartsSuspended = reachable != nil
 	for {
 		a.executeActions(a.plan.tick(time.Now()))
 		a.saveState()
@@ -223,7 +223,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		select {
 		case <-due:
 		case <-reachable:
-			reachable, a.plan.restartsHeld = nil, ctx.Err() != nil
+			reachable, a.plan.restartsSuspended = nil, ctx.Err() != nil
 		case call := <-a.calls:
 			call()
 		case err := <-joined:
@@ -284,9 +284,9 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 			if err := a.running[c].signal(syscall.SIGKILL); err != nil {
 				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.label(), err), "pid", c.PID)
 			}
-		case clean:
+		case cleanNodes:
 			a.deleteNodesLater(c)
-		case release:
+		case releaseFiles:
 			if a.LogDir == "" {
 				// The error is ignored, because the file may not exist.
 				os.Remove(a.outputPath(c))
@@ -328,7 +328,7 @@ func (a *Agent) spawn(c *child) error {
 			// Use the agent's present address, because the machine may have a new one since the child was recorded.
 			c.Host = a.Host
 		}
-		c.Cluster, c.Args = parseLocation(a.Where), a.commandLine(&c.server)
+		c.Cluster, c.Args = parseCoordinationAddress(a.Where), a.commandLine(&c.server)
 	}
 	a.assignDirectory(c, time.Now())
 
@@ -442,16 +442,16 @@ func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 	}
 }
 
-// cleanTimeout limits the time to delete a server's nodes. Giving up is harmless, because they also vanish when its
-// session expires.
-const cleanTimeout = 2 * time.Second
+// nodeCleanupTimeout limits the time to delete a server's nodes. Giving up is harmless, because they also vanish when
+// its session expires.
+const nodeCleanupTimeout = 2 * time.Second
 
 // deleteNodesLater deletes, in the background, the nodes that the crashed process of c has left in the coordination
 // service. Otherwise proxies would keep calling it, and its successor would have to wait for its session to expire.
 func (a *Agent) deleteNodesLater(c *child) {
 	s := c.server
 	a.watchers.Go(func() {
-		ctx, cancel := context.WithTimeout(a.watchCtx, cleanTimeout)
+		ctx, cancel := context.WithTimeout(a.watchCtx, nodeCleanupTimeout)
 		defer cancel()
 		if err := a.deleteNodes(ctx, &s); err != nil {
 			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.label(), err))

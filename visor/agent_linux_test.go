@@ -272,7 +272,7 @@ func TestOutput(t *testing.T) {
 	syscall.Kill(c.PID, syscall.SIGKILL)
 	label := fmt.Sprintf("jubastat/chatty:%d: ", c.Port)
 	eventually(t, "it is mourned", func() bool { return m.log.has("exited pid") })
-	for _, text := range []string{label + "hello from chatty", label + `\\x1b[31mred`, label + strings.Repeat("x", maxLine) + `"`, label + `xxxxx"`, label + "no end"} {
+	for _, text := range []string{label + "hello from chatty", label + `\\x1b[31mred`, label + strings.Repeat("x", maxLineBytes) + `"`, label + `xxxxx"`, label + "no end"} {
 		if !m.log.has(text) {
 			t.Errorf("the log does not have %.80s", text)
 		}

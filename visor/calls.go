@@ -23,13 +23,13 @@ import (
 const (
 	// idleTimeout is the time after which idle connections are closed.
 	idleTimeout = 10240 * time.Second
-	// maxRequest is the maximum size of a call.
-	maxRequest = 1 << 20
+	// maxRequestBytes is the maximum size of a call.
+	maxRequestBytes = 1 << 20
 	// shutdownTimeout limits the time to delete the agent's node and to complete
 	// calls when the agent stops.
 	shutdownTimeout = 2 * time.Second
-	// maxQuoted is the maximum length at which a client's text is quoted in the log and in errors.
-	maxQuoted = 300
+	// maxQuotedLength is the maximum length at which a client's text is quoted in the log and in errors.
+	maxQuotedLength = 300
 )
 
 // roles has the role that each of the agent's own methods requires.
@@ -53,7 +53,7 @@ func (a *Agent) roleOf(method string) role.Role {
 // about the children.
 func (a *Agent) newServer() *rpc.Server {
 	s := rpc.NewServer(rpc.Options{
-		IdleTimeout: idleTimeout, MaxFrame: maxRequest, Limits: a.Limits, Logger: a.Log,
+		IdleTimeout: idleTimeout, MaxFrame: maxRequestBytes, Limits: a.Limits, Logger: a.Log,
 		Access: &access.Policy{Settings: a.Access, Role: a.roleOf, Log: a.Log},
 	})
 	code := func(h func(ctx context.Context, args *mpack.Reader, n int) (int, error)) rpc.Handler {
@@ -152,11 +152,11 @@ var errStart = errors.New("not all processes could be started")
 func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
-		return refusedf("cannot parse %s", activity.Visible(target, maxQuoted))
+		return refusedf("cannot parse %s", activity.Visible(target, maxQuotedLength))
 	}
 	typ, known := a.Programs[program]
 	if !known {
-		return refusedf("%s is no server that this agent can start", activity.Visible(program, maxQuoted))
+		return refusedf("%s is no server that this agent can start", activity.Visible(program, maxQuotedLength))
 	}
 	if err := checkName(name); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error
 		return errAgentStopping
 	}
 	if a.Wanted.Has(typ, name) {
-		return errWanted(name)
+		return errWantedModel(name)
 	}
 	return a.startServers(server{Program: program, Type: typ, Name: name}, int(number), o)
 }
@@ -179,7 +179,7 @@ func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error
 // startServers starts servers until the machine has n of their cluster. like is their template, without an address.
 func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	if a.Programs[like.Program] != like.Type || checkName(like.Name) != nil {
-		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuoted))
+		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuotedLength))
 	}
 
 	// host is the address with which the servers register, and bind the one on which they listen.
@@ -188,14 +188,14 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	case o.BindInterface != "":
 		addr, err := a.Address(o.BindInterface)
 		if err != nil {
-			return fmt.Errorf("network interface %s: %w", activity.Visible(o.BindInterface, maxQuoted), err)
+			return fmt.Errorf("network interface %s: %w", activity.Visible(o.BindInterface, maxQuotedLength), err)
 		}
 		host, bind = addr, addr
 	case a.DefaultBind != "":
 		bind = a.DefaultBind
 	}
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, like.Program, like.Name))
-	like.Host, like.Cluster, like.Options = host, parseLocation(a.Where), o.serverOptions()
+	like.Host, like.Cluster, like.Options = host, parseCoordinationAddress(a.Where), o.serverOptions()
 	actions, err := a.plan.start(like.Program, like.Name, n,
 		func(port int) bool { return port != a.Gateway && isPortFree(bind, port) },
 		func(port int) server {
@@ -228,7 +228,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	program, name, ok := parseTarget(target)
 	of := func(c *child) bool { return c.Program == program && c.Name == name }
 	if a.Wanted.Has(a.Programs[program], name) {
-		a.logRejected(errWanted(name))
+		a.logRejected(errWantedModel(name))
 		return -1, nil
 	}
 	failures := 0
@@ -236,7 +236,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	if !a.runOnLoop(ctx, func() {
 		ends = a.addWaiters(of)
 		if !ok || len(ends) == 0 {
-			a.Log.Info(activity.Visible(name, maxQuoted) + " is not in children.")
+			a.Log.Info(activity.Visible(name, maxQuotedLength) + " is not in children.")
 			return
 		}
 		failures = a.executeActions(a.plan.stop(of, time.Now()))
@@ -266,7 +266,7 @@ func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) 
 		a.runOnLoop(ctx, func() {
 			c = a.plan.find(id)
 			if c == nil || a.closing {
-				a.Log.Info(activity.Visible(id, maxQuoted) + " is not in children.")
+				a.Log.Info(activity.Visible(id, maxQuotedLength) + " is not in children.")
 				return
 			}
 			ends = a.addWaiters(func(other *child) bool { return other == c })
@@ -368,7 +368,7 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 // seconds after this agent is ready, and a command at that moment would miss the machine. The caller listens on the
 // registered port, which proves that the node's owner has ended.
 func replaceRegistration(ctx context.Context, c coord.Coordinator, path string) error {
-	ctx, cancel := context.WithTimeout(ctx, cleanTimeout)
+	ctx, cancel := context.WithTimeout(ctx, nodeCleanupTimeout)
 	defer cancel()
 
 	_, err := c.Get(ctx, path)

@@ -138,8 +138,8 @@ type coordinationAddress struct {
 	Hosts    []string `json:"hosts"`
 }
 
-// parseLocation returns the coordination service that where names. where has the form of Options.Where.
-func parseLocation(where []string) coordinationAddress {
+// parseCoordinationAddress returns the coordination service that where names. where has the form of Options.Where.
+func parseCoordinationAddress(where []string) coordinationAddress {
 	for i := 0; i+1 < len(where); i++ {
 		switch where[i] {
 		case "-z", "--zookeeper", "--cluster":
@@ -153,7 +153,7 @@ func parseLocation(where []string) coordinationAddress {
 // they have a host in common. With Resume, any embedded service matches: the agent's state is stored beside that of its
 // ensemble, whose addresses may change.
 func (o *Options) belongsTo(l coordinationAddress) bool {
-	own := parseLocation(o.Where)
+	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
 	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)
 }

@@ -20,9 +20,9 @@ import (
 // This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own.
 // A directory lasts from start to stop, so the next start begins with an empty model, as in the original.
 
-// currentSuffix ends the name of a state directory that is still assigned to a child. Directories of release 1.7.0 have
-// no suffix, and are never renamed or pruned.
-const currentSuffix = ".current"
+// assignedDirSuffix ends the name of a state directory that is still assigned to a child. Directories of release 1.7.0
+// have no suffix, and are never renamed or pruned.
+const assignedDirSuffix = ".current"
 
 // serversDir returns the folder that contains the state directories of all children.
 func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers") }
@@ -40,7 +40,7 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 	if !c.Started.IsZero() {
 		since = c.Started
 	}
-	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + currentSuffix
+	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + assignedDirSuffix
 	c.Directory = &supervised.State{Dir: filepath.Join(a.serversDir(), c.Type+"_"+c.Name, name), Since: since}
 }
 
@@ -58,7 +58,7 @@ func (a *Agent) releaseDirectory(c *child) {
 	switch {
 	case own && c.EndedCleanly:
 		a.deleteLater(func() error { return os.RemoveAll(dir) })
-	case own && strings.HasSuffix(dir, currentSuffix):
+	case own && strings.HasSuffix(dir, assignedDirSuffix):
 		a.setDirectoryAside(c)
 	default:
 		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it", c.label(), dir))
@@ -68,7 +68,7 @@ func (a *Agent) releaseDirectory(c *child) {
 // setDirectoryAside renames the state directory of c to a kept copy, and prunes older copies for the same address.
 func (a *Agent) setDirectoryAside(c *child) {
 	dir := c.Directory.Dir
-	kept := strings.TrimSuffix(dir, currentSuffix) + retention.Suffix
+	kept := strings.TrimSuffix(dir, assignedDirSuffix) + retention.Suffix
 	err := os.Rename(dir, kept)
 	if errors.Is(err, fs.ErrNotExist) {
 		// The server has never created its directory, so there is nothing to keep.
@@ -104,7 +104,7 @@ func (a *Agent) handleCheck(_ context.Context, _ *rpc.Request, out []byte) ([]by
 
 // checkDirectories returns an error if servers need state directories from the agent, and could not use them.
 func (a *Agent) checkDirectories() error {
-	if parseLocation(a.Where).Embedded {
+	if parseCoordinationAddress(a.Where).Embedded {
 		return nil
 	}
 	if err := supervised.Prepare(a.serversDir()); err != nil {

@@ -69,7 +69,7 @@ func TestRebootsLeaveFewDirectories(t *testing.T) {
 		c := &child{server: server{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: 9199}}
 		c.Options.Mixer = "linear_mixer"
 		a.assignDirectory(c, noon.AddDate(0, 0, day))
-		c.Directory.Dir = strings.TrimSuffix(c.Directory.Dir, currentSuffix) + suffix
+		c.Directory.Dir = strings.TrimSuffix(c.Directory.Dir, assignedDirSuffix) + suffix
 		if err := errors.Join(os.MkdirAll(c.Directory.Dir, 0o700), os.WriteFile(c.Directory.Dir+"/model", make([]byte, size), 0o600)); err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestRebootsLeaveFewDirectories(t *testing.T) {
 
 	released := reboot(0, 5, "")
 	for day, size := range []int{100, 101, 102, 1, 2, 3, 4} {
-		reboot(1+day, size, currentSuffix)
+		reboot(1+day, size, assignedDirSuffix)
 	}
 
 	var left []int64

@@ -31,7 +31,7 @@ func TestNothingElseIsRun(t *testing.T) {
 		program + "/a", "./jubastat/a", "../jubastat/a", "/bin/sh", "sh/a", "sh", "touch/" + mark,
 		"jubavisor/a", "jubactl/a", "jubastat_proxy/a", "jubatus/a", "Jubastat/a", "jubastat\x00/a", "jubastat;sh/a", "$(sh)/a", "`sh`/a",
 		"jubastat/..", "jubastat/.", "jubastat/../../x", "jubastat/a/b", "jubastat/\x00", "jubastat/a\x1b", "jubastat/\xff",
-		"jubastat/" + strings.Repeat("n", maxName+1), strings.Repeat("x", 100_000) + "/a",
+		"jubastat/" + strings.Repeat("n", maxClusterNameLength+1), strings.Repeat("x", 100_000) + "/a",
 	} {
 		if code := m.call(MethodStart, AppendStart(nil, target, 1, DefaultStartOptions())); code != -1 {
 			t.Errorf("%.80q: %d", target, code)
@@ -40,7 +40,7 @@ func TestNothingElseIsRun(t *testing.T) {
 	for name, change := range map[string]func(*StartOptions){
 		"an interface that is none":  func(o *StartOptions) { o.BindInterface = "--daemon" },
 		"a text that ends early":     func(o *StartOptions) { o.DataDir = "/tmp\x00-x" },
-		"a text without end":         func(o *StartOptions) { o.LogConfig = strings.Repeat("x", maxText+1) },
+		"a text without end":         func(o *StartOptions) { o.LogConfig = strings.Repeat("x", maxOptionLength+1) },
 		"a log config":               func(o *StartOptions) { o.LogConfig = "/dev/zero" },
 		"the state of the agent":     func(o *StartOptions) { o.DataDir = m.settings.StateDir },
 		"a log directory":            func(o *StartOptions) { o.LogDir = "/etc" },

@@ -66,7 +66,7 @@ func fakeServer(args []string) int {
 		fmt.Fprintln(os.Stderr, "crashing")
 		return 3
 	case "chatty":
-		fmt.Printf("\x1b[31mred\n%s\nno end", strings.Repeat("x", maxLine+5))
+		fmt.Printf("\x1b[31mred\n%s\nno end", strings.Repeat("x", maxLineBytes+5))
 	}
 	l, err := net.Listen("tcp4", net.JoinHostPort(value("-b"), value("-p")))
 	if err != nil {

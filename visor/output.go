@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// followPeriod is how often the output of children is read.
-	followPeriod = 200 * time.Millisecond
-	// maxLine is the length after which lines of children are broken.
-	maxLine = 8 << 10
+	// outputPollPeriod is how often the output of children is read.
+	outputPollPeriod = 200 * time.Millisecond
+	// maxLineBytes is the length after which lines of children are broken.
+	maxLineBytes = 8 << 10
 	// maxOutputSize is the size above which a file of output is emptied, on systems that cannot discard its beginning.
 	maxOutputSize = 1 << 20
 )
@@ -70,7 +70,7 @@ func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 	defer o.f.Close()
 	for {
 		// All followers read at the same instants, so that more children do not wake the agent more often.
-		next := time.Now().Truncate(followPeriod).Add(followPeriod)
+		next := time.Now().Truncate(outputPollPeriod).Add(outputPollPeriod)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -117,15 +117,15 @@ func (o *outputFollower) read() error {
 	return nil
 }
 
-// lastLines is the number of lines of a child's output that are kept to explain
+// maxTailLines is the number of lines of a child's output that are kept to explain
 // a crash.
-const lastLines = 10
+const maxTailLines = 10
 
 // outputTail contains the last lines of a child's output.
 type outputTail []string
 
 func (t *outputTail) add(line string) {
-	if len(*t) == lastLines {
+	if len(*t) == maxTailLines {
 		*t = append((*t)[:0], (*t)[1:]...)
 	}
 	*t = append(*t, line)
@@ -143,8 +143,8 @@ func readTail(path string) (outputTail, error) {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
 	}
 	var last outputTail
-	o := outputFollower{f: f, offset: max(0, info.Size()-maxLine), onLine: last.add}
-	text, err := io.ReadAll(io.NewSectionReader(f, o.offset, maxLine))
+	o := outputFollower{f: f, offset: max(0, info.Size()-maxLineBytes), onLine: last.add}
+	text, err := io.ReadAll(io.NewSectionReader(f, o.offset, maxLineBytes))
 	if err != nil {
 		return nil, fmt.Errorf("read the end of the output: %w", err)
 	}
@@ -157,8 +157,8 @@ func (o *outputFollower) splitLines(b []byte) {
 	o.partialLine = append(o.partialLine, b...)
 	for {
 		end, skip := bytes.IndexByte(o.partialLine, '\n'), 1
-		if (end < 0 || end > maxLine) && len(o.partialLine) >= maxLine {
-			end, skip = maxLine, 0
+		if (end < 0 || end > maxLineBytes) && len(o.partialLine) >= maxLineBytes {
+			end, skip = maxLineBytes, 0
 		}
 		if end < 0 {
 			return
@@ -173,6 +173,6 @@ func (o *outputFollower) splitLines(b []byte) {
 func (o *outputFollower) emitLine(line []byte) {
 	text := strings.NewReplacer("\x00", "", "\t", "    ").Replace(string(line))
 	if text != "" {
-		o.onLine(activity.Visible(text, maxLine))
+		o.onLine(activity.Visible(text, maxLineBytes))
 	}
 }

@@ -5,14 +5,14 @@ import "time"
 const (
 	// restartBurst is how many children may be restarted at once.
 	restartBurst = 16
-	// restartTime is about the processor time that the start of a small server costs, with its requests to etcd.
-	restartTime = 500 * time.Millisecond
+	// restartCPUCost is about the processor time that the start of a small server costs, with its requests to etcd.
+	restartCPUCost = 500 * time.Millisecond
 
 	// stopsPerRestart is how many servers can stop for the cost of one start.
 	stopsPerRestart = 2
-	// longestStop is the time within which all children get the signal to stop. Together with their grace period, it
+	// maxStopSpread is the time within which all children get the signal to stop. Together with their grace period, it
 	// stays below the minute after which systemd and Kubernetes kill them.
-	longestStop = 15 * time.Second
+	maxStopSpread = 15 * time.Second
 )
 
 // restartPacer spreads the restarts and stops of many children over time. A hundred servers that start or stop at once starve
@@ -25,9 +25,9 @@ type restartPacer struct {
 	idleAt time.Time
 }
 
-// newPace returns a restartPacer for a machine with the given number of processors.
-func newPace(processors int) restartPacer {
-	return restartPacer{interval: restartTime / time.Duration(processors)}
+// newRestartPacer returns a restartPacer for a machine with the given number of processors.
+func newRestartPacer(processors int) restartPacer {
+	return restartPacer{interval: restartCPUCost / time.Duration(processors)}
 }
 
 // earliestRestart returns the first time, not before due, at which the pace allows another restart.
@@ -50,6 +50,6 @@ func (p *restartPacer) recordRestart(now time.Time) {
 // stopDelay returns how long a child waits for the signal to stop. preceding is the number of children that are stopped
 // before it, and all is the number of the agent's children.
 func (p *restartPacer) stopDelay(preceding, all int) time.Duration {
-	interval := min(p.interval/stopsPerRestart, longestStop/time.Duration(all))
+	interval := min(p.interval/stopsPerRestart, maxStopSpread/time.Duration(all))
 	return time.Duration(max(preceding+1-restartBurst, 0)) * interval
 }

@@ -9,7 +9,7 @@ import (
 func resumeMany(n, processors int) *testPlan {
 	p := newTestPlan()
 	p.ports = newPorts(9198, n)
-	p.pace = newPace(processors)
+	p.pace = newRestartPacer(processors)
 	for i := range n {
 		p.resume(&child{server: server{Program: "jubastat", Port: 9199 + i}}, noon)
 	}

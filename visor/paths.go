@@ -31,7 +31,7 @@ func (o *StartOptions) confinePaths(dirs []string) error {
 			return fmt.Errorf("%s: %w", p.option, err)
 		}
 		if !slices.ContainsFunc(dirs, func(dir string) bool { return isWithin(dir, path) }) {
-			return fmt.Errorf("%s: %s is not in a directory that this agent's option --allow names", p.option, activity.Visible(path, maxQuoted))
+			return fmt.Errorf("%s: %s is not in a directory that this agent's option --allow names", p.option, activity.Visible(path, maxQuotedLength))
 		}
 		*p.value = path
 	}

@@ -18,9 +18,9 @@ const (
 	// crashWindow.
 	maxCrashes  = 5
 	crashWindow = time.Minute
-	// probation is how long the replacement of a failed server must run until it no longer counts as failed. A child
-	// that runs this long between its crashes has no more than maxCrashes within crashWindow.
-	probation = crashWindow / maxCrashes
+	// minStableRunTime is how long the replacement of a failed server must run until it no longer counts as failed. A
+	// child that runs this long between its crashes has no more than maxCrashes within crashWindow.
+	minStableRunTime = crashWindow / maxCrashes
 	// handoverGrace is how long a server of a wanted model may take to leave its cluster before it is killed. It is
 	// only a backstop: the server has a limit of its own, which depends on the size of its model.
 	handoverGrace = 6 * time.Hour
@@ -104,14 +104,14 @@ type child struct {
 	Adopted bool `json:"-"`
 
 	// Retry is set if the child replaces a failed server of a wanted model. It is cleared when a process of the child
-	// ends after it has run for at least the duration probation.
+	// ends after it has run for at least the duration minStableRunTime.
 	Retry bool `json:"-"`
 }
 
 // reportedState returns the state of c for metrics. A failed server stays failed during retries, so that its alert does
 // not end each minute.
 func (c *child) reportedState(now time.Time) State {
-	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < probation
+	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < minStableRunTime
 	if c.Retry && unproven {
 		return Failed
 	}
@@ -122,12 +122,12 @@ func (c *child) reportedState(now time.Time) State {
 type actionKind uint8
 
 const (
-	spawn     actionKind = iota // start its process, then call recordSpawn or recordStartFailure
-	terminate                   // request that the process stops, and stays in its cluster's roster
-	retire                      // request that the process leaves its cluster
-	kill                        // kill it
-	clean                       // delete the nodes of its process, then call recordCleanup
-	release                     // dispose of its files, because it is no longer a child
+	spawn        actionKind = iota // start its process, then call recordSpawn or recordStartFailure
+	terminate                      // request that the process stops, and stays in its cluster's roster
+	retire                         // request that the process leaves its cluster
+	kill                           // kill it
+	cleanNodes                     // delete the nodes of its process, then call recordCleanup
+	releaseFiles                   // dispose of its files, because it is no longer a child
 )
 
 // An action is a step that the plan asks the agent to execute.
@@ -154,8 +154,8 @@ type plan struct {
 	backoff backoff
 	pace    restartPacer
 
-	// restartsHeld suspends all restarts, until the other machines can reach this one.
-	restartsHeld bool
+	// restartsSuspended suspends all restarts, until the other machines can reach this one.
+	restartsSuspended bool
 
 	// children is ordered by first start.
 	children []*child
@@ -269,7 +269,7 @@ func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []acti
 func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
 	c.EndedCleanly = how.clean
-	if now.Sub(c.Started) >= probation {
+	if now.Sub(c.Started) >= minStableRunTime {
 		c.Retry = false
 	}
 	asked := c.State == Stopping
@@ -290,7 +290,7 @@ func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	if !asked {
 		p.recordCrash(c, how.text, now)
 	}
-	return []action{{clean, c}}
+	return []action{{cleanNodes, c}}
 }
 
 // recordCrash schedules a restart of c, or marks it as failed if it has crashed too often.
@@ -333,7 +333,7 @@ func (p *plan) recordCleanup(c *child, now time.Time) []action {
 // awaitsRestart reports whether only time must pass before a child is restarted.
 func (p *plan) awaitsRestart(c *child) bool {
 	scheduled := c.State == Backoff && !c.Due.IsZero()
-	return scheduled && !p.restartsHeld && !c.Cleaning
+	return scheduled && !p.restartsSuspended && !c.Cleaning
 }
 
 // awaitsSignal reports whether the signal to stop has not been sent to a child yet, because others precede it.
@@ -492,7 +492,7 @@ func (p *plan) dropChild(c *child) []action {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.put(c.Port)
 	p.ports.rememberFormer(formerPort{c.Program, c.Name, c.Port, c.Leaves})
-	return []action{{release, c}}
+	return []action{{releaseFiles, c}}
 }
 
 // find returns the child with an identity, or nil.

@@ -54,7 +54,7 @@ func (p *testPlan) spawnAll(actions []action, at time.Time) {
 // fall ends a child's process and cleans up its nodes.
 func (p *testPlan) fall(c *child, how exitInfo, at time.Time) {
 	for _, a := range p.recordExit(c, how, at) {
-		if a.verb == clean {
+		if a.verb == cleanNodes {
 			p.recordCleanup(c, at)
 		}
 	}
@@ -338,7 +338,7 @@ func TestUnspawned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := verbs(p.recordStartFailure(actions[0].child, "no memory", noon)); !slices.Equal(got, []actionKind{release}) || len(p.children) != 0 {
+	if got := verbs(p.recordStartFailure(actions[0].child, "no memory", noon)); !slices.Equal(got, []actionKind{releaseFiles}) || len(p.children) != 0 {
 		t.Errorf("the first time: %v, %q", got, p.states())
 	}
 	if err := p.startN("jubastat", "a", 1, noon); err != nil {
@@ -362,13 +362,13 @@ func TestAdopt(t *testing.T) {
 		verbs []actionKind
 	}{
 		{Running, false, true, "9203 running 7", nil},
-		{Running, false, false, "9203 running 101", []actionKind{clean}},
-		{Backoff, false, false, "9203 running 101", []actionKind{clean}},
+		{Running, false, false, "9203 running 101", []actionKind{cleanNodes}},
+		{Backoff, false, false, "9203 running 101", []actionKind{cleanNodes}},
 		{Backoff, false, true, "9203 running 7", nil}, // its id had not been noted
 		{Failed, false, false, "9203 failed 0", nil},
 		{Stopping, false, true, "9203 stopping 7", []actionKind{terminate}},
-		{Stopping, false, false, "", []actionKind{clean}},
-		{Stopping, true, false, "9203 running 101", []actionKind{clean}},
+		{Stopping, false, false, "", []actionKind{cleanNodes}},
+		{Stopping, true, false, "9203 running 101", []actionKind{cleanNodes}},
 	} {
 		p := newTestPlan()
 		c := &child{server: server{Program: "jubastat", Name: "a", Port: 9203}, State: test.state, Again: test.again}
@@ -379,7 +379,7 @@ func TestAdopt(t *testing.T) {
 		if got := verbs(actions); !slices.Equal(got, test.verbs) {
 			t.Errorf("%s, alive %v: %v", test.state, test.alive, got)
 		}
-		if slices.Contains(test.verbs, clean) {
+		if slices.Contains(test.verbs, cleanNodes) {
 			p.recordCleanup(c, noon)
 		}
 		p.spawnAll(p.tick(after(time.Second)), after(time.Second))
@@ -435,12 +435,12 @@ func TestPlanHolds(t *testing.T) {
 					if c.PID == 0 || c.State != Stopping {
 						t.Fatalf("a signal without a process: %+v", c)
 					}
-				case clean:
+				case cleanNodes:
 					if c.PID != 0 {
 						t.Fatalf("cleaning up a running process: %+v", c)
 					}
 					cleaning[c] = true
-				case release:
+				case releaseFiles:
 					if c.PID != 0 || cleaning[c] || slices.Contains(p.children, c) {
 						t.Fatalf("released too early: %+v", c)
 					}
@@ -553,7 +553,7 @@ func TestRetryCountsAsFailed(t *testing.T) {
 
 	p.spawnAll(p.tick(after(2*time.Second)), after(2*time.Second))
 	expect(3*time.Second, Failed)
-	expect(2*time.Second+probation, Running)
+	expect(2*time.Second+minStableRunTime, Running)
 	p.fall(c, crash, after(time.Hour))
 	expect(time.Hour, Backoff)
 }

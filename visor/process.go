@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// watchPeriod is how often a process is polled on systems without pidfds.
-const watchPeriod = 50 * time.Millisecond
+// processPollPeriod is how often a process is polled on systems without pidfds.
+const processPollPeriod = 50 * time.Millisecond
 
 // process is the process of a child. If a previous agent started it, this agent is
 // not its parent.
@@ -85,7 +85,7 @@ func (p *process) wait(ctx context.Context) (exitInfo, error) {
 		}
 	}
 
-	ticker := time.NewTicker(watchPeriod)
+	ticker := time.NewTicker(processPollPeriod)
 	defer ticker.Stop()
 	for {
 		if how, ended := p.poll(); ended {

@@ -58,7 +58,7 @@ func TestExitOfChild(t *testing.T) {
 func TestCanceledWait(t *testing.T) {
 	for _, polled := range []bool{false, true} {
 		p := runScript(t, "kill -STOP $$", polled)
-		ctx, cancel := context.WithTimeout(t.Context(), 2*watchPeriod)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*processPollPeriod)
 		_, err := p.wait(ctx)
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) {

@@ -13,9 +13,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// resumeLimit is how long after its start an agent reports that it is not ready because a server is not active. It is
-// limited so that one broken model cannot keep a load balancer away from the others.
-const resumeLimit = 5 * time.Minute
+// resumeReadyTimeout is how long after its start an agent reports that it is not ready because a server is not active.
+// It is limited so that one broken model cannot keep a load balancer away from the others.
+const resumeReadyTimeout = 5 * time.Minute
 
 // checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
 // one. Any goroutine may call it.
@@ -38,9 +38,9 @@ func (a *Agent) checkResumed() error {
 	var held bool
 	view, names := a.view.Load(), a.Wanted.Names()
 	if view == nil || !a.runOnLoop(ctx, func() {
-		held = a.plan.restartsHeld
+		held = a.plan.restartsSuspended
 		for _, c := range a.plan.children {
-			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.created) < resumeLimit {
+			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.created) < resumeReadyTimeout {
 				starting = append(starting, c.server)
 			}
 		}

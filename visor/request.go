@@ -9,10 +9,11 @@ import (
 )
 
 const (
-	// maxName is the maximum length of a cluster's name. It leaves room for the other parts of a log file's name.
-	maxName = 200
-	// maxText is the maximum length of strings in options.
-	maxText = 4096
+	// maxClusterNameLength is the maximum length of a cluster's name. It leaves room for the other parts of a log file's
+	// name.
+	maxClusterNameLength = 200
+	// maxOptionLength is the maximum length of strings in options.
+	maxOptionLength = 4096
 )
 
 // id returns the identity with which the server registers.
@@ -33,7 +34,7 @@ func parseTarget(target string) (program, name string, ok bool) {
 
 // checkName returns an error unless name is valid both as a node in the coordination service and in file names.
 func checkName(name string) error {
-	if !coord.ValidName(name) || len(name) > maxName {
+	if !coord.ValidName(name) || len(name) > maxClusterNameLength {
 		return fmt.Errorf("%q cannot be the name of a cluster", name)
 	}
 	return nil
@@ -44,7 +45,7 @@ func (o *StartOptions) check() error {
 	for _, text := range []struct{ option, value string }{
 		{"-B", o.BindInterface}, {"-d", o.DataDir}, {"-l", o.LogDir}, {"-g", o.LogConfig}, {"-x", o.Mixer},
 	} {
-		if strings.ContainsRune(text.value, 0) || len(text.value) > maxText {
+		if strings.ContainsRune(text.value, 0) || len(text.value) > maxOptionLength {
 			return fmt.Errorf("the value of %s is not a valid argument of a program", text.option)
 		}
 	}

@@ -32,9 +32,9 @@ func TestParseTarget(t *testing.T) {
 
 func TestCheckName(t *testing.T) {
 	for name, want := range map[string]bool{
-		"tutorial": true, "-x": true, "名前": true, strings.Repeat("n", maxName): true,
+		"tutorial": true, "-x": true, "名前": true, strings.Repeat("n", maxClusterNameLength): true,
 		"": false, ".": false, "..": false, "a/b": false, "../../etc": false, "a\x00b": false, "a\nb": false,
-		strings.Repeat("n", maxName+1): false,
+		strings.Repeat("n", maxClusterNameLength+1): false,
 	} {
 		if err := checkName(name); (err == nil) != want {
 			t.Errorf("%q: %v", name, err)
@@ -48,7 +48,7 @@ func TestCheckOptions(t *testing.T) {
 	}
 	bad := map[string]func(*StartOptions){
 		"-B": func(o *StartOptions) { o.BindInterface = "eth\x000" },
-		"-d": func(o *StartOptions) { o.DataDir = strings.Repeat("d", maxText+1) },
+		"-d": func(o *StartOptions) { o.DataDir = strings.Repeat("d", maxOptionLength+1) },
 		"-l": func(o *StartOptions) { o.LogDir = "\x00" },
 		"-g": func(o *StartOptions) { o.LogConfig = "\x00" },
 		"-x": func(o *StartOptions) { o.Mixer = "\x00" },

@@ -82,7 +82,7 @@ func decodeState(text []byte) (r savedState, err error) {
 			continue
 		}
 		var ok bool
-		c.Cluster = parseLocation(r.Where)
+		c.Cluster = parseCoordinationAddress(r.Where)
 		if c.Options, ok = parseOptions(&c.server); !ok {
 			r.Children[i] = nil
 		}

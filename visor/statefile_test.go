@@ -62,7 +62,7 @@ func TestServes(t *testing.T) {
 		{[]string{"-z", "a:1"}, []string{"-z", "b:1"}, true, false},
 	} {
 		o := Options{Where: test.now, Resume: test.resume}
-		if got := o.belongsTo(parseLocation(test.before)); got != test.want {
+		if got := o.belongsTo(parseCoordinationAddress(test.before)); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}

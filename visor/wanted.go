@@ -56,7 +56,7 @@ func (a reconciledAgent) Do(ctx context.Context, s wanted.Step) error {
 	return err
 }
 
-// errWanted returns the error for a controller that starts or stops the servers of a wanted model.
-func errWanted(name string) error {
+// errWantedModel returns the error for a controller that starts or stops the servers of a wanted model.
+func errWantedModel(name string) error {
 	return fmt.Errorf("the servers of %s are started and stopped by \"jubatus model\"", name)
 }

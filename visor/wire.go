@@ -71,11 +71,11 @@ func DefaultStartOptions() StartOptions {
 	}
 }
 
-// startFields is the number of options.
-const startFields = 20
+// numStartOptions is the number of options.
+const numStartOptions = 20
 
 // fields returns pointers to the options in wire order: *int, *string or *bool.
-func (o *StartOptions) fields() [startFields]any {
+func (o *StartOptions) fields() [numStartOptions]any {
 	return [...]any{
 		&o.Port, &o.BindAddress, &o.BindInterface, &o.Timeout, &o.ZooKeeperTimeout,
 		&o.InterconnectTimeout, &o.Threads, &o.ProgramName, &o.Type, &o.ZooKeeper,
