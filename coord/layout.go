@@ -72,7 +72,7 @@ func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
 // IsFloor reports whether a path is the FloorPath of any cluster.
-func IsFloor(path string) bool { return isOfCluster(path, "/floor") }
+func IsFloor(path string) bool { return isClusterChild(path, "/floor") }
 
 // IDPath returns the path of the node with the cluster's id, see ID.
 func IDPath(typ, name string) string { return ClusterPath(typ, name) + "/id" }
@@ -86,10 +86,10 @@ func ConfigLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 func IDGeneratorPath(typ, name string) string { return ClusterPath(typ, name) + "/id_generator" }
 
 // IsIDGenerator reports whether a path is the IDGeneratorPath of any cluster.
-func IsIDGenerator(path string) bool { return isOfCluster(path, "/id_generator") }
+func IsIDGenerator(path string) bool { return isClusterChild(path, "/id_generator") }
 
-// isOfCluster reports whether path is the ClusterPath of any cluster, followed by suffix.
-func isOfCluster(path, suffix string) bool {
+// isClusterChild reports whether path is the ClusterPath of any cluster, followed by suffix.
+func isClusterChild(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
@@ -122,8 +122,8 @@ func ValidName(name string) bool {
 	})
 }
 
-// errPrepare is the beginning of every error of Prepare. Scripts look for this text.
-const errPrepare = "Failed to prepare lock_service"
+// prepareErrorPrefix is the beginning of every error of Prepare. Scripts look for this text.
+const prepareErrorPrefix = "Failed to prepare lock_service"
 
 // Prepare creates the directories that all programs expect: the fixed directories, the directories of the service type
 // typ and, unless name is empty, the directories of that cluster. It leaves existing ones as they are.
@@ -131,12 +131,12 @@ func Prepare(ctx context.Context, c Coordinator, typ, name string) error {
 	paths := []string{Root, Supervisors, Proxies, Actors, Configs, TypePath(typ), ConfigTypePath(typ)}
 	if name != "" {
 		if !ValidName(name) {
-			return fmt.Errorf("%s: %q cannot be the name of a cluster", errPrepare, name)
+			return fmt.Errorf("%s: %q cannot be the name of a cluster", prepareErrorPrefix, name)
 		}
 		paths = append(paths, ClusterPath(typ, name), ConfigLockPath(typ, name))
 	}
 	if err := CreateDirs(ctx, c, paths...); err != nil {
-		return fmt.Errorf("%s: %w", errPrepare, err)
+		return fmt.Errorf("%s: %w", prepareErrorPrefix, err)
 	}
 	return nil
 }

@@ -210,8 +210,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	return true, nil
 }
 
-// errDeleted ends an attempt whose node was deleted by another process.
-var errDeleted = errors.New("the node of this attempt was deleted")
+// errLockNodeDeleted ends an attempt whose node was deleted by another process.
+var errLockNodeDeleted = errors.New("the node of this attempt was deleted")
 
 // awaitTurn waits until no other node excludes the node named own, which was created in session. It reports false after
 // limit.
@@ -227,7 +227,7 @@ func (l *Lock) awaitTurn(ctx context.Context, own, session string, limit time.Du
 		case l.c.Session().ID != session:
 			return false, ErrNoSession
 		case !present:
-			return false, errDeleted
+			return false, errLockNodeDeleted
 		case before == "":
 			return true, nil
 		case limit <= 0:

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// lossMemory is how long a lost server is remembered.
-const lossMemory = 10 * time.Minute
+// lostServerRetention is how long a lost server is remembered.
+const lostServerRetention = 10 * time.Minute
 
 // Losses remembers the servers of a cluster that were lost: their sessions ended
 // while they were active. A server that stops properly first leaves the list of
@@ -42,7 +42,7 @@ func (l *Losses) Close() { l.stop() }
 func (l *Losses) List() map[Identity]time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.lost, func(_ Identity, at time.Time) bool { return time.Since(at) > lossMemory })
+	maps.DeleteFunc(l.lost, func(_ Identity, at time.Time) bool { return time.Since(at) > lostServerRetention })
 	return maps.Clone(l.lost)
 }
 

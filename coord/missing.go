@@ -2,8 +2,8 @@ package coord
 
 import "sync"
 
-// maxMissing is how many missing directories are cached.
-const maxMissing = 1024
+// maxMissingDirs is how many missing directories are cached.
+const maxMissingDirs = 1024
 
 // A missingCache remembers directories that do not exist. It is cleared whenever the parent of any of them changes. The
 // zero value is ready to use.
@@ -43,7 +43,7 @@ func (m *missingCache) add(dir string, changes int) (watch bool) {
 	if m.changes != changes {
 		return false
 	}
-	if len(m.dirs) >= maxMissing {
+	if len(m.dirs) >= maxMissingDirs {
 		clear(m.dirs)
 	}
 	m.dirs[dir] = true

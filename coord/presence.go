@@ -19,8 +19,8 @@ const (
 	retryPause = 200 * time.Millisecond
 	// defaultSessionTimeout is assumed where a session has no timeout.
 	defaultSessionTimeout = 10 * time.Second
-	// deletedCapacity is how many paths of deleted nodes the channel of Presence.Deleted buffers.
-	deletedCapacity = 64
+	// deletedChanCapacity is how many paths of deleted nodes the channel of Presence.Deleted buffers.
+	deletedChanCapacity = 64
 )
 
 // Presence is how a process registers with its cluster: it keeps the ephemeral
@@ -65,12 +65,12 @@ type ownNode struct {
 	// failed, if not nil, receives a failure to create the node, which is then not logged.
 	failed chan error
 
-	// createdIn is the session in which the node was last created, or is empty. Only run uses it and the next three
-	// fields.
-	createdIn string
+	// createdInSession is the session in which the node was last created, or is empty. Only run uses it and the next
+	// three fields.
+	createdInSession string
 
-	// triedIn is the session in which the node may have been created, or is empty.
-	triedIn string
+	// createAttemptSession is the session in which the node may have been created, or is empty.
+	createAttemptSession string
 
 	// occupiedSince is when another process's node was first found at the path.
 	occupiedSince time.Time
@@ -85,7 +85,7 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 	ctx, stop := context.WithCancel(context.Background())
 	p := &Presence{
 		c: c, log: logger,
-		deleted: make(chan string, deletedCapacity),
+		deleted: make(chan string, deletedChanCapacity),
 		wake:    make(chan struct{}, 1),
 		ctx:     ctx, stop: stop,
 	}
@@ -171,7 +171,7 @@ func (p *Presence) Close(ctx context.Context) {
 	p.nodes, p.locks = nil, nil
 	p.mu.Unlock()
 	for _, n := range slices.Backward(nodes) {
-		if ctx.Err() != nil || n.triedIn == "" || n.triedIn != p.c.Session().ID {
+		if ctx.Err() != nil || n.createAttemptSession == "" || n.createAttemptSession != p.c.Session().ID {
 			continue
 		}
 		if err := p.c.Delete(ctx, n.path); err != nil {

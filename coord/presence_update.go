@@ -71,7 +71,7 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 	switch {
 	case !wanted:
 		return p.deleteNode(ctx, n, session.ID)
-	case n.createdIn != session.ID:
+	case n.createdInSession != session.ID:
 		return p.createNode(ctx, n, data, session)
 	case n.changed.Swap(false):
 		restore, err := p.needsRestore(ctx, n)
@@ -81,7 +81,7 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 		}
 		if restore {
 			p.log.Warn("restoring a node that another process has deleted or replaced", "path", n.path)
-			n.createdIn = ""
+			n.createdInSession = ""
 			return p.createNode(ctx, n, data, session)
 		}
 	}
@@ -115,15 +115,15 @@ func (p *Presence) forgetNode(n *ownNode) {
 
 // deleteNode deletes a node, unless it was deleted with its session.
 func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) error {
-	if n.triedIn == session {
+	if n.createAttemptSession == session {
 		if err := p.c.Delete(ctx, n.path); err != nil {
 			return err
 		}
 	}
-	if title := logTitle(n.path); n.createdIn != "" && title != "" {
+	if title := logTitle(n.path); n.createdInSession != "" && title != "" {
 		p.log.Info(title + " removed: " + n.path)
 	}
-	n.createdIn, n.triedIn = "", ""
+	n.createdInSession, n.createAttemptSession = "", ""
 	p.markSettled(n, false)
 	return nil
 }
@@ -131,7 +131,7 @@ func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) e
 // createNode creates a node in the current session.
 func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, session Session) error {
 	// Record the attempt first: the node may be created even if the answer is lost, and must then be deleted.
-	n.triedIn = session.ID
+	n.createAttemptSession = session.ID
 	for created := false; !created; {
 		_, err := p.c.Create(ctx, n.path, data, Ephemeral)
 		switch {
@@ -145,18 +145,18 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 		case errors.Is(err, ErrNoNode):
 			err = CreateDirs(ctx, p.c, parents(n.path)...)
 		case errors.Is(err, ErrExists):
-			created, err = p.resolveExisting(ctx, n, session)
+			created, err = p.resolveExistingNode(ctx, n, session)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if title := logTitle(n.path); n.createdIn != "" {
+	if title := logTitle(n.path); n.createdInSession != "" {
 		p.log.Info("registered again in a new session", "path", n.path, "session", session.ID)
 	} else if title != "" {
 		p.log.Info(title + " created: " + n.path)
 	}
-	n.createdIn, n.occupiedSince = session.ID, time.Time{}
+	n.createdInSession, n.occupiedSince = session.ID, time.Time{}
 	p.watchNode(n)
 	p.markSettled(n, true)
 	return nil
@@ -166,9 +166,9 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 // process still has it, whose session may not have expired yet.
 var errOccupied = errors.New("there is a node of an earlier process")
 
-// resolveExisting reports whether the node that already exists at n's path belongs to session. If the node belongs to a
-// session that must have expired, it deletes the node.
-func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Session) (ours bool, err error) {
+// resolveExistingNode reports whether the node that already exists at n's path belongs to session. If the node belongs
+// to a session that must have expired, it deletes the node.
+func (p *Presence) resolveExistingNode(ctx context.Context, n *ownNode, session Session) (ours bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case errors.Is(err, ErrNoNode):
@@ -187,7 +187,7 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 	}
 	timeout := cmp.Or(session.Timeout, defaultSessionTimeout)
 	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.sessions, node.Owner) {
-		n.triedIn = ""
+		n.createAttemptSession = ""
 		return false, errOccupied
 	}
 	// The node is from an earlier session of this process, or from a process that must have ended, because this one
@@ -200,7 +200,7 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
-	case err == nil && node.Owner == n.createdIn:
+	case err == nil && node.Owner == n.createdInSession:
 		return false, nil
 	case err == nil && node.Owner == "":
 		// The node was overwritten and belongs to no session now, as after etcdctl put.
@@ -213,7 +213,7 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	if err := p.c.CheckSession(ctx); err != nil {
 		return false, err
 	}
-	if p.c.Session().ID != n.createdIn {
+	if p.c.Session().ID != n.createdInSession {
 		// The node has vanished with its session, and will be created again in the next one.
 		return false, ErrNoSession
 	}

@@ -94,8 +94,8 @@ type entry struct {
 	readWhileEmpty atomic.Bool
 }
 
-// obsoletePeriod is how often a view checks whether an empty directory still needs its watch.
-const obsoletePeriod = 5 * time.Second
+// obsoleteCheckPeriod is how often a view checks whether an empty directory still needs its watch.
+const obsoleteCheckPeriod = 5 * time.Second
 
 // snapshot is the content of a directory at one time. It is immutable.
 type snapshot struct {
@@ -256,7 +256,7 @@ func (v *View) followEntry(e *entry) {
 	for {
 		var idle <-chan time.Time
 		if e.state.Load().isEmpty() {
-			idle = time.After(obsoletePeriod)
+			idle = time.After(obsoleteCheckPeriod)
 		}
 		select {
 		case <-ctx.Done():
