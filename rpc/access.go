@@ -20,8 +20,8 @@ const (
 	// tlsHandshakeByte is the first byte of a connection with TLS. No RPC message and no HTTP
 	// request begins with it.
 	tlsHandshakeByte = 0x16
-	// handshakeTime is how long a client may take for the TLS handshake.
-	handshakeTime = 10 * time.Second
+	// handshakeTimeout is how long a client may take for the TLS handshake.
+	handshakeTimeout = 10 * time.Second
 	// anonymousIdleTimeout and anonymousMaxFrame limit connections without a role, and connections above the server's
 	// limits.
 	anonymousIdleTimeout = 10 * time.Second
@@ -44,9 +44,9 @@ type callerState struct {
 	role      role.Role
 	encrypted bool
 
-	// rejected is set once the server has decided to read no more requests from this caller, and to close the
+	// stopReading is set once the server has decided to read no more requests from this caller, and to close the
 	// connection.
-	rejected bool
+	stopReading bool
 
 	// wrongTokens counts the invalid tokens that the caller has presented.
 	wrongTokens int
@@ -128,13 +128,13 @@ func (c *conn) setLimits() {
 func (c *conn) acceptTLS() (more bool, err error) {
 	a := c.s.opt.Access
 	t := sock.NewTLS(c.nc, c.in.buf[c.in.r:c.in.w], c.s.opt.RawSyscalls, a.Certs.ServerHTTP1())
-	c.nc.SetDeadline(time.Now().Add(handshakeTime))
+	c.nc.SetDeadline(time.Now().Add(handshakeTimeout))
 	if c.s.draining.Load() {
 		return false, nil
 	}
 	if err := t.Handshake(context.Background()); err != nil {
 		if !errors.Is(err, net.ErrClosed) && !c.s.draining.Load() {
-			c.s.stats.refused.Add(1)
+			c.s.stats.accessDenied.Add(1)
 			a.Refused(c.req.Remote, cert.Caller{}, "TLS handshake", err)
 		}
 		return false, nil
@@ -148,7 +148,7 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	c.s.mu.Unlock()
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
 	c.memory.Add(-budgetedSize(len(c.in.buf)))
-	c.in = c.newInput()
+	c.in = c.newMessageReader()
 	c.encrypted = true
 	c.changeCaller(caller)
 	return c.read()
@@ -214,13 +214,13 @@ func (c *conn) permitOrDeny(m *method) *method {
 
 // deniedMethod returns a stand-in for m that fails because the caller lacks the role need.
 func (c *conn) deniedMethod(m *method, need role.Role) *method {
-	c.rejected = c.role == role.None
+	c.stopReading = c.role == role.None
 	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.local)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
 func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Caller, encrypted bool) error {
-	s.stats.refused.Add(1)
+	s.stats.accessDenied.Add(1)
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
@@ -237,8 +237,8 @@ type accessTerms struct {
 	forwarded bool
 }
 
-// termsFor returns the terms of the current call of m, or nil if it is neither audited nor redacted.
-func (c *conn) termsFor(m *method) *accessTerms {
+// accessTermsFor returns the terms of the current call of m, or nil if it is neither audited nor redacted.
+func (c *conn) accessTermsFor(m *method) *accessTerms {
 	if redact := c.redactor(m); redact != nil {
 		return &accessTerms{redact: redact}
 	}
@@ -285,13 +285,13 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		return nil, ErrArgument
 	}
 	if c.role == role.None && !c.encrypted {
-		c.rejected = true
+		c.stopReading = true
 		return nil, c.s.deny(methodAuthenticate, role.None, req.Remote, req.Caller, false)
 	}
 	caller, t, ok := c.s.applyToken(secret, req.Remote, req.Caller)
 	if !ok {
 		c.wrongTokens++
-		c.rejected = c.wrongTokens >= maxWrongTokens
+		c.stopReading = c.wrongTokens >= maxWrongTokens
 		return mpack.AppendBool(out, false), nil
 	}
 	c.s.mu.Lock()
@@ -309,7 +309,7 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
-		s.stats.refused.Add(1)
+		s.stats.accessDenied.Add(1)
 		s.opt.Access.Refused(from, caller, methodAuthenticate, ErrToken)
 		return caller, t, false
 	}
@@ -319,9 +319,9 @@ func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (c
 	return caller, t, true
 }
 
-// closeInvalid periodically closes the connections of callers whose certificate or token is no longer valid, until the
+// closeUnauthorizedConns periodically closes the connections of callers whose certificate or token is no longer valid, until the
 // server stops. It sleeps while there are no connections.
-func (s *Server) closeInvalid() {
+func (s *Server) closeUnauthorizedConns() {
 	certs := s.opt.Access.Certs
 	for {
 		select {

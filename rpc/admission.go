@@ -12,11 +12,11 @@ import (
 // read meanwhile, which keeps its calls in order and bounds their memory.
 
 const (
-	// holdCheck is the time between two checks whether the client of a query that waits for admission is still
+	// admissionPollInterval is the time between two checks whether the client of a query that waits for admission is still
 	// connected.
-	holdCheck = 100 * time.Millisecond
-	// maxHold limits how long a query waits for admission, so that a caller without a timeout does not wait forever.
-	maxHold = 30 * time.Second
+	admissionPollInterval = 100 * time.Millisecond
+	// maxAdmissionWait limits how long a query waits for admission, so that a caller without a timeout does not wait forever.
+	maxAdmissionWait = 30 * time.Second
 )
 
 // An admission records how an asynchronous call has passed the server's overload gate. It is zero unless the call is a
@@ -54,7 +54,7 @@ func (c *conn) admitQuery(m *method) admission {
 // soon cancels the query.
 func (c *conn) awaitTicket(t *overload.Ticket) bool {
 	c.batch.Flush()
-	for range maxHold / holdCheck {
+	for range maxAdmissionWait / admissionPollInterval {
 		select {
 		case <-t.Admitted:
 			return true
@@ -62,7 +62,7 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 			return false
 		case <-c.ctx.Done():
 			return false
-		case <-time.After(holdCheck):
+		case <-time.After(admissionPollInterval):
 		}
 
 		if c.turn.clientGone = c.isDisconnected(); c.turn.clientGone {

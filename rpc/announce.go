@@ -39,9 +39,9 @@ func (c *Client) Announced() bool {
 }
 
 const (
-	// proberMemory is how long a host is remembered after its last probe. Clients send four probes a second while a
+	// proberRetention is how long a host is remembered after its last probe. Clients send four probes a second while a
 	// call waits.
-	proberMemory = 2 * time.Second
+	proberRetention = 2 * time.Second
 	// maxProbers bounds the hosts that are remembered.
 	maxProbers = 4096
 )
@@ -66,7 +66,7 @@ func (p *probers) add(client net.Addr) {
 func (p *probers) has(client net.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Since(p.last[proberHost(client)]) < proberMemory
+	return time.Since(p.last[proberHost(client)]) < proberRetention
 }
 
 func proberHost(client net.Addr) string {

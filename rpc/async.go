@@ -11,9 +11,9 @@ const (
 	// maxInFlight is how many asynchronous calls of a connection may be
 	// unanswered; then the connection is not read further.
 	maxInFlight = 256
-	// largeParams is the size of params above which a call only starts when no other is in flight. Otherwise
+	// largeParamsSize is the size of params above which a call only starts when no other is in flight. Otherwise
 	// maxInFlight large requests could occupy memory at once.
-	largeParams = 256 << 10
+	largeParamsSize = 256 << 10
 )
 
 // Reply sends the reply to an asynchronous call. Send or Fail must be called
@@ -106,7 +106,7 @@ func (c *conn) startAsync(m *method) {
 	if len(c.out) > 0 {
 		c.flush()
 	}
-	if len(c.req.Params) > largeParams {
+	if len(c.req.Params) > largeParamsSize {
 		a.waitUntilIdle()
 	}
 	if !a.waitUntil(func() bool { return a.inFlight.Load() < maxInFlight && len(a.out) < largeBuffer }) {
@@ -118,7 +118,7 @@ func (c *conn) startAsync(m *method) {
 		return
 	}
 	r := a.add(m, &c.req)
-	r.terms = c.termsFor(m)
+	r.terms = c.accessTermsFor(m)
 	r.admission = admission
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)

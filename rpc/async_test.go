@@ -220,7 +220,7 @@ func TestProxy(t *testing.T) {
 
 	// Large and small calls keep their order, too.
 	send, want = nil, nil
-	for i, size := range []int{1, 2 * largeParams, 1, 3 * largeBuffer, largeParams, 1} {
+	for i, size := range []int{1, 2 * largeParamsSize, 1, 3 * largeBuffer, largeParamsSize, 1} {
 		params := mpack.AppendRaw([]byte{0x91}, make([]byte, size))
 		send = append(send, request(uint32(i), "echo", params...)...)
 		want = append(append(appendHead(want, uint32(i)), 0xc0), params...)
@@ -237,7 +237,7 @@ func TestLargeCallsDoNotAddUp(t *testing.T) {
 	s.HandleAsync("hold", h.start)
 	nc := dial(t, serve(t, s))
 	nc.Write(request(1, "hold", 0x90))
-	nc.Write(request(2, "hold", mpack.AppendRaw([]byte{0x91}, make([]byte, 2*largeParams))...))
+	nc.Write(request(2, "hold", mpack.AppendRaw([]byte{0x91}, make([]byte, 2*largeParamsSize))...))
 	eventually(t, "small call in flight", func() bool { return h.get(0) != nil })
 	if h.get(1) != nil {
 		t.Fatal("the large call did not wait")

@@ -55,7 +55,7 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 			release()
 		}
 	}
-	c.countOut(max(cap(out), cap(c.out)))
+	c.chargeOutBuffer(max(cap(out), cap(c.out)))
 	// If memory is scarce, flush early instead of collecting replies.
 	c.flushAt = busyBuffer
 	if memory.Full() {
@@ -64,8 +64,8 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 	return nil
 }
 
-// countOut charges the memory budget for a capacity of size bytes in c.out, in place of its previous capacity.
-func (c *conn) countOut(size int) {
+// chargeOutBuffer charges the memory budget for a capacity of size bytes in c.out, in place of its previous capacity.
+func (c *conn) chargeOutBuffer(size int) {
 	size = max(minBuffer, size)
 	c.memory.Add(size - c.outSize)
 	c.outSize = size

@@ -122,7 +122,7 @@ func BenchmarkScan(b *testing.B) {
 	}
 	msg := request(7, "train", params...)
 	b.Run("scanner", func(b *testing.B) {
-		in := newInput(DefaultMaxFrame)
+		in := newMessageReader(DefaultMaxFrame)
 		var req Request
 		b.SetBytes(int64(len(msg)))
 		b.ReportAllocs()

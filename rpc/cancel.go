@@ -21,8 +21,8 @@ import (
 const methodCancel = "__cancel__"
 
 const (
-	// maxCanceled is the number of canceled ids that a server keeps for a connection. It ignores further cancellations.
-	maxCanceled = 1 << 14
+	// maxCanceledIDs is the number of canceled ids that a server keeps for a connection. It ignores further cancellations.
+	maxCanceledIDs = 1 << 14
 	// cancelTimeout is how long a proxy waits for the reply to a cancellation.
 	cancelTimeout = 10 * time.Second
 )
@@ -95,26 +95,26 @@ func (c *conn) answerCancellation() {
 		return
 	}
 
-	if target := c.s.findSibling(c.req.Remote, port); target != nil {
+	if target := c.s.findConnFromPort(c.req.Remote, port); target != nil {
 		target.canceled.add(ids)
 	}
 	c.out = mpack.AppendNil(mpack.AppendNil(c.out))
 }
 
-// parseCancellation returns the arguments of methodCancel, with at most maxCanceled ids.
+// parseCancellation returns the arguments of methodCancel, with at most maxCanceledIDs ids.
 func parseCancellation(params []byte) (port int, ids []uint32, err error) {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
 	d.ArrayOf(2)
 	port = int(d.Uint32())
-	for range min(d.Array(), maxCanceled) {
+	for range min(d.Array(), maxCanceledIDs) {
 		ids = append(ids, d.Uint32())
 	}
 	return port, ids, d.Err()
 }
 
-// findSibling returns the connection that comes from port on the host of peer, or nil.
-func (s *Server) findSibling(peer net.Addr, port int) *conn {
+// findConnFromPort returns the connection that comes from port on the host of peer, or nil.
+func (s *Server) findConnFromPort(peer net.Addr, port int) *conn {
 	host, ok := peer.(*net.TCPAddr)
 	if !ok {
 		return nil
@@ -147,7 +147,7 @@ func compareIDs(a, b uint32) int { return int(int32((a - b) << 1)) }
 func (x *cancellations) add(ids []uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	room := maxCanceled - len(x.ids)
+	room := maxCanceledIDs - len(x.ids)
 	x.ids = append(x.ids, ids[:min(len(ids), room)]...)
 	slices.SortFunc(x.ids, compareIDs)
 	x.nonEmpty.Store(len(x.ids) > 0)

@@ -100,7 +100,7 @@ func FuzzCancellation(f *testing.F) {
 	f.Add([]byte("\x92\x50\x92\x01\x02"))
 	f.Add([]byte("\x92\x50\xdd\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, params []byte) {
-		if _, ids, _ := parseCancellation(params); len(ids) > maxCanceled {
+		if _, ids, _ := parseCancellation(params); len(ids) > maxCanceledIDs {
 			t.Errorf("%d ids", len(ids))
 		}
 	})

@@ -127,7 +127,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 		c.free.Put(p)
 		return nil, err
 	}
-	more := c.sendTime()
+	more := c.timeToSendQueued()
 	// A lone caller is going to wait anyway, so it writes the request itself if that is too small to block. Otherwise
 	// the writer goroutine combines the requests of several callers.
 	if c.state == stateOpen && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {

@@ -232,14 +232,16 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	c.countMemory()
 	ca.end = c.queued
 	if !ca.deadline.IsZero() {
-		ca.deadline = ca.deadline.Add(c.sendTime())
-		c.expireBy(ca.deadline)
+		ca.deadline = ca.deadline.Add(c.timeToSendQueued())
+		c.scheduleExpiry(ca.deadline)
 	}
 	return nil
 }
 
-// sendTime returns how long it may take to send all requests so far. The caller holds c.mu.
-func (c *Client) sendTime() time.Duration { return TransferTime(int(c.queued-c.written) + c.sending) }
+// timeToSendQueued returns how long it may take to send all requests so far. The caller holds c.mu.
+func (c *Client) timeToSendQueued() time.Duration {
+	return TransferTime(int(c.queued-c.written) + c.sending)
+}
 
 // wakeWriter makes the writer look at c.out.
 func (c *Client) wakeWriter() { wait.Wake(c.wake) }
@@ -312,8 +314,8 @@ func (c *Client) flushNow() {
 	}
 }
 
-// expireBy makes sure that c.expiry fires at deadline, or earlier. The caller holds c.mu.
-func (c *Client) expireBy(deadline time.Time) {
+// scheduleExpiry makes sure that c.expiry fires at deadline, or earlier. The caller holds c.mu.
+func (c *Client) scheduleExpiry(deadline time.Time) {
 	switch {
 	case c.expiry == nil:
 		c.expiry = time.AfterFunc(time.Until(deadline), c.expireCalls)
@@ -349,7 +351,7 @@ func (c *Client) expireCalls() {
 		}
 	}
 	if !next.IsZero() {
-		c.expireBy(next.Add(more))
+		c.scheduleExpiry(next.Add(more))
 	}
 	last := c.retired && len(c.pending) == 0
 	c.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 
 // readLoop passes responses to their calls until the connection ends.
 func (c *Client) readLoop() {
-	in := newInput(DefaultMaxFrame)
+	in := newMessageReader(DefaultMaxFrame)
 	in.memory, in.eager = c.opt.Memory.Account(nil, nil), true
 	defer in.memory.Close()
 	r := sock.NewReader(c.nc, c.opt.RawSyscalls)
@@ -45,7 +45,7 @@ func (c *Client) readLoop() {
 		}
 		id, errObj, result, ok := in.s.parseResponse(msg)
 		if !ok {
-			c.shutdown(ErrClosed, errGarbage)
+			c.shutdown(ErrClosed, errBadMessage)
 			return
 		}
 		ca, last := c.takeCall(id, now)
@@ -82,7 +82,7 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 func (c *Client) refuseResponse(in *messageReader, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {
-		return errGarbage
+		return errBadMessage
 	}
 	in.skip()
 	ca, last := c.takeCall(id, now)

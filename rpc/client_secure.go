@@ -41,7 +41,7 @@ func presentToken(nc net.Conn, secret string) error {
 	if _, err := nc.Write(mpack.AppendRaw(append(request, 0x91), secret)); err != nil {
 		return err
 	}
-	in := newInput(anonymousMaxFrame)
+	in := newMessageReader(anonymousMaxFrame)
 	for {
 		msg, err := in.next()
 		if err == nil && msg == nil {
@@ -56,7 +56,7 @@ func presentToken(nc net.Conn, secret string) error {
 		refused := &RemoteError{Object: failure, Result: result}
 		switch {
 		case !ok:
-			return errGarbage
+			return errBadMessage
 		case errors.Is(refused, ErrMethodNotFound):
 			return nil
 		case failure[0] != 0xc0:

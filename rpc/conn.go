@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// slowCall is the duration above which a method counts as slow. Finished replies are written before the next call
+	// slowCallThreshold is the duration above which a method counts as slow. Finished replies are written before the next call
 	// of a slow method, so that they do not wait for it.
-	slowCall = time.Millisecond
+	slowCallThreshold = time.Millisecond
 	// writeTimeout is the least time for which a client that does not read may
 	// block replies before the connection is closed.
 	writeTimeout = time.Minute
-	// drainTime is how long a connection continues to read when the server
+	// drainTimeout is how long a connection continues to read when the server
 	// stops.
-	drainTime = 500 * time.Millisecond
-	// quietTime is how long a connection of a stopping server waits for requests that are on their way.
-	quietTime = 50 * time.Millisecond
+	drainTimeout = 500 * time.Millisecond
+	// drainQuietPeriod is how long a connection of a stopping server waits for requests that are on their way.
+	drainQuietPeriod = 50 * time.Millisecond
 	// lingerTime and lingerBytes bound what is read and discarded before a rejected connection is closed.
 	lingerTime  = time.Second
 	lingerBytes = 1 << 20
@@ -74,9 +74,9 @@ type conn struct {
 
 	// clock caches the server's clock. The connection's goroutine updates it after each read and each call.
 	clock time.Duration
-	// messageBegan is when an incomplete message began to arrive, and readUntil is the read deadline, both by the
+	// messageBegan is when an incomplete message began to arrive, and readDeadline is the read deadline, both by the
 	// server's clock.
-	messageBegan, readUntil time.Duration
+	messageBegan, readDeadline time.Duration
 	// idleAt is when the connection counts as idle, by the server's clock.
 	idleAt atomic.Int64
 	// idleGrace is how long the connection stays open after idleAt.
@@ -116,9 +116,9 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 		r: sock.NewReader(nc, s.opt.RawSyscalls), w: sock.NewWriter(nc, s.opt.RawSyscalls),
 		deadline: writeDeadline{timeout: writeTimeout},
 	}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnKey{}, c))
 	c.memory = s.opt.Memory.Account(func() bool { return !c.executing.Load() }, c.interrupt)
-	c.in = c.newInput()
+	c.in = c.newMessageReader()
 	c.req.Conn = serial
 	c.req.Remote = nc.RemoteAddr()
 	c.req.Batch = &c.batch
@@ -128,9 +128,9 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	return c
 }
 
-// newInput returns a reader for the connection's messages. Its size limit is not set until setLimits is called.
-func (c *conn) newInput() *messageReader {
-	in := newInput(0)
+// newMessageReader returns a reader for the connection's messages. Its size limit is not set until setLimits is called.
+func (c *conn) newMessageReader() *messageReader {
+	in := newMessageReader(0)
 	in.memory, in.ctx = c.memory, c.ctx
 	return in
 }
@@ -147,7 +147,7 @@ func (c *conn) serve() {
 	}
 	defer c.nc.Close()
 	defer c.memory.Close()
-	garbage := errors.Is(err, errGarbage)
+	garbage := errors.Is(err, errBadMessage)
 	if c.async != nil {
 		if err != nil && !garbage {
 			c.cancel()
@@ -160,9 +160,9 @@ func (c *conn) serve() {
 	c.flush()
 	c.cancel()
 	if garbage {
-		c.s.stats.rejected.Add(1)
+		c.s.stats.closedForBadMessage.Add(1)
 	}
-	if garbage || c.rejected {
+	if garbage || c.stopReading {
 		c.linger()
 	}
 }
@@ -182,7 +182,7 @@ func (c *conn) run() error {
 		}
 		if isLetter(c.in.buf[c.in.r]) && c.s.http != nil {
 			if c.excess != nil {
-				return c.turnAwayHTTP()
+				return c.refuseExcessHTTP()
 			}
 			return errHTTP
 		}
@@ -236,7 +236,7 @@ func (c *conn) executeAll() (executed bool, err error) {
 			c.pipelines = true
 		}
 		if !c.in.s.parseRequest(msg, &c.req) {
-			return executed, errGarbage
+			return executed, errBadMessage
 		}
 		c.received += uint64(len(msg))
 		c.dispatch()
@@ -285,7 +285,7 @@ func (c *conn) dispatch() {
 		c.answerCancellation()
 	case m == nil:
 		c.unknown++
-		c.rejected = c.role == role.None
+		c.stopReading = c.role == role.None
 		c.out = mpack.AppendUint(c.out, codeMethodNotFound)
 		c.out = mpack.AppendRaw(c.out, c.req.Method)
 	case m.probe:
@@ -319,7 +319,7 @@ func (c *conn) execute(m *method) {
 	c.releaseThread()
 	c.requests++
 	if m.audited {
-		c.auditCall(m, c.termsFor(m), err)
+		c.auditCall(m, c.accessTermsFor(m), err)
 	}
 	switch {
 	// A canceled call is not counted as a failure, because a proxy also cancels the slower call of a hedged pair.
@@ -342,7 +342,7 @@ func (c *conn) execute(m *method) {
 	}
 	c.clock = c.s.now()
 	c.latencies.add(m, c.clock-start)
-	if slow := c.clock-start > slowCall; slow != m.slow.Load() {
+	if slow := c.clock-start > slowCallThreshold; slow != m.slow.Load() {
 		m.slow.Store(slow)
 	}
 }
@@ -395,7 +395,7 @@ func (c *conn) flush() {
 	if c.received|c.requests|c.unknown|uint64(len(c.out)) != 0 {
 		c.s.stats.requests.Add(c.requests)
 		if c.unknown|c.failed != 0 {
-			c.s.stats.unknown.Add(c.unknown)
+			c.s.stats.unknownMethod.Add(c.unknown)
 			c.s.stats.failed.Add(c.failed)
 		}
 		c.countBytes(c.received, uint64(len(c.out)))
@@ -416,7 +416,7 @@ func (c *conn) flush() {
 		c.out = nil
 	}
 	if max(minBuffer, cap(c.out)) != c.outSize {
-		c.countOut(cap(c.out))
+		c.chargeOutBuffer(cap(c.out))
 	}
 }
 

@@ -17,11 +17,11 @@ import (
 const (
 	// DefaultConnections is the maximum number of connections unless configured otherwise.
 	DefaultConnections = 10_000
-	// maxExcess is how many connections above the limits may stay open to receive an error. Further ones are closed at
+	// maxExcessConnections is how many connections above the limits may stay open to receive an error. Further ones are closed at
 	// once.
-	maxExcess = 100
-	// excessPeriod is the least time between two log lines about one address that exceeds a limit.
-	excessPeriod = time.Minute
+	maxExcessConnections = 100
+	// excessLogInterval is the least time between two log lines about one address that exceeds a limit.
+	excessLogInterval = time.Minute
 )
 
 // connections counts the open connections of a server. Server.mu guards it.
@@ -65,8 +65,8 @@ func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 		s.open.from[addr]++
 		return nil, true
 	}
-	s.stats.excess.Add(1)
-	if s.open.excess >= maxExcess {
+	s.stats.excessConnections.Add(1)
+	if s.open.excess >= maxExcessConnections {
 		return excess, false
 	}
 	s.open.excess++
@@ -89,7 +89,7 @@ func (s *Server) removeConnection(from net.Addr, excess error) {
 // logExcess logs that a connection or a request exceeds a limit, unless that was logged
 // recently for its address.
 func (s *Server) logExcess(from net.Addr, excess error) {
-	if s.excessLogged.First(access.Addr(from), excessPeriod) {
+	if s.excessLogged.First(access.Addr(from), excessLogInterval) {
 		s.log.Warn(excess.Error(), "peer", access.Text(from))
 	}
 }
@@ -103,16 +103,16 @@ func (c *conn) refuseExcessConnection() error {
 			if !c.req.Notify {
 				c.out = appendError(appendHead(c.out, c.req.ID), c.excess)
 			}
-			c.rejected = true
+			c.stopReading = true
 			return nil
 		case msg != nil, err == errTooLarge:
-			return errGarbage
+			return errBadMessage
 		case err != nil:
 			return err
 		}
 		more, err := c.read()
 		if errors.Is(err, budget.ErrFull) {
-			err = errGarbage
+			err = errBadMessage
 		}
 		if err != nil || !more {
 			return err
@@ -120,8 +120,8 @@ func (c *conn) refuseExcessConnection() error {
 	}
 }
 
-// turnAwayHTTP answers an HTTP connection above the limits with an error response.
-func (c *conn) turnAwayHTTP() error {
+// refuseExcessHTTP answers an HTTP connection above the limits with an error response.
+func (c *conn) refuseExcessHTTP() error {
 	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.excess.Error()}})
 	if err != nil {
 		return err
@@ -129,6 +129,6 @@ func (c *conn) turnAwayHTTP() error {
 	status := outcome.TooManyConnections.Status
 	c.out = fmt.Appendf(c.out, "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s\n",
 		status, http.StatusText(status), len(text)+1, text)
-	c.rejected = true
+	c.stopReading = true
 	return nil
 }

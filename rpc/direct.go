@@ -14,14 +14,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// maxDirect is the size of the largest params for Execute. Larger calls use a connection, whose cost is then
+// maxDirectParamsSize is the size of the largest params for Execute. Larger calls use a connection, whose cost is then
 // negligible, and which enforces the limits on requests.
-const maxDirect = largeBuffer
+const maxDirectParamsSize = largeBuffer
 
 // Executes reports whether Execute can call method with params of size bytes. Otherwise the call needs Dial.
 func (s *Server) Executes(method string, size int) bool {
 	m := (*s.methods.Load())[method]
-	return m != nil && uint64(size) <= min(maxDirect, s.maxFrame()/2)
+	return m != nil && uint64(size) <= min(maxDirectParamsSize, s.maxFrame()/2)
 }
 
 // Execute makes a call for an HTTP handler in its goroutine, and returns what a Client on a connection
@@ -47,7 +47,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identifyCaller(&as)
 	c.dispatch()
-	s.shareWrites(&c.batch)
+	s.yieldToBatchWrites(&c.batch)
 	c.batch.Flush()
 	c.flush()
 
@@ -59,10 +59,10 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	return parseReply(nc.reply)
 }
 
-// shareWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can then
+// yieldToBatchWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can then
 // add their requests to the same connections, and one write sends them all. It waits for no timer and no network, and a
 // lone call does not yield at all.
-func (s *Server) shareWrites(b *Batch) {
+func (s *Server) yieldToBatchWrites(b *Batch) {
 	if len(b.ready) > 0 && s.executing.Load() > 1 {
 		runtime.Gosched()
 	}
@@ -104,7 +104,7 @@ func (s *Server) directConnFor(web *httpConn) *directConn {
 	d := &directConn{}
 	c := &d.conn
 	c.s, c.w, c.in = s, sock.NewWriter(d, false), &messageReader{}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnKey{}, c))
 	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
 	return d
 }

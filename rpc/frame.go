@@ -14,7 +14,7 @@ const (
 	typeNotify   = 2
 )
 
-var errGarbage = errors.New("not a MessagePack-RPC message")
+var errBadMessage = errors.New("not a MessagePack-RPC message")
 
 // nilObject replaces params and results that are missing in a message.
 var nilObject = []byte{0xc0}
@@ -158,7 +158,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		next := pos + 1 + int(c.n)
 		if next > len(b) {
 			if c.class == classBad || d == 0 && c.class != classArray {
-				return false, errGarbage
+				return false, errBadMessage
 			}
 			break
 		}
@@ -171,7 +171,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		n--
 		if c.class == classFixed {
 			if d == 0 {
-				return false, errGarbage
+				return false, errBadMessage
 			}
 			pos = next
 			continue
@@ -194,15 +194,15 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		switch c.class {
 		case classRaw:
 			if d == 0 {
-				return false, errGarbage
+				return false, errBadMessage
 			}
 			s.skip = size
 		case classArray, classMap:
 			if d == 0 && c.class != classArray {
-				return false, errGarbage
+				return false, errBadMessage
 			}
 			if d == mpack.MaxDepth {
-				return false, errGarbage
+				return false, errBadMessage
 			}
 			s.left[d] = n
 			d++
@@ -211,7 +211,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 				n *= 2
 			}
 		default:
-			return false, errGarbage
+			return false, errBadMessage
 		}
 	}
 	s.pos, s.depth, s.left[d] = pos, d, n

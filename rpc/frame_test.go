@@ -106,7 +106,7 @@ func TestFramesInPieces(t *testing.T) {
 			}
 			msgs, elems, stream = append(msgs, msg), append(elems, el), append(stream, msg...)
 		}
-		in := newInput(DefaultMaxFrame)
+		in := newMessageReader(DefaultMaxFrame)
 		src := &pieces{data: stream, sizes: rapid.SliceOfN(rapid.IntRange(1, 5000), 1, 5).Draw(t, "sizes")}
 		for i := range msgs {
 			var got []byte
@@ -148,7 +148,7 @@ func TestFramesInPieces(t *testing.T) {
 }
 
 func TestInputGrowsWithWhatArrives(t *testing.T) {
-	in := newInput(DefaultMaxFrame)
+	in := newMessageReader(DefaultMaxFrame)
 	head := append(request(1, "train"), 0x91, 0xdb, 0x3f, 0, 0, 0) // 1 GB to come
 	src := &pieces{data: append(head, make([]byte, 100_000)...), sizes: []int{1000}}
 	for {
@@ -167,7 +167,7 @@ func TestInputGrowsWithWhatArrives(t *testing.T) {
 // Many messages that arrive faster than they are read are read together,
 // wherever a read ends.
 func TestInputGrowsWithMessages(t *testing.T) {
-	in := newInput(DefaultMaxFrame)
+	in := newMessageReader(DefaultMaxFrame)
 	stream := bytes.NewReader(bytes.Repeat(request(1, "train", mpack.AppendRaw(nil, string(make([]byte, 1500)))...), 1000))
 	fills := 0
 	for stream.Len() > 0 {
@@ -192,7 +192,7 @@ func TestInputGrowsWithMessages(t *testing.T) {
 
 // A client receives a large raw in one buffer, which the caller keeps.
 func TestEagerInputFitsRaws(t *testing.T) {
-	in := newInput(DefaultMaxFrame)
+	in := newMessageReader(DefaultMaxFrame)
 	in.eager = true
 	var sent, kept [][]byte
 	for i, size := range []int{300_000, 10, largeBuffer - 1000, 100_000} {
@@ -223,7 +223,7 @@ func TestEagerInputFitsRaws(t *testing.T) {
 
 func TestInputShrinks(t *testing.T) {
 	for _, size := range []int{100_000, 5_000_000} {
-		in := newInput(DefaultMaxFrame)
+		in := newMessageReader(DefaultMaxFrame)
 		large := request(1, "train", append([]byte{0xdd, 0, byte(size >> 16), byte(size >> 8), byte(size)}, make([]byte, size)...)...)
 		small := request(2, "train", 0x90)
 		feed := func(msg []byte) {
@@ -242,7 +242,7 @@ func TestInputShrinks(t *testing.T) {
 			}
 		}
 		feed(large)
-		for range 2 * smallReads {
+		for range 2 * smallReadsUntilShrink {
 			feed(small)
 		}
 		if len(in.buf) > busyBuffer {
@@ -256,7 +256,7 @@ func TestInputShrinks(t *testing.T) {
 func TestScanLooksAtBytesOnce(t *testing.T) {
 	msg := append(request(1, "train"), 0xdd, 0, 0x10, 0, 0)
 	msg = append(msg, make([]byte, 1<<20)...)
-	in := newInput(DefaultMaxFrame)
+	in := newMessageReader(DefaultMaxFrame)
 	in.s.reset()
 	for i := 1; i < len(msg); i++ {
 		if done, err := in.s.scan(msg[:i]); done || err != nil {

@@ -73,7 +73,7 @@ func FuzzSkip(f *testing.F) {
 		for _, n := range sizes {
 			src.sizes = append(src.sizes, int(n)+1)
 		}
-		in := newInput(DefaultMaxFrame)
+		in := newMessageReader(DefaultMaxFrame)
 		want := mpack.NewReader(data)
 		skipped := false
 		for i := 0; ; i++ {

@@ -143,7 +143,7 @@ func (c *httpConn) setState(state http.ConnState) {
 // finish.
 func (c *httpConn) limitRead() {
 	if http.ConnState(c.state.Load()) == http.StateNew {
-		c.SetReadDeadline(time.Now().Add(drainTime))
+		c.SetReadDeadline(time.Now().Add(drainTimeout))
 	}
 }
 

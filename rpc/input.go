@@ -21,8 +21,8 @@ const (
 	// largeBuffer is the size above which a buffer is released as soon as it is empty.
 	largeBuffer = 1 << 20
 
-	// smallReads is the number of reads without a large message after which a buffer above busyBuffer is released.
-	smallReads = 64
+	// smallReadsUntilShrink is the number of reads without a large message after which a buffer above busyBuffer is released.
+	smallReadsUntilShrink = 64
 )
 
 const (
@@ -71,7 +71,7 @@ type messageReader struct {
 	ctx context.Context
 }
 
-func newInput(max uint64) *messageReader {
+func newMessageReader(max uint64) *messageReader {
 	in := &messageReader{max: max, limit: max, ctx: context.Background()}
 	in.s.reset()
 	return in
@@ -164,7 +164,7 @@ func (in *messageReader) makeRoom() error {
 	if in.r == in.w {
 		in.r, in.w = 0, 0
 		if size > busyBuffer {
-			if in.smallReadCount++; size > largeBuffer || in.smallReadCount > smallReads {
+			if in.smallReadCount++; size > largeBuffer || in.smallReadCount > smallReadsUntilShrink {
 				in.smallReadCount = 0
 				size = 0
 			}

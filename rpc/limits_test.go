@@ -375,10 +375,10 @@ func TestTooManyConnections(t *testing.T) {
 	if status, body := get(t, "http://"+addr+"/"); status != http.StatusServiceUnavailable || body != fmt.Sprintf(`{"error":{"code":"unavailable","message":%q}}`+"\n", text) {
 		t.Errorf("HTTP: %d %s", status, body)
 	}
-	for range maxExcess + 5 {
+	for range maxExcessConnections + 5 {
 		open = append(open, dial(t, addr))
 	}
-	eventually(t, "surplus connections closed", func() bool { return s.Stats().ExcessConnections == maxExcess+8 })
+	eventually(t, "surplus connections closed", func() bool { return s.Stats().ExcessConnections == maxExcessConnections+8 })
 	if n, err := open[len(open)-1].Read(make([]byte, 1)); n > 0 || err == nil {
 		t.Error("a connection that cannot even wait for an error is open")
 	}

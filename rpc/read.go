@@ -13,27 +13,27 @@ import (
 )
 
 const (
-	// A client may take receiveSlack to send a request, and one more second for each receiveRate bytes.
-	receiveSlack = 20 * time.Second
-	receiveRate  = 64 << 10
+	// A client may take baseReceiveTime to send a request, and one more second for each minReceiveRate bytes.
+	baseReceiveTime = 20 * time.Second
+	minReceiveRate  = 64 << 10
 )
 
 // Allowance returns how long a client may take to send a request of n bytes.
 func Allowance(n int) time.Duration {
-	return receiveSlack + time.Duration(n/receiveRate)*time.Second
+	return baseReceiveTime + time.Duration(n/minReceiveRate)*time.Second
 }
 
 // read waits for bytes. more is false when there will be none. The error is a
 // budget.ErrFull if the present message must be refused.
 func (c *conn) read() (more bool, err error) {
-	for !c.rejected {
+	for !c.stopReading {
 		if c.memory.Refused() {
 			if err := c.releaseBuffers(); err != nil {
 				return false, err
 			}
 		}
 		incomplete := c.in.hasPartialMessage()
-		if incomplete && c.readUntil > c.completeBy() {
+		if incomplete && c.readDeadline > c.messageDeadline() {
 			c.setReadDeadline()
 		}
 		err := c.in.fill(c.r)
@@ -52,7 +52,7 @@ func (c *conn) read() (more bool, err error) {
 				return c.drain(), nil
 			}
 			now := c.s.now()
-			if incomplete && now >= c.completeBy() {
+			if incomplete && now >= c.messageDeadline() {
 				return false, nil
 			}
 			if c.idleTimeout > 0 && now >= c.closeAt() && !c.async.isBusy() {
@@ -70,29 +70,29 @@ func (c *conn) read() (more bool, err error) {
 	return false, nil
 }
 
-// completeBy returns when the present message must be complete, unless more of it arrives
+// messageDeadline returns when the present message must be complete, unless more of it arrives
 // until then.
-func (c *conn) completeBy() time.Duration { return c.messageBegan + Allowance(c.in.received()) }
+func (c *conn) messageDeadline() time.Duration { return c.messageBegan + Allowance(c.in.received()) }
 
 // setReadDeadline sets the read deadline to when the connection would be idle, or the
 // client too slow. It is only moved when it has passed, or is too late for an incomplete
 // message, so that a request costs no timer.
 func (c *conn) setReadDeadline() {
-	c.readUntil = math.MaxInt64
+	c.readDeadline = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
-		c.readUntil = c.closeAt()
+		c.readDeadline = c.closeAt()
 		// The idle time has passed, but calls are in flight, so check again after another timeout.
-		if now := c.s.now(); c.readUntil <= now {
-			c.readUntil = now + t
+		if now := c.s.now(); c.readDeadline <= now {
+			c.readDeadline = now + t
 		}
 	}
 	if c.in.hasPartialMessage() {
-		c.readUntil = min(c.readUntil, c.completeBy())
+		c.readDeadline = min(c.readDeadline, c.messageDeadline())
 	}
-	if c.local || c.readUntil == math.MaxInt64 {
+	if c.local || c.readDeadline == math.MaxInt64 {
 		c.nc.SetReadDeadline(time.Time{})
 	} else {
-		c.nc.SetReadDeadline(c.s.base.Add(c.readUntil))
+		c.nc.SetReadDeadline(c.s.base.Add(c.readDeadline))
 	}
 	if c.s.draining.Load() || c.memory.Refused() {
 		c.interruptRead()
@@ -120,11 +120,11 @@ func (c *conn) resetIdle(now time.Duration) {
 // drain reads what has already been received when the server stops, and
 // reports whether there was anything. Those requests must be answered: if the
 // connection were closed, the client would not know whether they were
-// executed. A client that continues to send is cut off after drainTime.
+// executed. A client that continues to send is cut off after drainTimeout.
 func (c *conn) drain() (more bool) {
 	now := c.s.now()
 	if c.drainUntil == 0 {
-		c.drainUntil = now + drainTime
+		c.drainUntil = now + drainTimeout
 	}
 	defer c.interruptRead()
 	// Clear the deadline that interruptRead has set, or reading would fail at once.
@@ -133,21 +133,21 @@ func (c *conn) drain() (more bool) {
 		c.clock = now
 		return true
 	}
-	return c.s.opt.Stopping != nil && c.pipelines && c.awaitStragglers()
+	return c.s.opt.Stopping != nil && c.pipelines && c.awaitLateRequests()
 }
 
-// awaitStragglers waits briefly for further requests to a stopping server, and reports whether any arrived. They are
+// awaitLateRequests waits briefly for further requests to a stopping server, and reports whether any arrived. They are
 // refused. A client that pipelines its calls always has some on their way, and needs these replies to know that they
 // were not executed.
-func (c *conn) awaitStragglers() (more bool) {
+func (c *conn) awaitLateRequests() (more bool) {
 	if c.async.isBusy() {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()
 	}
 	if !c.refusing {
-		c.refusing, c.drainUntil = true, c.s.now()+drainTime
+		c.refusing, c.drainUntil = true, c.s.now()+drainTimeout
 	}
-	c.nc.SetReadDeadline(c.s.base.Add(min(c.clock+quietTime, c.drainUntil)))
+	c.nc.SetReadDeadline(c.s.base.Add(min(c.clock+drainQuietPeriod, c.drainUntil)))
 	more = c.in.fill(c.r) == nil
 	c.clock = c.s.now()
 	return more

@@ -25,7 +25,7 @@ var ErrTooLarge error = outcome.TooLarge
 // limit instead.
 func (c *conn) handleTooLarge() error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
-		return errGarbage
+		return errBadMessage
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.limit < c.s.maxFrame() {
@@ -39,7 +39,7 @@ func (c *conn) handleTooLarge() error {
 		_, err := m.sync(c.ctx, &c.req, nil)
 		return c.refuseMessage(err)
 	}
-	c.s.stats.large.Add(1)
+	c.s.stats.tooLargeRequests.Add(1)
 	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.limit))))
 }
 
@@ -47,7 +47,7 @@ func (c *conn) handleTooLarge() error {
 // the answer, because the client may only read after it has sent everything.
 func (c *conn) refuseMessage(reason error) error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
-		return errGarbage
+		return errBadMessage
 	}
 	c.in.skip()
 	// Copy the name, because the original slice would keep the large buffer alive.
@@ -56,7 +56,7 @@ func (c *conn) refuseMessage(reason error) error {
 		c.async.waitUntilIdle()
 		c.clock = c.s.now()
 	}
-	c.rejected = c.role == role.None
+	c.stopReading = c.role == role.None
 	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
 		c.out = appendError(appendHead(c.out, c.req.ID), reason)
@@ -69,7 +69,7 @@ func (c *conn) refuseMessage(reason error) error {
 // message must be refused for that.
 func (c *conn) releaseBuffers() error {
 	c.out = nil
-	c.countOut(0)
+	c.chargeOutBuffer(0)
 	if c.in.w-c.in.r > minBuffer/2 {
 		return c.memory.Refusal()
 	}

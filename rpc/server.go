@@ -180,7 +180,7 @@ type method struct {
 	// query is set if callers with the role query may call it too.
 	query bool
 
-	// slow is set if its last call took longer than slowCall.
+	// slow is set if its last call took longer than slowCallThreshold.
 	slow atomic.Bool
 
 	// latency has the durations of all calls that have ended.
@@ -262,7 +262,7 @@ func (s *Server) Serve(l net.Listener) error {
 	s.listeners[l] = struct{}{}
 	s.wg.Add(1)
 	if s.acceptsTLS() {
-		s.wg.Go(s.closeInvalid)
+		s.wg.Go(s.closeUnauthorizedConns)
 	}
 	s.mu.Unlock()
 	defer func() {

@@ -75,7 +75,7 @@ func shutdownWithSendingPeer(t testing.TB) {
 	if err := s.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
-	goal.Time(t, "a server stops although a client keeps sending", time.Since(start), 10*drainTime)
+	goal.Time(t, "a server stops although a client keeps sending", time.Since(start), 10*drainTimeout)
 	nc.Close()
 	<-sending
 }

@@ -39,13 +39,14 @@ type Stats struct {
 // counters are the server's statistics. All processors write them, so the padding keeps read-only fields out of their
 // cache lines.
 type counters struct {
-	_                                                              cpu.CacheLinePad
-	connections                                                    atomic.Int64
-	accepted, requests, unknown, failed, rejected, refused, panics atomic.Uint64
-	large, excess                                                  atomic.Uint64
-	received, sent                                                 atomic.Uint64
-	disconnected, timedOut                                         atomic.Uint64
-	_                                                              cpu.CacheLinePad
+	_                                         cpu.CacheLinePad
+	connections                               atomic.Int64
+	accepted, requests, unknownMethod, failed atomic.Uint64
+	closedForBadMessage, accessDenied, panics atomic.Uint64
+	tooLargeRequests, excessConnections       atomic.Uint64
+	received, sent                            atomic.Uint64
+	disconnected, timedOut                    atomic.Uint64
+	_                                         cpu.CacheLinePad
 }
 
 // Stats returns the counts. Calls are counted when their replies are written.
@@ -57,16 +58,16 @@ func (s *Server) Stats() Stats {
 		Accepted:    c.accepted.Load(),
 		InFlight:    s.inFlight(),
 		Requests:    c.requests.Load(),
-		Unknown:     c.unknown.Load(),
+		Unknown:     c.unknownMethod.Load(),
 		Failed:      c.failed.Load(),
-		Rejected:    c.rejected.Load(),
-		Refused:     c.refused.Load(),
+		Rejected:    c.closedForBadMessage.Load(),
+		Refused:     c.accessDenied.Load(),
 		Panics:      c.panics.Load(),
 		Received:    c.received.Load(),
 		Sent:        c.sent.Load(),
 
-		LargeRequests:     c.large.Load(),
-		ExcessConnections: c.excess.Load(),
+		LargeRequests:     c.tooLargeRequests.Load(),
+		ExcessConnections: c.excessConnections.Load(),
 		MaxConnections:    s.maxConnections(),
 		CallTimeout:       s.callTimeout(),
 		Memory:            s.opt.Memory.Stats(),

@@ -18,14 +18,14 @@ import (
 // have threads of their own, so that they do not delay short ones.
 
 const (
-	// shortCall is how long a call runs before it becomes a long one.
-	shortCall = 10 * time.Millisecond
-	// longTurn is how long a long call runs before it gives its thread to another long call that waits.
-	longTurn = 100 * time.Millisecond
-	// clientCheck is the least time between two checks whether the client of a call is still connected. After a call
-	// has waited for a thread, the shorter waitCheck applies.
-	clientCheck = 20 * time.Millisecond
-	waitCheck   = time.Millisecond
+	// maxShortCallTime is how long a call runs before it becomes a long one.
+	maxShortCallTime = 10 * time.Millisecond
+	// longCallTimeSlice is how long a long call runs before it gives its thread to another long call that waits.
+	longCallTimeSlice = 100 * time.Millisecond
+	// clientCheckInterval is the least time between two checks whether the client of a call is still connected. After a call
+	// has waited for a thread, the shorter clientCheckAfterWait applies.
+	clientCheckInterval  = 20 * time.Millisecond
+	clientCheckAfterWait = time.Millisecond
 
 	defaultCallTimeout = time.Minute
 )
@@ -64,15 +64,15 @@ func (r *Request) Check(mayWait bool) error {
 		return nil
 	}
 	now := c.s.now()
-	if err := c.checkCall(now, clientCheck); err != nil || c.s.threads == nil {
+	if err := c.checkCall(now, clientCheckInterval); err != nil || c.s.threads == nil {
 		return err
 	}
 	t, threads := &c.turn, c.s.threads
 	ran := now - t.since
 	switch {
-	case ran < shortCall:
+	case ran < maxShortCallTime:
 		return nil
-	case t.group == &threads.long && (ran < longTurn || !threads.long.hasWaiters()):
+	case t.group == &threads.long && (ran < longCallTimeSlice || !threads.long.hasWaiters()):
 		return nil
 	case t.group == &threads.short && threads.short.isAlone(t.serial):
 		// No other call needs the thread, so this one keeps it.
@@ -115,7 +115,7 @@ func (r *Request) Pause(wait func()) error {
 	if c.turn.failed = c.waitForTurn(&c.s.threads.short); c.turn.failed != nil {
 		return c.turn.failed
 	}
-	return c.checkCall(c.turn.since, waitCheck)
+	return c.checkCall(c.turn.since, clientCheckAfterWait)
 }
 
 // continueLong waits until the call may continue as a long one.
@@ -124,20 +124,20 @@ func (c *conn) continueLong() error {
 	if c.turn.failed = c.waitForTurn(&c.s.threads.long); c.turn.failed != nil {
 		return c.turn.failed
 	}
-	return c.checkCall(c.turn.since, waitCheck)
+	return c.checkCall(c.turn.since, clientCheckAfterWait)
 }
 
 // GiveWay lets long calls of other clients continue while the handler with this
 // context waits for another server. That server could otherwise be waiting for this
 // one. It must be called on the handler's goroutine.
 func GiveWay(ctx context.Context) {
-	if c, ok := ctx.Value(turnKey{}).(*conn); ok && c.s.threads != nil && c.turn.group == &c.s.threads.long {
+	if c, ok := ctx.Value(callConnKey{}).(*conn); ok && c.s.threads != nil && c.turn.group == &c.s.threads.long {
 		c.releaseThread()
 	}
 }
 
-// turnKey is the context key for the *conn on which a handler's call executes.
-type turnKey struct{}
+// callConnKey is the context key for the *conn on which a handler's call executes.
+type callConnKey struct{}
 
 // callSchedule is the scheduling state of a connection's current call. Its times are readings of the server's clock.
 type callSchedule struct {
@@ -189,7 +189,7 @@ func (c *conn) acquireThread(m *method) bool {
 		return false
 	}
 	c.clock = t.since
-	t.failed = c.checkCall(c.clock, waitCheck)
+	t.failed = c.checkCall(c.clock, clientCheckAfterWait)
 	return true
 }
 
@@ -210,7 +210,7 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 	}
 	var tick <-chan time.Time
 	if g == &c.s.threads.long {
-		ticker := time.NewTicker(longTurn)
+		ticker := time.NewTicker(longCallTimeSlice)
 		defer ticker.Stop()
 		tick = ticker.C
 	}
@@ -225,7 +225,7 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
 		case <-tick:
-			err = c.checkCall(c.s.now(), clientCheck)
+			err = c.checkCall(c.s.now(), clientCheckInterval)
 		}
 		if err != nil {
 			g.cancel(client, t.wake)

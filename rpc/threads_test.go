@@ -74,7 +74,7 @@ func TestDisconnectedBeforeStart(t *testing.T) {
 		waitFor(t, "a call that waits", func() bool { return s.Threads().Waiting > waiting })
 		nc.Close()
 	}
-	time.Sleep(2 * clientCheck) // not longer than that: the server may believe that the client is connected
+	time.Sleep(2 * clientCheckInterval) // not longer than that: the server may believe that the client is connected
 	close(release)
 	waitFor(t, "both calls", func() bool { return s.Stats().Connections == 1 })
 	if n, ended := calls.Load(), s.Threads().Disconnected; n != 1 || ended != 1 {
@@ -180,7 +180,7 @@ func TestLongCalls(t *testing.T) {
 func TestCheck(t *testing.T) {
 	s := NewServer(Options{Threads: 1})
 	s.Handle("check", func(ctx context.Context, req *Request, out []byte) ([]byte, error) {
-		time.Sleep(2 * shortCall)
+		time.Sleep(2 * maxShortCallTime)
 		var long []int
 		for _, step := range []func() error{
 			func() error { return nil },
@@ -216,7 +216,7 @@ func TestLocked(t *testing.T) {
 	var locked sync.WaitGroup
 	locked.Add(calls)
 	s.Handle("locked", func(_ context.Context, req *Request, out []byte) ([]byte, error) {
-		time.Sleep(2 * shortCall)
+		time.Sleep(2 * maxShortCallTime)
 		err := req.Check(false)
 		locked.Done()
 		locked.Wait() // for all calls
