@@ -47,13 +47,13 @@ type Peer struct {
 // ring.
 type Alone struct{}
 
-var errAlone = errors.New("there are no other nodes")
+var errNoOtherNodes = errors.New("there are no other nodes")
 
 // NextID implements Peers.
-func (Alone) NextID(context.Context) (uint64, error) { return 0, errAlone }
+func (Alone) NextID(context.Context) (uint64, error) { return 0, errNoOtherNodes }
 
 // Owners implements Peers.
-func (Alone) Owners(context.Context, []byte, int) ([]Peer, error) { return nil, errAlone }
+func (Alone) Owners(context.Context, []byte, int) ([]Peer, error) { return nil, errNoOtherNodes }
 
 // Owns implements Peers.
 func (Alone) Owns([]byte, int) bool { return false }
@@ -62,4 +62,6 @@ func (Alone) Owns([]byte, int) bool { return false }
 func (Alone) Generation() uint64 { return 0 }
 
 // Call implements Peers.
-func (Alone) Call(context.Context, Peer, string, ...[]byte) ([]byte, error) { return nil, errAlone }
+func (Alone) Call(context.Context, Peer, string, ...[]byte) ([]byte, error) {
+	return nil, errNoOtherNodes
+}

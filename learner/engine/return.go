@@ -81,15 +81,15 @@ func (x *Others[T]) Each(do func(o *Other[T]) error) {
 func (x *Others[T]) Err() error { return errors.Join(x.errs...) }
 
 const (
-	firstTimeout  = 2 * time.Second  // for a node that has not answered yet, and may have failed
-	answerTimeout = 10 * time.Second // for a node whose last call succeeded
+	firstCallTimeout = 2 * time.Second  // for a node that has not answered yet, and may have failed
+	laterCallTimeout = 10 * time.Second // for a node whose last call succeeded
 )
 
 // Call calls method on the node, and retries once after a failure.
 func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]byte, error) {
-	timeout := firstTimeout
+	timeout := firstCallTimeout
 	if o.answered {
-		timeout = answerTimeout
+		timeout = laterCallTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

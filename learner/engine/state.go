@@ -41,12 +41,12 @@ func ReadState(r *mpack.Reader, e Engine) error {
 	s := &State{in: mpack.Decode(r), reader: r}
 	s.Of(e)
 	if s.in.Err() == nil && len(r.Rest()) > 0 {
-		return errForeignState
+		return errOtherEngineState
 	}
 	return s.in.Err()
 }
 
-var errForeignState = errors.New("the state is that of another engine")
+var errOtherEngineState = errors.New("the state is that of another engine")
 
 // Of writes or reads the state of part, if it is Stateful.
 func (s *State) Of(part any) {
@@ -93,7 +93,7 @@ func (s *State) Len(n, max int) int {
 	passed := uint64(n)
 	s.Uint64(&passed)
 	if passed > uint64(max) {
-		s.Fail(errForeignState)
+		s.Fail(errOtherEngineState)
 		return 0
 	}
 	return int(passed)
