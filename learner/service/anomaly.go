@@ -28,7 +28,7 @@ var anomalyService = &Service{
 			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
 		readMethod("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
 			nil, result{"row", "datum", "The datum without its ignored values; empty except with tails of edition 3."}),
-		allRows,
+		getAllRows,
 		getColumns,
 		listRows, getRows, putRows,
 	},

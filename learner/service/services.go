@@ -2,18 +2,18 @@ package service
 
 // Arguments and results that several methods have.
 var (
-	rowID       = entry{"id", "string", "The row's id."}
-	rowData     = entry{"row", "datum", "The row's data."}
-	likeRow     = entry{"row", "datum", "The datum to compare rows with."}
-	likeDatum   = entry{"query", "datum", "The datum to compare rows with."}
-	sizeArg     = entry{"size", "uint32", "The largest number of rows to return."}
-	retNum      = entry{"ret_num", "uint32", "The largest number of rows to return."}
-	minScore    = entry{"score", "double", "The lowest similarity to return."}
-	rateArg     = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
-	similarRows = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
-	nearestRows = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
-	allRows     = readMethod("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
-	getColumns  = forQueryRole(readMethod("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
+	rowID         = entry{"id", "string", "The row's id."}
+	rowData       = entry{"row", "datum", "The row's data."}
+	queryRowArg   = entry{"row", "datum", "The datum to compare rows with."}
+	queryDatumArg = entry{"query", "datum", "The datum to compare rows with."}
+	sizeArg       = entry{"size", "uint32", "The largest number of rows to return."}
+	retNumArg     = entry{"ret_num", "uint32", "The largest number of rows to return."}
+	minScore      = entry{"score", "double", "The lowest similarity to return."}
+	rateArg       = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
+	similarRows   = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
+	nearestRows   = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
+	getAllRows    = readMethod("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
+	getColumns    = forQueryRole(readMethod("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		result{"columns", "[column]", "The columns in the order of their keys."}))
 	getExample = readMethod("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
 		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
