@@ -34,24 +34,24 @@ import (
 
 // Categories of commands in the help text.
 const (
-	categoryFirst    = "to begin with"
-	categoryClusters = "clusters"
-	categoryTools    = "tools"
-	categoryOriginal = "programs of the original"
-	categoryServers  = "servers"
-	categoryProxies  = "proxies"
+	categoryGettingStarted = "to begin with"
+	categoryClusters       = "clusters"
+	categoryTools          = "tools"
+	categoryOriginal       = "programs of the original"
+	categoryServers        = "servers"
+	categoryProxies        = "proxies"
 )
 
 // registerCommands returns a registry with all commands. called maps a command's name to the words with which the user
 // invokes it, for messages.
 func registerCommands(called func(name string) string, stdout, stderr io.Writer) *registry {
 	r := &registry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
-	r.add(categoryFirst, demo.Command())
-	r.add(categoryFirst, learn.Command(called))
-	r.add(categoryFirst, predict.Command())
-	r.add(categoryFirst, serve.Command())
-	r.add(categoryFirst, status.Command())
-	r.add(categoryFirst, status.StopCommand())
+	r.add(categoryGettingStarted, demo.Command())
+	r.add(categoryGettingStarted, learn.Command(called))
+	r.add(categoryGettingStarted, predict.Command())
+	r.add(categoryGettingStarted, serve.Command())
+	r.add(categoryGettingStarted, status.Command())
+	r.add(categoryGettingStarted, status.StopCommand())
 	for _, s := range service.Services() {
 		r.addServer(s)
 	}
@@ -99,7 +99,7 @@ func registerCommands(called func(name string) string, stdout, stderr io.Writer)
 // another.
 func formatCommandList(all []*cli.Command) string {
 	var b strings.Builder
-	for _, category := range []string{categoryFirst, categoryClusters, categoryTools, categoryOriginal} {
+	for _, category := range []string{categoryGettingStarted, categoryClusters, categoryTools, categoryOriginal} {
 		fmt.Fprintf(&b, "\n   %s:\n", category)
 		for _, c := range all {
 			if c.Category == category && !c.Hidden {
@@ -130,9 +130,9 @@ func programUsage(name string) string {
 	return text.String()
 }
 
-// nameProcess sets the process name for ps and pkill, which is that of the
+// setProcessName sets the process name for ps and pkill, which is that of the
 // executable by default. It only works on Linux.
-func nameProcess(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
+func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
 // registry collects commands.
 type registry struct {
@@ -168,7 +168,7 @@ func (r *registry) addProgram(name, kind, about string, main program) {
 		HideHelp:        true,
 		HideHelpCommand: true,
 		Action: func(c *cli.Context) error {
-			nameProcess(name)
+			setProcessName(name)
 			if code := main(r.invocation(name), c.Args().Slice()); code != 0 {
 				return cli.Exit("", code)
 			}

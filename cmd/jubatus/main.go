@@ -61,17 +61,17 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		return 0
 	case errors.As(err, &exit):
 		if text := exit.Error(); text != "" {
-			fmt.Fprintln(stderr, activity.VisibleLines(text, maxErrorLine))
+			fmt.Fprintln(stderr, activity.VisibleLines(text, maxErrorLineLength))
 		}
 		return exit.ExitCode()
 	default:
-		fmt.Fprintln(stderr, "jubatus:", activity.VisibleLines(err.Error(), maxErrorLine))
+		fmt.Fprintln(stderr, "jubatus:", activity.VisibleLines(err.Error(), maxErrorLineLength))
 		return 1
 	}
 }
 
-// maxErrorLine is the maximum length of a line in an error message. The message may come from another host.
-const maxErrorLine = 8000
+// maxErrorLineLength is the maximum length of a line in an error message. The message may come from another host.
+const maxErrorLineLength = 8000
 
 // guide is the output of "jubatus" without arguments.
 const guide = `Jubatus learns from data as it arrives, and answers at any time.

@@ -38,7 +38,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 		}
 	}
 	all := registerCommands(func(name string) string { return name }, io.Discard, io.Discard).commands
-	for _, category := range []string{categoryFirst, categoryClusters, categoryTools, categoryServers, categoryProxies, categoryOriginal} {
+	for _, category := range []string{categoryGettingStarted, categoryClusters, categoryTools, categoryServers, categoryProxies, categoryOriginal} {
 		describe([]string{"jubatus"}, slices.DeleteFunc(slices.Clone(all), func(c *cli.Command) bool { return c.Category != category }))
 	}
 	pagetest.Check(t, "../../docs/options.md", "the programs' help texts", page.String())
