@@ -99,8 +99,8 @@ var (
 	errReplacing      = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// checkCallsSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model is being
-// loaded or moved.
+// checkCallsSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model is
+// being loaded or moved.
 func (n *Node) checkCallsSuspended(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil

@@ -318,8 +318,8 @@ func (c *cluster) shutdown() {
 	}
 }
 
-// minHandoverBytesPerSecond is the slowest transfer of its model, in bytes per second, that a leaving node's time limit allows
-// for.
+// minHandoverBytesPerSecond is the slowest transfer of its model, in bytes per second, that a leaving node's time limit
+// allows for.
 const minHandoverBytesPerSecond = 256 << 10
 
 // drain removes the node from the ring, and shares what it has learned since the last MIX. Its arguments are those of

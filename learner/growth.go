@@ -98,15 +98,15 @@ const (
 	sizeCheckPeriod = 250 * time.Millisecond
 	// fastSizeCheckPeriod takes the place of sizeCheckPeriod while the heap changes quickly in relation to the limit.
 	fastSizeCheckPeriod = sizeCheckPeriod / 10
-	// idleSizeCheckPeriod replaces sizeCheckPeriod after quietChecksUntilIdle checks without an update. Only other nodes can then change the
-	// model, and the next update ends the wait.
+	// idleSizeCheckPeriod replaces sizeCheckPeriod after quietChecksUntilIdle checks without an update. Only other
+	// nodes can then change the model, and the next update ends the wait.
 	idleSizeCheckPeriod  = 10 * time.Second
 	quietChecksUntilIdle = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
-	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large, because other
-	// nodes can shrink the model, too.
+	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large, because
+	// other nodes can shrink the model, too.
 	maxCollectionInterval = time.Minute
 )
 

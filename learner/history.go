@@ -163,8 +163,8 @@ func (h *history) runSchedule(ctx context.Context) {
 	}
 }
 
-// withArchiverLock calls do while no other version is being archived, and then deletes the versions that the policy no longer
-// keeps. cause says why do runs.
+// withArchiverLock calls do while no other version is being archived, and then deletes the versions that the policy no
+// longer keeps. cause says why do runs.
 func (h *history) withArchiverLock(ctx context.Context, cause string, do func(context.Context) error) error {
 	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {

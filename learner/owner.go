@@ -89,8 +89,8 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 	}
 }
 
-// convertHandoverRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not logged as a
-// failure of this node.
+// convertHandoverRefusal returns err as a lifecycle.Refusal if the handover has refused the call, so that it is not
+// logged as a failure of this node.
 func convertHandoverRefusal(err error) error {
 	if err != nil && errors.As(err, new(handover.Refusal)) {
 		return lifecycle.Refusal(err.Error())

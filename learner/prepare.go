@@ -288,8 +288,8 @@ func (n *Node) startFrom(path string) error {
 	return nil
 }
 
-// warnIfPartialModel logs a warning if the model that a standalone node has loaded from path is only one server's part of a
-// cluster's model.
+// warnIfPartialModel logs a warning if the model that a standalone node has loaded from path is only one server's part
+// of a cluster's model.
 func (n *Node) warnIfPartialModel(path string) {
 	if n.capabilities.Coverer == nil {
 		return

@@ -15,8 +15,8 @@ type engineReport struct {
 	quality []engine.Figure
 }
 
-// modelLockTimeout is how long a report waits for the model's lock. Learning from a large datum, or saving while updates wait,
-// takes longer.
+// modelLockTimeout is how long a report waits for the model's lock. Learning from a large datum, or saving while
+// updates wait, takes longer.
 const modelLockTimeout = 100 * time.Millisecond
 
 // currentReport returns the engine's current report or, if the model stays locked, the last

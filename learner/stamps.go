@@ -20,8 +20,8 @@ import (
 const (
 	// stampReviewPeriod is how soon a running node notices that a clock was corrected.
 	stampReviewPeriod = 2 * time.Second
-	// clockCheckTimeout is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting for
-	// that check.
+	// clockCheckTimeout is how long a check of the timestamps waits for the clocks of other nodes. Calls may be waiting
+	// for that check.
 	clockCheckTimeout = time.Second
 )
 

@@ -319,8 +319,8 @@ func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (c
 	return caller, t, true
 }
 
-// closeUnauthorizedConns periodically closes the connections of callers whose certificate or token is no longer valid, until the
-// server stops. It sleeps while there are no connections.
+// closeUnauthorizedConns periodically closes the connections of callers whose certificate or token is no longer valid,
+// until the server stops. It sleeps while there are no connections.
 func (s *Server) closeUnauthorizedConns() {
 	certs := s.opt.Access.Certs
 	for {

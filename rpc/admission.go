@@ -15,7 +15,8 @@ const (
 	// admissionPollInterval is the time between two checks whether the client of a query that waits for admission is still
 	// connected.
 	admissionPollInterval = 100 * time.Millisecond
-	// maxAdmissionWait limits how long a query waits for admission, so that a caller without a timeout does not wait forever.
+	// maxAdmissionWait limits how long a query waits for admission, so that a caller without a timeout does not wait
+	// forever.
 	maxAdmissionWait = 30 * time.Second
 )
 

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// slowCallThreshold is the duration above which a method counts as slow. Finished replies are written before the next call
-	// of a slow method, so that they do not wait for it.
+	// slowCallThreshold is the duration above which a method counts as slow. Finished replies are written before the
+	// next call of a slow method, so that they do not wait for it.
 	slowCallThreshold = time.Millisecond
 	// writeTimeout is the least time for which a client that does not read may
 	// block replies before the connection is closed.

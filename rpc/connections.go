@@ -17,8 +17,8 @@ import (
 const (
 	// DefaultConnections is the maximum number of connections unless configured otherwise.
 	DefaultConnections = 10_000
-	// maxExcessConnections is how many connections above the limits may stay open to receive an error. Further ones are closed at
-	// once.
+	// maxExcessConnections is how many connections above the limits may stay open to receive an error. Further ones are
+	// closed at once.
 	maxExcessConnections = 100
 	// excessLogInterval is the least time between two log lines about one address that exceeds a limit.
 	excessLogInterval = time.Minute

@@ -59,9 +59,9 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	return parseReply(nc.reply)
 }
 
-// yieldToBatchWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can then
-// add their requests to the same connections, and one write sends them all. It waits for no timer and no network, and a
-// lone call does not yield at all.
+// yieldToBatchWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can
+// then add their requests to the same connections, and one write sends them all. It waits for no timer and no network,
+// and a lone call does not yield at all.
 func (s *Server) yieldToBatchWrites(b *Batch) {
 	if len(b.ready) > 0 && s.executing.Load() > 1 {
 		runtime.Gosched()

@@ -21,7 +21,8 @@ const (
 	// largeBuffer is the size above which a buffer is released as soon as it is empty.
 	largeBuffer = 1 << 20
 
-	// smallReadsUntilShrink is the number of reads without a large message after which a buffer above busyBuffer is released.
+	// smallReadsUntilShrink is the number of reads without a large message after which a buffer above busyBuffer is
+	// released.
 	smallReadsUntilShrink = 64
 )
 

@@ -22,8 +22,8 @@ const (
 	maxShortCallTime = 10 * time.Millisecond
 	// longCallTimeSlice is how long a long call runs before it gives its thread to another long call that waits.
 	longCallTimeSlice = 100 * time.Millisecond
-	// clientCheckInterval is the least time between two checks whether the client of a call is still connected. After a call
-	// has waited for a thread, the shorter clientCheckAfterWait applies.
+	// clientCheckInterval is the least time between two checks whether the client of a call is still connected. After a
+	// call has waited for a thread, the shorter clientCheckAfterWait applies.
 	clientCheckInterval  = 20 * time.Millisecond
 	clientCheckAfterWait = time.Millisecond
 

@@ -138,9 +138,9 @@ func (c *checkpointer) canOpen(f *modelfile.File) bool {
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
 }
 
-// applyColumnDeclarations gives a restored model the column declarations to use from now on. If they differ from those with which the
-// journal was written, it writes a checkpoint before the record next, so that a later replay uses the right
-// declarations for each record.
+// applyColumnDeclarations gives a restored model the column declarations to use from now on. If they differ from those
+// with which the journal was written, it writes a checkpoint before the record next, so that a later replay uses the
+// right declarations for each record.
 func (r *restorer) applyColumnDeclarations(next uint64) error {
 	changed, err := r.useRestoredDeclarations()
 	if err != nil {

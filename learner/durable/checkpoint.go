@@ -121,8 +121,8 @@ func (c *checkpointer) saveWithoutJournal() error {
 	return c.rec.setUnsaved(err)
 }
 
-// writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store must not be
-// in use.
+// writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store
+// must not be in use.
 func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	s, err := c.copyModel(checkpointInfo{next: next, growth: 1}, lastMemory())
 	if err != nil {

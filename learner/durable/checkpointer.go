@@ -204,8 +204,8 @@ func (c *checkpointer) hasMixed() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixed)
 }
 
-// hasUnreplayableChanges reports whether the model has changed since the last checkpoint in a way that replaying the journal may
-// not reproduce.
+// hasUnreplayableChanges reports whether the model has changed since the last checkpoint in a way that replaying the
+// journal may not reproduce.
 func (c *checkpointer) hasUnreplayableChanges() bool {
 	return c.last.Load().detours != c.rec.detours.Load()
 }

@@ -96,9 +96,9 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// takeOverUnusedDir takes over the directory of a server that is not running. It prefers a directory that is in the roster,
-// and then the most recently written. swap is set if this server already has a directory that is not in the roster; it
-// is then only exchanged for one that is.
+// takeOverUnusedDir takes over the directory of a server that is not running. It prefers a directory that is in the
+// roster, and then the most recently written. swap is set if this server already has a directory that is not in the
+// roster; it is then only exchanged for one that is.
 func (d *directory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder

@@ -84,8 +84,8 @@ func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
-// shouldUseChildProcess reports whether a child process should write the checkpoint after c: the model is large, and there is
-// enough memory.
+// shouldUseChildProcess reports whether a child process should write the checkpoint after c: the model is large, and
+// there is enough memory.
 func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) bool {
 	likely := min(c.size+int64(c.growth*float64(written-c.journalBytes)), m.used)
 	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))

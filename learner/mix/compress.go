@@ -30,8 +30,8 @@ type encoder struct {
 	dense bool
 }
 
-// maxCompressedDenseBytes is the size up to which even a dense result is compressed. Every server writes every result to its journal,
-// and with few updates, that is most of what it writes.
+// maxCompressedDenseBytes is the size up to which even a dense result is compressed. Every server writes every result
+// to its journal, and with few updates, that is most of what it writes.
 const maxCompressedDenseBytes = 128 << 10
 
 // newEncoder returns an encoder that suits the diffs of mixables.

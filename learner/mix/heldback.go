@@ -33,8 +33,8 @@ func (m *linear) mixCompletely(ctx context.Context) error {
 	return m.mix(ctx)
 }
 
-// hasHeldBackChanges reports whether some node may have left a part of its changes out of its diff, so that another round is
-// needed. It locks the model for reading.
+// hasHeldBackChanges reports whether some node may have left a part of its changes out of its diff, so that another
+// round is needed. It locks the model for reading.
 func (m *linear) hasHeldBackChanges() (held bool) {
 	m.withReadLock(func() { held = anyHeldBack(m.rounds.mixables) })
 	return held

@@ -232,8 +232,8 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	return nil
 }
 
-// errDiffAlreadyApplied is the error for a mixed diff that the model already contains, or that is from before the model was last
-// cleared.
+// errDiffAlreadyApplied is the error for a mixed diff that the model already contains, or that is from before the model
+// was last cleared.
 var errDiffAlreadyApplied = errors.New("the model has this diff already")
 
 // applyResult adds parts, the split mixed diff, to the model unless they do not fit it. It returns the resulting change
