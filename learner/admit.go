@@ -14,7 +14,8 @@ import (
 
 // This file lets the node's lifecycle decide about each call, and about readiness.
 
-// callKindOf returns how the lifecycle treats calls of m, a method of the service s.
+// callKindOf classifies m, a method of the service s, for example as a query or an update. The kind decides in which
+// lifecycle states the node admits calls of m.
 func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	switch {
 	case m.Name == "get_status" || m.Name == "get_config":
@@ -57,7 +58,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// Check the name only after the wait, because a starting node has not read the names of the other models.
+		// Check the model name in the call only after waiting for admission, because a starting node does not know the
+		// names of the other models yet.
 		if named {
 			if err := n.names.checkCallName(req, kind); err != nil {
 				return nil, err
@@ -81,8 +83,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// Count the call before checking the phase. Then either the last MIX waits for the call, or the call sees that
-		// the node is leaving.
+		// Count the call before checking whether the node is leaving. Then either the node's last MIX waits for the
+		// call, or the call sees that the node is leaving and is refused.
 		if counted {
 			n.drain.updates.Add(1)
 			defer n.drain.updates.Add(-1)
@@ -133,8 +135,8 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
-		// Proxies of release e1f43a6 may send such calls to this node, and ErrLeaving is the only error that they
-		// retry.
+		// Proxies of release e1f43a6 may send calls to this node although it is not ready. ErrLeaving is the only error
+		// after which they retry.
 		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
@@ -173,7 +175,9 @@ func (n *Node) checkReady() error {
 	return nil
 }
 
-// checkMayMix returns an error while a MIX would share outdated data, or make the node active with them.
+// checkMayMix returns an error unless the node may take part in a MIX: it must have restored its model, compared its
+// data with other nodes if necessary, and reached the coordination service. An earlier MIX could share outdated data,
+// or make the node active while it has such data.
 func (n *Node) checkMayMix() error {
 	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
 		return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))

@@ -191,8 +191,9 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	return err
 }
 
-// keepVersion implements member.Server.Keep. It only logs a failure, because clear and load must work while servers are
-// away, and each server sets its old model aside anyway.
+// keepVersion archives the cluster's model as a version before a clear or load replaces it (member.Server.Keep). It
+// only logs a failure, because clear and load must work while servers are down, and each server keeps its old model on
+// disk anyway.
 func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	if keep := c.Versions.Keep; keep != nil {
 		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch, Previous: cause == versions.Load}); err != nil {

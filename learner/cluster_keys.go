@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// pinnedKey is a coordination node that no command changes while a server is registered. If it changes anyway, that is
-// a manual edit, which an external etcd does not refuse. The server undoes it, because the next server to start would
-// take it for an order to begin with an empty model.
+// pinnedKey is a key in the coordination tree that must not change while a server is registered. No command changes it
+// then, but an external etcd does not refuse manual edits. The server undoes such an edit, because the next server to
+// start would otherwise begin with an empty model.
 type pinnedKey struct {
 	c           coord.Coordinator
 	log         *slog.Logger
@@ -29,7 +29,8 @@ type pinnedKey struct {
 // pinCheckTimeout is the timeout of one attempt to check and restore a pinned key.
 const pinCheckTimeout = 2 * time.Second
 
-// pinKeys keeps the cluster's configuration and id in the tree until the node stops. own is the path of its entry.
+// pinKeys undoes manual edits of the cluster's configuration and id in the coordination tree, until the node stops. own
+// is the path of the node's entry in the tree.
 func (c *cluster) pinKeys(own string) {
 	for path, value := range map[string]string{
 		coord.ConfigPath(c.Type, c.Name): c.storedConfig,

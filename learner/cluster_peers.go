@@ -53,8 +53,8 @@ func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer,
 	return owners, nil
 }
 
-// ServerID returns the id of the node's state directory, or nothing if it supports no manifests.
-// Clustering names the node's points after it.
+// ServerID returns the id of the node's state directory, or "" if the node supports no manifests. The clustering engine
+// uses it to name this node's points.
 func (c *cluster) ServerID() string { return c.member.Server().ID }
 
 // Recorded implements owning.Ring.
@@ -96,8 +96,8 @@ func (c *cluster) cachedRing(ctx context.Context) (*coord.Ring, error) {
 	return c.view.Ring(ctx, coord.RingPath(c.Type, c.Name))
 }
 
-// memberHosts returns the hosts of the cluster's processes. If again is set, it reads the servers from the coordination
-// service, because the view may not have a new one yet.
+// memberHosts returns the hosts of the cluster's processes. If the flag again is set, it reads the list of servers from
+// the coordination service, because the cached view may still lack a new server.
 func (c *cluster) memberHosts(ctx context.Context, again bool) ([]string, error) {
 	var hosts []string
 	if again {
@@ -128,8 +128,8 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 	return result, err
 }
 
-// These are the connections to each other node. A node executes the calls of one connection in order, so probes have
-// their own.
+// These constants number the connections to each other node. A node executes the calls of one connection in order, so
+// probes have their own connection and do not wait behind other calls.
 const (
 	callConnection = iota
 	probeConnection

@@ -22,7 +22,8 @@ func (c *cluster) Members() int {
 func (c *cluster) Covered(others []engine.Peer) bool {
 	p := c.handover.Placement()
 	return p == nil || p.Covered(func(id string) bool {
-		// The address of a member that is away may belong to a new one, which lacks its data.
+		// Identify members by id, not by address: a new member may have the address of one that is down, but lacks its
+		// data.
 		return id == c.ServerID() || slices.ContainsFunc(others, func(o engine.Peer) bool { return p.MemberAt(o.Addr) == id })
 	})
 }

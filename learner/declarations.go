@@ -15,7 +15,7 @@ func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Tex
 func (n *Node) configFor(learned string) string {
 	c, err := n.stored.Declarations.For(learned)
 	if err != nil {
-		// The error can be ignored, because unpack refuses a model with this configuration.
+		// The error can be ignored, because loading the model later fails on the same configuration (see unpack).
 		return learned
 	}
 	return c.Text

@@ -19,8 +19,9 @@ const (
 	maxQuietWait      = 2 * time.Second
 	quietPollInterval = 10 * time.Millisecond
 
-	// labelGrace extends maxQuietWait on a learning server with predictions that wait for labels. That server has all of
-	// the model's predictions, so every label is refused from when it stops until it has restarted.
+	// labelGrace extends maxQuietWait on a learning server with predictions that wait for labels, so that more of the
+	// labels can arrive. No other server has these predictions, so their labels are refused from when it stops until it
+	// has restarted.
 	labelGrace = 3 * time.Second
 )
 
@@ -34,8 +35,8 @@ func (n *Node) finishUpdates(ctx context.Context) {
 	n.drain.awaitUpdates(ctx)
 }
 
-// callTracker counts the calls in progress that change the model, so that a leaving node can wait for them. A lock
-// would deadlock, because a call may cause another one through other servers.
+// callTracker counts the calls in progress that change the model, so that a leaving node can wait for them. It uses
+// counters because a lock could deadlock: a call may wait for another server, which in turn calls this node.
 type callTracker struct {
 	// updates counts the calls in progress that the last MIX must wait for.
 	updates atomic.Int64
@@ -67,7 +68,7 @@ func (d *callTracker) countAsUpdate(h rpc.Handler) rpc.Handler {
 	}
 }
 
-// awaitQuiet waits until no call has arrived for quietPeriod, for at most maxQuietWait and the grace.
+// awaitQuiet waits until no call has arrived for quietPeriod, but no longer than maxQuietWait plus d.grace.
 func (d *callTracker) awaitQuiet(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, maxQuietWait+d.grace)
 	defer cancel()

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// exportCopy holds a copy of a standalone node's model while a command reads it. So an export needs neither a version
-// nor the disk.
+// exportCopy holds an in-memory copy of a standalone node's model while a command downloads it, so that an export needs
+// neither an archived version nor disk space.
 type exportCopy struct {
 	mu sync.Mutex
 	id string

@@ -126,7 +126,7 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 		return nil, err
 	}
 
-	// Without prompt sharing, a user has chosen when the servers mix, so no MIX is added.
+	// Without Options.Prompt, the user has configured when the servers mix, so do not add a MIX.
 	scheduled := !n.opts.Prompt
 	// Rows stay on their owners, so a MIX would not add them to the saved files.
 	keepsRows := n.service.Divided && n.service.Ring
@@ -309,8 +309,8 @@ func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	return f.Model()
 }
 
-// loadsExactly reports whether the node would have exactly the model of f after loading it. That is not so if the
-// engine generates ids, because it keeps its last one, or if f has numbers that are not finite, which are left out.
+// loadsExactly reports whether loading f would give the node exactly the model in f. It would not if the engine
+// generates ids, because the engine keeps its own id counter, or if f has NaNs or infinities, which are dropped.
 func (n *Node) loadsExactly(f *modelfile.File) bool {
 	model, err := f.Model()
 	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil

@@ -37,7 +37,8 @@ type sizeLimiter struct {
 	isLoading func() bool
 	sharing   func() mixState
 
-	// overflow is set if the model keeps itself within the limit. It returns why the model cannot grow, or nil.
+	// overflow is only set for an engine that keeps its model within the size limit by itself. The function returns why
+	// the model cannot grow, or nil.
 	overflow atomic.Pointer[func() error]
 
 	// refusal is the error for updates while the model is full.
@@ -60,7 +61,8 @@ type sizeLimiter struct {
 	// rounds is the number of rounds of MIX at the last check.
 	rounds uint64
 
-	// sizeAtLastMix is the model's size when the other nodes last had all of it.
+	// sizeAtLastMix is the model's size at the last check at which a MIX had just ended, or the node had nothing left
+	// to share.
 	sizeAtLastMix int64
 }
 
@@ -74,12 +76,12 @@ type mixState struct {
 	unshared bool
 }
 
-// heapSizes describes the heap in bytes, without what does not belong to the model.
+// heapSizes has the sizes of the heap in bytes, less the temporary memory that does not belong to the model.
 type heapSizes struct {
 	// live is the size after the last garbage collection.
 	live int64
 
-	// all also includes garbage, and what was allocated since.
+	// all is the live heap plus the garbage and everything allocated since the last collection.
 	all int64
 }
 
@@ -118,7 +120,7 @@ func (g *sizeLimiter) start() (stop func()) {
 	return wait.Go(context.Background(), g.watch)
 }
 
-// watch checks the model until ctx is done.
+// watch checks the model's size periodically until ctx is done.
 func (g *sizeLimiter) watch(ctx context.Context) {
 	var before int64 // the size of the heap at the previous check
 	quiet := 0       // the number of consecutive checks that found no activity
@@ -143,7 +145,8 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 	}
 }
 
-// isRefusing reports whether updates fail now. Only a check can end that.
+// isRefusing reports whether the limiter refuses updates now, because the model is full or the next MIX could make it
+// too large.
 func (g *sizeLimiter) isRefusing() bool { return g.fullError() != nil || g.awaitsMix.Load() }
 
 // noteDeletion notes that a client has deleted or replaced data.
@@ -167,7 +170,7 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.selfLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
 		g.storeResult(h.live, err)
-		// Clear the flag, which may be left from a previous model that did not keep itself within the limit.
+		// Clear awaitsMix, which may still be set from a previous model that did not limit its own size.
 		g.awaitsMix.Store(false)
 		return
 	}
@@ -203,13 +206,15 @@ func (g *sizeLimiter) selfLimitError() error {
 	return bounded.ErrUnbounded
 }
 
-// storeResult stores the model's size, and full, which is why updates are refused, or nil.
+// storeResult records the result of a size check: the model's size, and the error with which updates are refused. The
+// error is nil if the model is not full.
 func (g *sizeLimiter) storeResult(size int64, full error) {
 	g.size.Store(size)
 	g.refusal.Store(&full)
 }
 
-// noteReplaced is called after another model was loaded. It lets updates through until that has been measured.
+// noteReplaced is called after another model was loaded. The new model does not count as full until its size has been
+// measured.
 func (g *sizeLimiter) noteReplaced() {
 	g.noteDeletion()
 	g.refusal.Store(nil)
@@ -229,8 +234,9 @@ func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
 
-// isCollectionUseful reports whether a garbage collection may show another size than the last one. A
-// server whose model is full must not spend its time on them.
+// isCollectionUseful reports whether to force another garbage collection to measure the model: enough time must have
+// passed since the last one, and the size may have changed. Otherwise, a server whose model is full would collect
+// constantly.
 func (g *sizeLimiter) isCollectionUseful(h heapSizes) bool {
 	since := time.Since(g.last.ended)
 	return since >= collectionShare*g.last.took &&
@@ -262,7 +268,8 @@ func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 		return
 	}
 
-	// The model stays at its limit forever, so checkpoints must fit beside it.
+	// Use at most half of the memory limit: the model stays at its maximum size forever, and the copy for a checkpoint
+	// must fit beside it.
 	overflow := e.Bound(uint64(min(g.max, debug.SetMemoryLimit(-1)/2)))
 	// With this configuration, the engine cannot keep itself within the limit.
 	if overflow == nil {
@@ -284,7 +291,8 @@ func (n *Node) temporaryBytes() int64 {
 	return int64(copies) + n.opts.Limits.Memory.Stats().Used
 }
 
-// mixState returns the state of MIX.
+// mixState returns what the size limiter needs to know about MIX: the number of peers and rounds, and whether the node
+// has unshared updates.
 func (n *Node) mixState() mixState {
 	c := n.cluster
 	if c == nil {

@@ -71,7 +71,8 @@ func (n *Node) routingLayer(m *service.Method, local rpc.Handler) rpc.Handler {
 	return n.requireOwnership(m, local)
 }
 
-// membershipProtocol returns how the node takes part in changes of its whole cluster.
+// membershipProtocol returns the protocol by which the node takes part in changes that affect all servers of its
+// cluster.
 func (n *Node) membershipProtocol() member.Protocol {
 	if n.cluster == nil {
 		return member.Unmanaged{}
@@ -107,8 +108,8 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 }
 
 // commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, the call is
-// distributed with the result of a MIX. Without one, a proxy sends it to each node, so it goes to alone, the handler
-// that changes only this node.
+// distributed with the result of a MIX. Without a manifest, a proxy sends the call to each node, so it is passed to the
+// handler alone, which changes only this node.
 func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -137,9 +138,9 @@ func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	}
 }
 
-// callsPeers reports whether handlers may call other nodes of the service.
-// Those nodes may be calling this node, so no call may wait for a thread. Such
-// services are on the ring and have handlers that lock the model themselves.
+// callsPeers reports whether the engine's handlers may call other nodes, which is so for services that use the ring and
+// have handlers that lock the model themselves. Calls must then not wait for a thread, or two nodes that call each
+// other could deadlock.
 func (n *Node) callsPeers() bool {
 	if n.cluster == nil || !n.service.Ring {
 		return false

@@ -16,16 +16,17 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// history manages the versions of a standalone node. In a cluster, agents do that.
+// history manages the archived versions of a standalone node's model. In a cluster, agents manage them.
 type history struct {
 	n        *Node
 	archiver versions.Archiver
 
-	// settings is set before the node serves. Afterwards, its policy is constant, and its other fields may only be used
-	// between archiver.Begin and the end of that turn.
+	// settings is set before the node serves. Afterwards, its retention policy is constant, and its other fields may
+	// only be used while holding the archiver's lock, which archiver.Begin takes.
 	settings versions.Standalone
 
-	// origin is the replacement with which the present model began.
+	// origin describes the last replacement of the model, such as a load or rollback, with which the present model
+	// began.
 	origin atomic.Pointer[versions.Replacement]
 
 	// renewed receives a value when origin has changed.
@@ -33,7 +34,7 @@ type history struct {
 	exports exportCopy
 }
 
-// standaloneID is the id of a standalone node's only history.
+// standaloneID is the id under which a standalone node stores the versions of its model.
 const standaloneID = "model"
 
 // handleVersions registers the methods for versions.
@@ -77,7 +78,8 @@ func (n *Node) versionBefore(t time.Time) uint64 {
 	return e.Number
 }
 
-// start reads the policy, and follows it until stop is called. The state directory is locked.
+// start reads the retention policy, and archives and deletes versions accordingly until stop is called. The state
+// directory must be locked.
 func (h *history) start(ctx context.Context) (stop func(), err error) {
 	o := h.n.opts.Versions
 	if h.n.durable != nil {
@@ -261,7 +263,8 @@ func (h *history) Reports(context.Context) ([]versions.Report, error) {
 	return []versions.Report{r}, err
 }
 
-// Save implements versions.Model. It links a checkpoint, so that no call waits.
+// Save implements versions.Model. It links a checkpoint file to path instead of packing the model, so that clients'
+// calls hardly wait.
 func (h *history) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
 	r, failed := h.n.reportModel()
 	from, err := h.n.durable.Snapshot(ctx)
@@ -271,7 +274,8 @@ func (h *history) Save(ctx context.Context, path string, room func(int64) error)
 	return r.Examples, linkVersion(from, path, room)
 }
 
-// linkVersion links or copies the model file from to path, unless room returns an error for the file's size.
+// linkVersion links or copies the model file at the path from to path. It first calls room with the file's size to
+// check the disk space, and returns its error.
 func linkVersion(from, path string, room func(int64) error) error {
 	info, err := os.Stat(from)
 	if err == nil {

@@ -11,7 +11,7 @@ import (
 
 // This file connects a node with its latelabel.Service.
 
-// addLateLabels creates the service, and registers its methods.
+// addLateLabels creates the service that keeps predictions until their labels arrive, and registers its methods.
 func (n *Node) addLateLabels() {
 	server := latelabel.Server{Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.wrapEngineHandler}
 	if c := n.cluster; c != nil {

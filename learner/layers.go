@@ -18,7 +18,8 @@ import (
 // This file builds the handler of each method: a core that executes the call, and layers around the core. Only the
 // admission of calls is outside of the layers, because it must also answer while the node has no engine.
 
-// layer wraps the handler of a method. For methods that it does not concern, it returns next, which costs their calls nothing.
+// layer is middleware that wraps next, the handler of the method m. If the layer does not apply to m, it returns next
+// unchanged, so that calls of m pay nothing for it.
 type layer func(m *service.Method, next rpc.Handler) rpc.Handler
 
 // startMode says how a node was started.
@@ -29,34 +30,36 @@ const (
 	startedInProcess                  // Open has started the node
 )
 
-// layers returns the layers, the innermost first. A call passes them in the opposite order. Some layers also make calls of
-// their own, which pass only the layers before them in this list.
+// layers returns the middleware that wraps the handler of each method, the innermost layer first. A call thus passes
+// the last layer first. If a layer makes calls of its own, those pass only the layers that precede it in the list.
 func (n *Node) layers(mode startMode) []layer {
 	beforeCalls := n.skew.recordQueries
-	// An in-process node has no background goroutines. So it records no queries for comparison, and learns expired
-	// predictions before each call instead.
+	// An in-process node has no background goroutines. So it records no queries for skew detection, and learns the
+	// expired predictions with their default label before each call instead of in the background.
 	if mode == startedInProcess {
 		beforeCalls = n.lateLabels.LearnBeforeCalls
 	}
 	noAnswer := noAnswerExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
-		// Only the updates that this node executes itself matter for the second copies of rows.
+		// This layer is innermost, because it must only see the row updates that this node executes itself.
 		onlyIf(n.collectsRows(), n.secondCopies.noteUpdateOrigin),
 
-		// Correcting timestamps is a journaled call of its own, so it must happen before the core begins to journal
-		// this one.
+		// Correcting timestamps is journaled as a call of its own, so it must happen before the innermost handler
+		// begins to journal the client's call.
 		onlyIf(n.stampCorrector() != nil, n.correctStampsBeforeCopy),
 
-		// Routing chooses between the core and the whole cluster. It precedes the remaining layers, so they apply in both cases.
+		// The routing layer decides whether this node alone or the whole cluster executes a call. The layers listed
+		// after it wrap it, so they apply in both cases.
 		forEngine(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
-		// This layer is inside the trial layer, so that a default label also delays the labels that a trial passes on.
+		// This layer delays labels if the model has a default label. It is inside the trial layer, so that it also
+		// applies to the labels that the trial layer passes on.
 		forMethod("label", n.lateLabels.WrapLabel),
 
-		// These two layers are inside the trial layer, because they read optional arguments, from which a trial must
-		// first remove its request.
+		// These two layers read optional arguments. They are inside the trial layer, which must first remove its
+		// trial.Request from the arguments.
 		forMethod("get_columns", n.skew.addSkewRemarks),
 		forMethod("predict", noAnswer.explain),
 

@@ -21,7 +21,8 @@ import (
 
 var errNamesUnknown = lifecycle.Refusal(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
 
-// modelNames knows which names in calls mean the node's model, and which mean another model of its coordination service.
+// modelNames knows the name of the node's model, and the names of the other models on the same coordination service, so
+// that calls meant for another model can be refused.
 type modelNames struct {
 	// cluster has the node's type and the name of its cluster.
 	cluster activity.Cluster
@@ -58,8 +59,8 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	ownCluster := m.isOwnCluster(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
-		// Proxies and tools call a cluster by its own name, which need not be a model's: it may be that of a
-		// challenger.
+		// Always accept the cluster's own name, which proxies and tools use. It need not be the name of a model: the
+		// cluster may be a challenger.
 		return nil
 	}
 

@@ -51,7 +51,7 @@ type Node struct {
 	names   modelNames
 	life    *lifecycle.Lifecycle
 
-	// handlers has the handler of each method, by name. They are nil until bindMethods.
+	// handlers has the handler of each method, by name. Each points to a nil handler until bindMethods sets it.
 	handlers map[string]*rpc.Handler
 
 	// These fields are set while the lifecycle is Starting, and constant afterwards.
@@ -84,7 +84,8 @@ type Node struct {
 	// model guards the engine and version.
 	model sync.RWMutex
 
-	// version says what the model has in common with those of other nodes. Only replica changes it.
+	// version is the model's version, which says which changes it has in common with the models of other nodes. Only
+	// n.replica changes it.
 	version changes.Model
 
 	// calls is the pool of unused *engine.Call values.

@@ -103,9 +103,9 @@ type Options struct {
 
 	Versions versions.Options
 
-	// Connect connects to the coordination service of the node's cluster. It fails
-	// if the service cannot be reached within the session timeout. If it is nil, the
-	// node is standalone, and the options up to DrainTimeout are only reported.
+	// Connect connects to the coordination service of the node's cluster. It fails if the service cannot be reached
+	// within the session timeout. If it is nil, the node is standalone, and the following options, up to DrainTimeout,
+	// have no effect apart from being reported.
 	Connect func(ctx context.Context) (coord.Coordinator, error)
 
 	// Coordinator and ZooKeeperTimeout are the service's hosts and its session timeout in seconds. They are only used
@@ -179,7 +179,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replay}
-	// The memory budget for requests is an eighth of all memory, so this limit is a quarter.
+	// Limit scratch memory to a quarter of all memory, which is twice the budget for requests.
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
 	n.growth = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, sharing: n.mixState, updateSignal: make(chan struct{}, 1)}
 	n.secondCopies.partial = make(chan struct{}, 1)

@@ -41,7 +41,8 @@ func (n *Node) needsCompleteOwner(method string) bool {
 
 // collectFromOwners fetches the data that this node lacks from the other nodes, and returns once they are on disk.
 func (n *Node) collectFromOwners(ctx context.Context) error {
-	// An engine without a comparison gets all its data through MIX.
+	// An engine that cannot compare its data with other nodes gets all of them through MIX, so there is nothing to
+	// fetch.
 	if n.replica.Rejoin.Compare != nil {
 		if err := n.tryCompare(ctx); err != nil {
 			return err
@@ -57,8 +58,8 @@ func (n *Node) isEmpty() bool {
 	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
 }
 
-// routingOf returns the parts of req, a call of m, from which the handover decides whether it has reached the right
-// server.
+// routingOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the right
+// one to execute the call.
 func routingOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {

@@ -7,7 +7,8 @@ import (
 
 // This file connects a node with its consumers.Service.
 
-// newConsumers returns the service for a node that has its engine and its journal.
+// newConsumers returns the service that tracks the model's read positions in message topics. The node must have its
+// engine and its journal.
 func (n *Node) newConsumers() *consumers.Service {
 	server := consumers.Server{ID: n.opts.id(), Run: n.tally.run, Model: n.replica, Stored: n.stored, Journal: n.durable}
 	if c := n.cluster; c != nil {

@@ -34,7 +34,8 @@ type previousModel struct {
 	report versions.Report
 }
 
-// previousModels remembers the last previous model of a node, and converts previous models to files.
+// previousModels remembers the model that the node had before the last replacement, and converts such replaced models
+// to model files.
 type previousModels struct {
 	opts *Options
 
@@ -44,17 +45,18 @@ type previousModels struct {
 	// replay turns the journal in dir into a checkpoint. It is used if Options.Checkpoint is nil.
 	replay func(ctx context.Context, dir string) error
 
-	// last is nil until the model is replaced, and always in a standalone node.
+	// last is the most recently replaced model. It is nil until the first replacement, and always nil in a standalone
+	// node.
 	last atomic.Pointer[previousModel]
 
 	// converting is held while a previous model is converted to a file.
 	converting waitlock.Mutex
 }
 
-// convertingDir is the folder of a state directory in which withFile works.
+// convertingDir is the subdirectory of a state directory in which a replaced model is converted to a model file.
 const convertingDir = "converting"
 
-// ofEpoch returns the last previous model if it belongs to epoch, and otherwise an error.
+// ofEpoch returns the most recently replaced model if it belongs to epoch, and otherwise an error.
 func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
 		return p, nil

@@ -19,15 +19,16 @@ func (n *Node) mustCompareOnRejoin() bool {
 	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.collectsRows())
 }
 
-// collectsRows reports whether a new node must get its rows by a comparison. On ZooKeeper, no handover brings them,
-// and the model that it copies has only the rows of one other node.
+// collectsRows reports whether a new node must fetch its rows from the other nodes by anti-entropy. That is necessary
+// on ZooKeeper, where there is no handover of keys, and the model that the node copies has only the rows of one other
+// node.
 func (n *Node) collectsRows() bool {
 	onZooKeeper := n.cluster != nil && n.opts.Foreign
 	return onZooKeeper && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
 }
 
-// alignEpoch brings the model into the cluster's epoch. That must precede the first comparison, in which only models of
-// the same epoch take part.
+// alignEpoch brings the model into the cluster's epoch. It must be called before the node first compares its data with
+// other nodes, because nodes only compare models of the same epoch.
 func (n *Node) alignEpoch(ctx context.Context) error {
 	if n.durable != nil {
 		return n.durable.ClearOutdated(ctx)
@@ -67,8 +68,9 @@ func (n *Node) compareWithOwners(ctx context.Context) error {
 // it is back, they change data on the other nodes alone, for a few seconds at most.
 var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// startRecomparing repeats the comparison after each of recompareDelays, and starts over whenever the copies may have
-// diverged again. It ends when stop is called, or once the manifest has a ring, for which the handover compares.
+// startRecomparing reconciles the node's data with other owners again after each of recompareDelays, and starts over
+// whenever the copies may have diverged. It ends when stop is called, or once the manifest has a ring, because the
+// handover then does this work.
 func (n *Node) startRecomparing(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
@@ -84,8 +86,9 @@ func (n *Node) startRecomparing(ctx context.Context) (stop func()) {
 	})
 }
 
-// awaitDivergence waits until the copies of the node's data may differ again: its session is no longer session, so that
-// it was missing from the ring, or other owners may have only a part of a row. changed signals changes of the session.
+// awaitDivergence waits until the node's data may again differ from the copies on other owners. That is so once the id
+// of its coordination session differs from the given one, which means that the node was missing from the ring, or once
+// another owner may have only a part of a row. The channel changed signals changes of the session.
 func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
@@ -98,8 +101,8 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 	}
 }
 
-// tryCompare makes one attempt to compare the data. While the manifest's ring is being created, the handover may call
-// it concurrently with startRecomparing.
+// tryCompare makes one attempt to reconcile the node's data with the copies on other nodes. While the manifest's ring
+// is being created, both the handover and startRecomparing may call it at the same time.
 func (n *Node) tryCompare(ctx context.Context) error {
 	if err := n.comparing.LockContext(ctx); err != nil {
 		return err

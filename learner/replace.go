@@ -39,7 +39,7 @@ type replacement struct {
 	// from is the target of a rollback. For a user's file, it is zero until that has been archived as a version.
 	from versions.Version
 
-	// examples is how many examples the model in such a file has learned.
+	// examples is how many examples the model in a user's file has learned.
 	examples uint64
 }
 
@@ -129,7 +129,8 @@ func (h *history) archiveReplacedModel(ctx context.Context, old replacedModel, r
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
 		undo.Lacking = err.Error()
 	} else {
-		// The version has the old model now. If deleting its directory fails, a later replacement deletes it.
+		// The old model is archived now, so its directory is no longer needed. If deleting it fails, a later
+		// replacement deletes it.
 		_ = os.RemoveAll(old.Dir)
 		return versions.Undo{Version: e.Version}
 	}

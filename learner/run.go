@@ -164,7 +164,8 @@ func (r *runner) enterCluster(ctx context.Context) error {
 	} else {
 		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	}
-	// Check the timestamps from now on, because after a crash, the node accepts updates while it waits to register.
+	// Start watching for timestamps in the future before registering, because after a crash, the node accepts updates
+	// while it waits to register.
 	if r.stampCorrector() != nil {
 		r.stops = append(r.stops, r.watchStamps(ctx))
 	}
@@ -234,7 +235,7 @@ func (r *runner) awaitStop(ctx context.Context) error {
 	return nil
 }
 
-// stop ends all that has been started, and returns an error if the model could not be kept.
+// stop shuts down all parts of the node that have been started. It returns an error if the model could not be saved.
 func (r *runner) stop(ctx context.Context) error {
 	for _, stop := range r.stops {
 		stop()
@@ -322,8 +323,9 @@ func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 	return offline, <-connected
 }
 
-// startOffline restores the model with text, the cached configuration, and serves it if the cached manifest admits it.
-// It does nothing if the node's own file has another configuration.
+// startOffline starts the node without the coordination service. It restores the model with text, the cached
+// configuration, and serves it if the cached manifest allows that. It does nothing if the node's own configuration file
+// differs from text.
 func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
@@ -362,8 +364,8 @@ func (n *Node) cachedManifestAllowsServing() bool {
 	return m.Serving() && version.Name != 0 && m.Cached().Admits(version)
 }
 
-// verifyOfflineStart joins the cluster after an offline start, and returns an error if what was cached
-// has turned out to be wrong.
+// verifyOfflineStart joins the cluster after the node has started without the coordination service. It returns an error
+// if the cached state with which the node started turns out to be outdated.
 func (r *runner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
 	if err := r.join(ctx); err != nil {

@@ -9,11 +9,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// secondCopies notices when other nodes may have only a part of this node's rows.
+// secondCopies detects when the second owner of a row may have only a part of it.
 //
-// The original's proxy writes some rows only to their first owner, and this implementation's proxy to two. After
-// updates through both, the second owner has only the later features, and MIX can bring those into the index in place
-// of the whole row. A comparison repairs that. Clusters with one kind of proxy need no comparison.
+// The original's proxy writes some rows only to their first owner, and this implementation's proxy to two owners. After
+// updates through both proxies, the second owner has only the later features, and MIX can put those into the index in
+// place of the whole row. Comparing rows with the other owners (anti-entropy) repairs that. Clusters with one kind of
+// proxy do not have this problem.
 type secondCopies struct {
 	// missing is set if rows have come from a file, or from a client other than this implementation's proxy, and so may
 	// lack a second copy.

@@ -18,8 +18,8 @@ import (
 
 // This file connects a node's calls to its skew.Watcher.
 
-// watchedMethods are the queries whose data should resemble the examples. Searches for similar rows are not among them,
-// because they may name only some keys.
+// watchedMethods are the query methods whose data are compared with the training examples to detect skew. Searches for
+// similar rows are left out, because their data may contain only some of the keys.
 var watchedMethods = []string{
 	"classify", "estimate", "predict", "calc_score", "choose", "choose_among",
 	"get_nearest_cluster", "get_nearest_center", "get_nearest_members", "get_nearest_members_light",

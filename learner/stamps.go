@@ -34,8 +34,8 @@ func (n *Node) stampCorrector() *stamps.Corrector {
 	return nil
 }
 
-// watchStamps checks periodically for timestamps in the future, because wrong ones can no longer be recognized once
-// their time has come.
+// watchStamps checks periodically for timestamps in the future. They must be found promptly: once the clock has passed
+// a wrong timestamp, it looks valid.
 func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
@@ -45,8 +45,8 @@ func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	})
 }
 
-// correctStampsBeforeCopy is the layer that corrects timestamps from the future before other nodes copy them. These nodes
-// would take such a timestamp for that of a change which has just been made.
+// correctStampsBeforeCopy is the layer that corrects timestamps in the future before other nodes copy the data that
+// carry them. Otherwise, those nodes would mistake an old change for one that has just been made.
 func (n *Node) correctStampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
@@ -64,8 +64,8 @@ func (n *Node) correctStampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.
 	}
 }
 
-// readsWholeLog reports whether req, a call of get_records_here, has no cursor and so reads all records. Calls with a
-// cursor are part of every read of a graph.
+// readsWholeLog reports whether req, a call of get_records_here, has no cursor and so reads all records of a graph's
+// log. Calls with a cursor are much more frequent, because every read of a graph makes them.
 func readsWholeLog(req *rpc.Request) bool {
 	args := argumentsOf(req)
 	log, err := args.Uint64()

@@ -33,8 +33,8 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.firstVersion
 		}
-		// Keep no journal records for other servers' sake in an agent's directory: if there is never a MIX, the journal
-		// would grow without limit.
+		// In a directory that an agent has provided, do not keep journal records until other servers have their
+		// changes: if there is never a MIX, the journal would grow without limit.
 		if n.unshared.Supervised() {
 			o.Floor = nil
 		}
@@ -51,7 +51,7 @@ func (n *Node) newStore() *durable.Store {
 	return durable.New(o)
 }
 
-// restore continues with what the state directory has: the model, and the predictions that wait for labels.
+// restore loads the model, and the predictions that wait for labels, from the state directory.
 func (n *Node) restore(ctx context.Context) error {
 	if err := n.journal.Open(ctx); err != nil || n.durable == nil {
 		return err
@@ -92,8 +92,8 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
 	}
 
-	// A clear or a load may have begun an epoch that the low-water mark does not show. A node that brings data must
-	// take the epoch of an active server, or it would drop them as outdated when it joins.
+	// A clear or a load may have begun an epoch that the low-water mark does not show. A node that starts with data of
+	// its own must take the epoch of an active server, or it would drop its data as outdated when it joins.
 	bringsData := n.files.loaded.Load() != nil || n.collectsRows()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))

@@ -8,12 +8,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// changeTally counts the updates since the process started, from which package versions concludes whether the model has
-// changed.
+// changeTally counts the updates since the process started. Package versions uses the counts to find out whether the
+// model has changed.
 type changeTally struct {
 	run string
 
-	// These are the counters of versions.Tally with the same names.
+	// changes counts the calls that change the model. The others count examples: single those sent to one server, owned
+	// those sent to several owners of a key, and shared those sent to all servers. See versions.Tally.
 	changes, single, owned, shared atomic.Uint64
 }
 

@@ -34,7 +34,8 @@ type trialHandlers struct {
 	train, label, predict, query rpc.Handler
 }
 
-// trialLayer returns the layer that makes the handlers understand a trial.Request.
+// trialLayer returns the layer that intercepts the calls with a trial.Request, which proxies add to compare a model
+// with its challenger.
 func (n *Node) trialLayer() layer {
 	if n.capabilities.Scorer == nil || n.cluster == nil {
 		return identityLayer
@@ -117,14 +118,16 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 	sample := r.Sample(argumentsOf(req))
 	report, _ := c.newReport()
 	if len(r.ID) == 0 {
-		// The answer to a record that the model has learned already says nothing about its quality.
+		// Do not score records of a message topic that are delivered again: the model has learned them already, so its
+		// answers would say nothing about its quality.
 		consumed, _, err := positions.Cut(req.Params)
 		if err == nil && !c.consumers.Repeats(consumed) {
 			report.Scores = c.scoreSample(ctx, req, sample)
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
-	// The example is a late label. If this model has made no prediction for it, it can only learn it, without a score.
+	// The example is the label for an earlier prediction with the id r.ID. If this model has no copy of that
+	// prediction, it learns the example without a score.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.waiting.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
@@ -163,8 +166,9 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 	return scores
 }
 
-// reportLabel adds the datum of a prediction to the result of label. It also adds the prediction's score, unless an earlier
-// model has made the prediction.
+// reportLabel executes a call of the method label, and returns its result with a trial.Report. The report has the datum
+// of the labeled prediction. It also has the prediction's score, unless the prediction was inherited from another
+// server or made before the model's epoch began.
 func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
 	args := argumentsOf(req)
 	d := mpack.Decode(&args)
@@ -178,15 +182,16 @@ func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ tri
 	return c.label(ctx, req, report.Begin(out))
 }
 
-// epochStart remembers when the model's epoch began. An epoch's number is that time, unless it is from a clock that was
-// ahead.
+// epochStart remembers when the model's epoch began. An epoch's number is normally the timestamp of its start, but may
+// lie in the future if the clock that produced it was ahead.
 type epochStart struct {
 	mu    sync.Mutex
 	epoch uint64
 	began time.Time
 }
 
-// startOf returns when the given epoch began. If its number is a time after now, it returns when that was first noticed.
+// startOf returns when the given epoch began, which its number encodes. If that time is in the future, it returns the
+// time at which this was first noticed instead.
 func (s *epochStart) startOf(epoch uint64, now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -199,7 +204,8 @@ func (s *epochStart) startOf(epoch uint64, now time.Time) time.Time {
 	return s.began
 }
 
-// copyPrediction makes a prediction, and keeps it under the id of the other model's prediction.
+// copyPrediction repeats a call of predict that the other model of the trial has answered. It stores the prediction
+// under the id of that model's prediction, so that one label can score both.
 func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	result, err := c.predict(ctx, req, nil)
 	if err != nil {
@@ -214,8 +220,8 @@ func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r 
 	return mpack.AppendNil(out), nil
 }
 
-// scoringBudget is a token bucket for the time that a server spends on answers for a comparison. Some methods need much
-// longer to answer an example than to learn it.
+// scoringBudget is a token bucket that limits the time a server spends on answering training examples in order to score
+// them for a trial. Some algorithms need much longer to answer an example than to learn it.
 type scoringBudget struct {
 	mu     sync.Mutex
 	spent  time.Duration

@@ -27,7 +27,7 @@ type noAnswerExplainer struct {
 	hasColumns bool
 }
 
-// explain is the layer that lets predict say on request why it has no answer.
+// explain is the layer for predict that reports why the model has no answer, if the caller asks for that.
 func (u noAnswerExplainer) explain(m *service.Method, usual rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		start := len(out)

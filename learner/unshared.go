@@ -9,7 +9,8 @@ import (
 
 // This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
 
-// newUnshared returns the persister for a node that has not started yet.
+// newUnshared returns the component that persists the data which only this server has. The node must not have started
+// yet.
 func (n *Node) newUnshared() *unshared.Persister {
 	o := &n.opts
 	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
@@ -25,8 +26,8 @@ func (n *Node) newUnshared() *unshared.Persister {
 	})
 }
 
-// useAgentState makes the directory that an agent has provided in state the state directory of a node on ZooKeeper, if
-// it can be written. state is nil without an agent. It must be called before the node starts.
+// useAgentState lets a node on ZooKeeper use the directory that its agent has provided as its state directory, if that
+// is writable. state is nil without an agent. It must be called before the node starts.
 func (n *Node) useAgentState(state *supervised.State) {
 	if state == nil || n.cluster == nil || !n.opts.Foreign {
 		return

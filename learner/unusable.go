@@ -10,8 +10,8 @@ import (
 // maxDroppedNames limits how many of the values that were dropped from a model are named in the log.
 const maxDroppedNames = 100
 
-// dropUnusable removes numbers that are not finite from the model that was just loaded
-// from path, and logs them. found is the first one in the file. The model is locked.
+// dropUnusable removes NaNs and infinities from the model that was just loaded from path, and logs them. The error
+// found describes the first such number in the file. The model is locked.
 func (n *Node) dropUnusable(path string, found error) {
 	var dropped []string
 	if e := n.capabilities.Dropper; e != nil {
@@ -26,7 +26,8 @@ func (n *Node) dropUnusable(path string, found error) {
 	switch rest := finite.Scan(n.opts.Type, n.engine.Pack(nil)); {
 	case rest != nil:
 		n.log.Warn("numbers in " + path + " that are not finite cannot be left out, and may affect answers and MIX: " + rest.Error())
-	// Linear methods skip such weights while they read the model, so none is left to name.
+	// Linear algorithms skip non-finite weights while they load the model, so DropUnusable has found none. Report the
+	// first one in the file instead.
 	case len(dropped) == 0:
 		n.log.Warn("weights in " + path + " that are not finite are left out: " + found.Error())
 	}

@@ -13,7 +13,8 @@ import (
 
 // This file connects a node with the watchdog, which withdraws it from its cluster while it cannot work.
 
-// addWatchdog creates the watchdog of a node that supports manifests.
+// addWatchdog creates the watchdog, which withdraws the node from its cluster while it cannot work. Only nodes that
+// support manifests have one.
 func (n *Node) addWatchdog() {
 	c := n.cluster
 	if !c.member.Epochs {

@@ -10,10 +10,11 @@ import (
 
 // This file measures the load of a cluster's server, from which proxies decide whether one server is enough.
 
-// loadMeters has the time that a node has spent on its clients' calls.
+// loadMeters measures the time that a node spends on its clients' calls, separately for learning and for queries.
 type loadMeters struct{ learning, querying *workload.Meter }
 
-// addWorkload creates the meters, and registers the method that reports them.
+// addWorkload creates the meters for the time spent on clients' calls, and registers the method by which proxies read
+// them.
 func (n *Node) addWorkload() {
 	n.meters = loadMeters{workload.NewMeter(), workload.NewMeter()}
 	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workloadReport().Encode() })
@@ -28,7 +29,7 @@ func (n *Node) hasLearningServer() bool {
 	return ok && workload.LearnsBestOnOneServer(method.Str)
 }
 
-// measureLoad is the layer that adds the time of a call to the meter of its class.
+// measureLoad is the layer that adds the duration of a call to the meter for learning or to the one for queries.
 func (n *Node) measureLoad(m *service.Method, next rpc.Handler) rpc.Handler {
 	meter := n.meters.learning
 	switch workload.ClassOf(n.service, m) {

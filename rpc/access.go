@@ -91,7 +91,8 @@ func (s *Server) assignRole(m *method) {
 	}
 }
 
-// identifyCaller determines the role of a new connection. as is the caller of a local connection, and nil for others.
+// identifyCaller determines the role of a new connection. For an in-memory connection, the parameter as is its caller.
+// For others, it is nil.
 func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
@@ -224,7 +225,8 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// accessTerms is what access control needs when a call ends. It is copied because the request may be gone by then.
+// accessTerms says how a call must be audited and its result redacted. It is copied from the request, which may no
+// longer be valid when the call ends.
 type accessTerms struct {
 	// redact filters the result, unless it is nil.
 	redact access.Redactor
@@ -237,7 +239,7 @@ type accessTerms struct {
 	forwarded bool
 }
 
-// accessTermsFor returns the terms of the current call of m, or nil if it is neither audited nor redacted.
+// accessTermsFor returns how the current call of m must be audited and redacted, or nil if it needs neither.
 func (c *conn) accessTermsFor(m *method) *accessTerms {
 	if redact := c.redactor(m); redact != nil {
 		return &accessTerms{redact: redact}
@@ -295,7 +297,8 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		return mpack.AppendBool(out, false), nil
 	}
 	c.s.mu.Lock()
-	// Keep an earlier token if this one changes nothing, because the role still depends on the earlier one.
+	// Keep the connection's previous token if the new one grants no further rights, because the caller's role then
+	// still depends on the previous token.
 	if caller != req.Caller || c.token == (token.Token{}) {
 		c.token = t
 	}
@@ -304,8 +307,9 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	return mpack.AppendBool(out, true), nil
 }
 
-// applyToken returns caller with the role of the token secret if that role is higher, the token itself, and whether it
-// is valid. A token that is limited to some models is never combined with other rights: the last token replaces them.
+// applyToken checks the token with the given secret. It returns caller, with the token's role if that is higher, the
+// token, and whether the token is valid. The rights of a token that is limited to some models are never combined with
+// other rights: the token presented last replaces the earlier rights.
 func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {

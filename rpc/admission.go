@@ -50,9 +50,9 @@ func (c *conn) admitQuery(m *method) admission {
 	return a
 }
 
-// awaitTicket waits until t is admitted, and reports whether that happened. If not, the query is still forwarded, out
-// of turn, because a client that seems to have left may be waiting for its replies. If it has really left, the proxy
-// soon cancels the query.
+// awaitTicket waits until the overload gate admits the query with the ticket t, and reports whether it did. If not, the
+// query is forwarded anyway, because a client that seems to have disconnected may still be waiting for its replies. If
+// it really has disconnected, the proxy soon cancels the query.
 func (c *conn) awaitTicket(t *overload.Ticket) bool {
 	c.batch.Flush()
 	for range maxAdmissionWait / admissionPollInterval {
@@ -73,7 +73,7 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 	return false
 }
 
-// leaveGate records the end of an admitted call.
+// leaveGate tells the overload gate that a call which it has admitted has ended.
 func (s *Server) leaveGate(a admission, abandoned bool) {
 	if a.query {
 		s.gate.End(a.model, a.ticket, abandoned || a.clientGone)

@@ -46,8 +46,9 @@ const (
 	maxProbers = 4096
 )
 
-// probers is the set of hosts that have recently sent a probe, as all hedging clients do. Other clients gain nothing
-// from an announcement, and a simple one may expect a short reply to arrive in one piece.
+// probers is the set of hosts that have recently sent a health probe, as all hedging clients do. Only they get the
+// first byte of a reply in advance (see Reply.Announce). Other clients gain nothing from that, and a simple one may
+// expect a short reply to arrive in one piece.
 type probers struct {
 	mu   sync.Mutex
 	last map[string]time.Time

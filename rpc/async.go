@@ -31,7 +31,8 @@ type Reply struct {
 	// ready is set if buf holds the finished reply, which waits for earlier ones.
 	ready bool
 
-	// sentAhead counts the reply's first bytes that were written before its result was known.
+	// sentAhead is how many of the reply's first bytes were written before its result was known, to announce the reply
+	// or to probe the client.
 	sentAhead int
 	buf       []byte
 

@@ -14,7 +14,7 @@ type flusher interface {
 	flushNow()
 }
 
-// add makes f write at the next Flush, or immediately if b is nil.
+// add registers the connection f to be written at the next Flush. If b is nil, f is written immediately.
 func (b *Batch) add(f flusher) {
 	if b == nil {
 		f.flushNow()
@@ -29,7 +29,7 @@ func (b *Batch) add(f flusher) {
 	b.ready = append(b.ready, f)
 }
 
-// Flush writes everything now. Handlers call it before they block.
+// Flush writes the buffered data of all connections in the batch. Handlers call it before they block.
 func (b *Batch) Flush() {
 	for i, f := range b.ready {
 		b.ready[i] = nil

@@ -30,26 +30,28 @@ const (
 // errCanceled ends a canceled call.
 var errCanceled = errors.New("the call was canceled")
 
-// Cancel asks servers to end the calls in flight for which unwanted returns true. Each call still gets its response,
-// which may be an error. Cancel is meant for queries: a server with Options.Access ignores it for other methods, but
-// one without cannot distinguish them. unwanted is called like the argument of InFlight. The cancellations are sent
-// over the pool through, and Cancel does not wait for them.
-func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int) bool) {
+// Cancel asks servers to end the calls in flight for which shouldCancel returns true. Each call still gets its
+// response, which may be an error. Cancel is meant for queries: a server with Options.Access ignores it for other
+// methods, but a server without cannot distinguish them. shouldCancel gets the handler and index that were passed to
+// Client.Start, and must neither block nor use p. The cancellations are sent over the pool via, and Cancel does not
+// wait for them.
+func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
-		params := c.cancelParams(unwanted)
+		params := c.cancelParams(shouldCancel)
 		if params == nil {
 			continue
 		}
 
 		// Errors are ignored: the server then executes the calls, which does no harm.
-		if other, err := through.Client(c.addr, 0); err == nil {
+		if other, err := via.Client(c.addr, 0); err == nil {
 			_ = other.Start(new(Call), discardResponse{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
 		}
 	}
 }
 
-// cancelParams returns the params of methodCancel for the unwanted calls that have not been canceled yet, or nil.
-func (c *Client) cancelParams(unwanted func(h ResponseHandler, index int) bool) []byte {
+// cancelParams returns the params of methodCancel for the calls that shouldCancel selects and that have not been
+// canceled yet, or nil if there are none.
+func (c *Client) cancelParams(shouldCancel func(h ResponseHandler, index int) bool) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.state != stateOpen {
@@ -58,7 +60,7 @@ func (c *Client) cancelParams(unwanted func(h ResponseHandler, index int) bool) 
 
 	var ids []uint32
 	for id, ca := range c.pending {
-		if !ca.canceled && unwanted(ca.handler, ca.index) {
+		if !ca.canceled && shouldCancel(ca.handler, ca.index) {
 			ca.canceled = true
 			ids = append(ids, id)
 		}
@@ -153,8 +155,8 @@ func (x *cancellations) add(ids []uint32) {
 	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
-// has reports whether the call with the id current is canceled. It forgets the ids of earlier calls, which will be used
-// again.
+// has reports whether the call with the given id is canceled. It also forgets the ids of earlier calls, because the
+// client will reuse them.
 func (x *cancellations) has(current uint32) bool {
 	if !x.nonEmpty.Load() {
 		return false

@@ -17,8 +17,8 @@ type ClientOptions struct {
 	Timeout time.Duration
 	// ConnectTimeout bounds connecting; 0 means 10 seconds.
 	ConnectTimeout time.Duration
-	// RawSyscalls is Options.RawSyscalls, for the calls that such a server
-	// makes. It must not be set in other programs.
+	// RawSyscalls has the same effect as Options.RawSyscalls. It must only be set for the calls of a server that sets
+	// that option, too.
 	RawSyscalls bool
 	// Memory is the budget for the buffers of responses, which other clients and servers may share; nil means no limit.
 	// A call fails if there is no memory for its response.
@@ -84,8 +84,8 @@ func (c *Client) Call(ctx context.Context, method string, params []byte) ([]byte
 	return p.Wait(ctx)
 }
 
-// CallBody is like Call, but the params end with body, which is sent without being
-// copied. It must never change, not even when the call has ended.
+// CallBody calls a method whose encoded arguments are params followed by body. body is sent without being copied, so it
+// must never be modified, not even after the call has ended.
 func (c *Client) CallBody(ctx context.Context, method string, params, body []byte) ([]byte, error) {
 	p, err := c.send(method, params, body)
 	if err != nil {

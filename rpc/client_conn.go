@@ -58,7 +58,8 @@ type Client struct {
 	w             *sock.Writer
 	writeDeadline writeDeadline
 
-	// ahead holds what must be written before out: large bodies, which are not copied, and the bytes that precede each.
+	// ahead has the buffers that must be written before c.out: large request bodies, which are sent without being
+	// copied, and the bytes that precede each.
 	ahead [][]byte
 
 	// out holds the requests that have not been written. spare is an empty buffer that replaces it during a write.
@@ -70,8 +71,8 @@ type Client struct {
 	// sending is the length of the write in progress.
 	sending int
 
-	// writingAhead is set if the current or last write came from ahead. Such a buffer may be a caller's, and is never
-	// reused.
+	// writingAhead is set if the current or last write sent a buffer from c.ahead. Such a buffer may belong to a
+	// caller, so it is never reused.
 	writingAhead bool
 
 	// blocked is set if the last write was incomplete. The writer goroutine then sends the rest.
@@ -85,7 +86,8 @@ type Client struct {
 	// writingBytes is the memory of the buffer that is being written.
 	writingBytes int
 
-	// countedBytes is how much of ClientOptions.Memory that buffer, out and spare occupy.
+	// countedBytes is how much of ClientOptions.Memory is charged for c.out, c.spare and the buffer that is being
+	// written.
 	countedBytes int
 
 	// expiry fails the calls whose deadline has passed. It is nil until a call has a deadline.
@@ -243,7 +245,7 @@ func (c *Client) timeToSendQueued() time.Duration {
 	return TransferTime(int(c.queued-c.written) + c.sending)
 }
 
-// wakeWriter makes the writer look at c.out.
+// wakeWriter wakes the writer goroutine, which then sends the queued requests.
 func (c *Client) wakeWriter() { wait.Wake(c.wake) }
 
 // beginWrite takes the next bytes to write. The caller holds c.mu, which beginWrite releases. The connection must be

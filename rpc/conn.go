@@ -66,10 +66,11 @@ type conn struct {
 	// outSize is the capacity of out that memory has been charged for.
 	outSize int
 
-	// flushAt is the length of out at which it is written.
+	// flushAt is the number of buffered bytes in out at which the replies are written to the connection.
 	flushAt int
 
-	// excess is the error for a connection above the limits, and nil for one that is served.
+	// excess is the error with which the connection is refused if the server has too many connections. It is nil for a
+	// connection that is served.
 	excess error
 
 	// clock caches the server's clock. The connection's goroutine updates it after each read and each call.
@@ -100,7 +101,8 @@ type conn struct {
 	// local is set if Server.Dial or Server.Execute has made the connection.
 	local bool
 
-	// direct is set if Server.Execute has made it, which collects asynchronous replies itself.
+	// direct is set if Server.Execute has made the connection. Execute collects asynchronous replies itself, so they
+	// are not written.
 	direct bool
 
 	// http is nil unless the connection speaks HTTP. Server.mu guards it.
@@ -390,7 +392,7 @@ func (c *conn) reportFailure(req *Request, err error) {
 	c.s.log.Warn("exception in RPC thread: "+err.Error(), "method", string(req.Method), "peer", req.Remote)
 }
 
-// flush writes the replies and publishes the counts.
+// flush writes the buffered replies, and adds the connection's statistics to the server's counters.
 func (c *conn) flush() {
 	if c.received|c.requests|c.unknown|uint64(len(c.out)) != 0 {
 		c.s.stats.requests.Add(c.requests)
@@ -467,9 +469,8 @@ func (c *conn) abort() {
 	c.nc.Close()
 }
 
-// linger closes the sending side after garbage and reads on for a moment.
-// Closing a connection with unread bytes would reset it, and the client could
-// lose replies that are on their way.
+// linger is called after an invalid message. It closes the sending side, and discards incoming bytes for a moment.
+// Closing a connection with unread bytes would reset it, and the client could lose replies that are on their way.
 func (c *conn) linger() {
 	half, ok := c.nc.(interface{ CloseWrite() error })
 	if !ok || c.broken.Load() || half.CloseWrite() != nil {

@@ -36,8 +36,8 @@ type connections struct {
 // of all such errors.
 var ErrConnections error = outcome.TooManyConnections
 
-// checkConnectionLimits returns an error unless the server may accept one more connection. all is the number of open
-// connections, and same is how many of them come from the new one's address.
+// checkConnectionLimits returns an error unless the server may accept one more connection. The parameter all is the
+// number of open connections, and same is how many of them have the same address as the new connection.
 func checkConnectionLimits(limit, all, same int) error {
 	switch half := (limit + 1) / 2; {
 	case all >= limit:

@@ -18,7 +18,8 @@ import (
 // negligible, and which enforces the limits on requests.
 const maxDirectParamsSize = largeBuffer
 
-// Executes reports whether Execute can call method with params of size bytes. Otherwise the call needs Dial.
+// Executes reports whether Execute supports a call of method whose params have size bytes. If not, the call must be
+// made over a connection from Dial.
 func (s *Server) Executes(method string, size int) bool {
 	m := (*s.methods.Load())[method]
 	return m != nil && uint64(size) <= min(maxDirectParamsSize, s.maxFrame()/2)
@@ -86,7 +87,8 @@ func parseReply(reply []byte) ([]byte, error) {
 	return r.Rest(), nil
 }
 
-// directConn is the connection of a call by Execute. It collects the reply.
+// directConn is an in-memory net.Conn that stands in for the connection of a call made by Server.Execute. It stores the
+// reply that is written to it.
 type directConn struct {
 	ctx   context.Context
 	from  net.Addr
@@ -94,7 +96,7 @@ type directConn struct {
 	conn  conn
 }
 
-// directConnFor returns the directConn that the previous call on web has left, or a new one. web may be nil.
+// directConnFor returns the directConn that is cached in the HTTP connection web, or a new one. web may be nil.
 func (s *Server) directConnFor(web *httpConn) *directConn {
 	if web != nil {
 		if d := web.direct.Swap(nil); d != nil {
@@ -139,7 +141,8 @@ func (c *directConn) abandon() {
 	c.release(nil)
 }
 
-// release keeps c for the next call on web. It ends c instead if web is nil or already keeps another.
+// release caches c in the HTTP connection web for its next call. It closes c instead if web is nil or has already
+// cached another.
 func (c *directConn) release(web *httpConn) {
 	c.conn.memory.Close()
 	c.ctx, c.reply, c.conn.req = nil, nil, Request{}
@@ -151,7 +154,8 @@ func (c *directConn) release(web *httpConn) {
 	}
 }
 
-// Read only reports whether the client has disconnected.
+// Read never returns data, and serves only to detect a disconnected client. It returns io.EOF once the call's context
+// has ended, and a timeout until then.
 func (c *directConn) Read([]byte) (int, error) {
 	if c.ctx.Err() != nil {
 		return 0, io.EOF

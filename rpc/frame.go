@@ -23,11 +23,11 @@ var nilObject = []byte{0xc0}
 type codeClass uint8
 
 const (
-	classBad   codeClass = iota // not a code, or an extension
-	classFixed                  // n bytes, then nothing
+	classBad   codeClass = iota // an invalid code byte, or an extension type
+	classFixed                  // a value with n bytes after its code byte
 	classRaw                    // a length of n bytes (n = 0: in the code), then the data
-	classArray                  // a count, encoded likewise, then the elements
-	classMap                    // a count, encoded likewise, then the keys and values
+	classArray                  // an element count of n bytes (n = 0: in the code), then the elements
+	classMap                    // an entry count of n bytes (n = 0: in the code), then the keys and values
 )
 
 // codeInfo describes a code byte: its class, and the number n of bytes of data or length after it.
@@ -97,7 +97,7 @@ type scanner struct {
 	// elem has the offsets of the message's first elements.
 	elem [5]int
 
-	// n counts the elements of the message that have begun.
+	// n counts the top-level elements of the message whose first byte has been scanned.
 	n int
 }
 
@@ -218,8 +218,8 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 	return false, nil
 }
 
-// minSize returns a lower bound of the message's length, given that every missing object takes a byte. The first two
-// elements do not count, because a proxy may make the id longer.
+// minSize returns a lower bound of the message's length, assuming one byte for each object that has not arrived. The
+// message's type and id are not counted, because a proxy may replace the id by a longer one.
 func (s *scanner) minSize() uint64 {
 	n := uint64(s.pos) + s.skip
 	for _, left := range s.left[:s.depth+1] {
@@ -254,8 +254,8 @@ func shortPairLength(b []byte) int {
 	return 0
 }
 
-// pairLength returns the length of an array of two objects whose codes determine
-// their lengths, and 0 for others.
+// pairLength returns the encoded length of the two-element array at the start of b, if the first byte of each element
+// determines its length. Otherwise it returns 0.
 func pairLength(b []byte) int {
 	if len(b) < 2 {
 		return 0

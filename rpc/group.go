@@ -8,8 +8,8 @@ import (
 // threads limits how many short and how many long calls a server executes at once.
 type threads struct{ short, long threadGroup }
 
-// newThreads returns threads that admit short calls up to the number short. Long calls get only half of processors, so
-// that they cannot starve the short ones.
+// newThreads returns the limits for concurrent calls. The parameter short is the maximum number of short calls. Long
+// calls get only half of the processors, so that they cannot starve the short ones.
 func newThreads(short, processors int) *threads {
 	t := &threads{}
 	t.short.free, t.long.free = short, max(1, processors/2)
@@ -93,7 +93,8 @@ func (g *threadGroup) hasWaiters() bool {
 	return waiting > 0
 }
 
-// isAlone reports whether a thread is free, and no call has begun to execute since the call with serial.
+// isAlone reports whether no other call competes with the call that has the given serial number: a thread is free, and
+// no later call has begun to execute.
 func (g *threadGroup) isAlone(serial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -41,7 +41,8 @@ type messageReader struct {
 	buf  []byte
 	r, w int // buf[r:w] is received and not consumed
 
-	// returned is set while s describes the message that next returned last.
+	// returned is set after next has returned a message, which the scanner s still describes. The following call of
+	// next resets the scanner.
 	returned bool
 
 	// full is set if the last read filled a buffer smaller than busyBuffer.
@@ -50,10 +51,11 @@ type messageReader struct {
 	// smallReadCount counts the reads since the last message above busyBuffer.
 	smallReadCount int
 
-	// eager allows buf to grow to the declared size of a string, up to largeBuffer, before the string has arrived.
+	// eager allows buf to grow at once to the size that a string's header declares, up to largeBuffer, before the
+	// string's bytes have arrived.
 	eager bool
 
-	// fitted is set if buf was sized for a string that had not arrived yet, as eager allows.
+	// fitted is set if buf was enlarged in advance to the declared size of a string; see eager.
 	fitted bool
 
 	// max is the size limit for messages.
@@ -159,7 +161,7 @@ func (in *messageReader) fill(r io.Reader) error {
 	return err
 }
 
-// makeRoom makes room for a read.
+// makeRoom prepares buf for the next read, by compacting, growing or shrinking it as needed.
 func (in *messageReader) makeRoom() error {
 	size := len(in.buf)
 	if in.r == in.w {
@@ -221,8 +223,8 @@ func (in *messageReader) resize(size int) error {
 // bytes are free.
 func budgetedSize(size int) int { return max(0, size-minBuffer) }
 
-// keep returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. It copies a
-// small part, and gives up the buffer for a large one.
+// keep returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A small
+// part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
 func (in *messageReader) keep(part []byte) []byte {
 	if len(part) <= largeBuffer && (!in.fitted || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
@@ -231,7 +233,8 @@ func (in *messageReader) keep(part []byte) []byte {
 	return part
 }
 
-// detach replaces the buffer, and leaves the present one to the message returned last.
+// detach moves the unread bytes to a new buffer, so that later reads do not overwrite the message that was returned
+// last.
 func (in *messageReader) detach() {
 	rest := in.buf[in.r:in.w]
 	size := max(minBuffer, len(rest))

@@ -107,7 +107,8 @@ func (p *Pool) Call(ctx context.Context, addr string, conn uint64, method string
 	return call.Wait(ctx)
 }
 
-// CallBody is like Call, with a body as for Client.CallBody.
+// CallBody calls a server through the pool with the arguments params followed by body. body is sent without being
+// copied, and must never be modified.
 func (p *Pool) CallBody(ctx context.Context, addr string, conn uint64, method string, params, body []byte) ([]byte, error) {
 	c, err := p.Client(addr, conn)
 	if err != nil {

@@ -74,9 +74,9 @@ func (c *conn) read() (more bool, err error) {
 // until then.
 func (c *conn) messageDeadline() time.Duration { return c.messageBegan + Allowance(c.in.received()) }
 
-// setReadDeadline sets the read deadline to when the connection would be idle, or the
-// client too slow. It is only moved when it has passed, or is too late for an incomplete
-// message, so that a request costs no timer.
+// setReadDeadline sets the read deadline to when the idle timeout expires, or an incomplete message is overdue if that
+// is earlier. To save a timer update for each request, the read loop only calls it when the deadline has passed, or is
+// too late for an incomplete message.
 func (c *conn) setReadDeadline() {
 	c.readDeadline = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
@@ -103,7 +103,7 @@ func (c *conn) setReadDeadline() {
 func (c *conn) closeAt() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
 // extendIdleForRelay extends the idle timeout if the caller is a proxy or another server, so that the caller closes an
-// idle connection first. Otherwise its next call could cross the server's close.
+// idle connection first. Otherwise its next call could race with the server closing the connection.
 func (c *conn) extendIdleForRelay() {
 	if c.req.Relayed() && c.role != role.None {
 		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)

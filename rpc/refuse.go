@@ -65,8 +65,8 @@ func (c *conn) refuseMessage(reason error) error {
 	return nil
 }
 
-// releaseBuffers releases memory that others need. It returns an error if the present
-// message must be refused for that.
+// releaseBuffers shrinks the connection's buffers, because other connections need the memory. It returns an error if
+// the partly received message is too large for the smaller buffer, and must be refused.
 func (c *conn) releaseBuffers() error {
 	c.out = nil
 	c.chargeOutBuffer(0)

@@ -92,7 +92,7 @@ func (s *Server) Status(set func(key, value string)) {
 	}
 }
 
-// inFlight counts the calls that have been received and not answered.
+// inFlight returns the number of calls that have been received and not answered.
 func (s *Server) inFlight() (n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,7 +150,7 @@ type latencyBatch struct {
 	method *method
 	bucket int
 
-	// count is the number of calls in bucket.
+	// count is the number of batched calls, whose durations all fall into the same histogram bucket.
 	count uint64
 	sum   time.Duration
 }
@@ -169,7 +169,7 @@ func (l *latencyBatch) add(m *method, d time.Duration) {
 	l.sum += d
 }
 
-// publish adds what was recorded to the method's counts.
+// publish adds the batched latencies to the statistics of their method.
 func (l *latencyBatch) publish() {
 	if l.method != nil {
 		l.method.latency.buckets[l.bucket].Add(l.count)

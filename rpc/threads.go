@@ -18,7 +18,8 @@ import (
 // have threads of their own, so that they do not delay short ones.
 
 const (
-	// maxShortCallTime is how long a call runs before it becomes a long one.
+	// maxShortCallTime is how long a call may run before it counts as long, and gives its thread to other calls; see
+	// Request.Check.
 	maxShortCallTime = 10 * time.Millisecond
 	// longCallTimeSlice is how long a long call runs before it gives its thread to another long call that waits.
 	longCallTimeSlice = 100 * time.Millisecond
@@ -88,8 +89,8 @@ func (r *Request) Check(mayWait bool) error {
 	return c.continueLong()
 }
 
-// Long is like Check before a step that cannot be interrupted and may take very long.
-// The call always continues as a long one.
+// Long must be called before a step that cannot be interrupted and may take very long. It gives the call's thread to
+// another call, and waits for a turn among the long calls. It returns an error if the call should end.
 func (r *Request) Long() error {
 	c := r.conn
 	if c == nil {
@@ -118,7 +119,7 @@ func (r *Request) Pause(wait func()) error {
 	return c.checkCall(c.turn.since, clientCheckAfterWait)
 }
 
-// continueLong waits until the call may continue as a long one.
+// continueLong moves the call to the threads for long calls, and waits for its turn there.
 func (c *conn) continueLong() error {
 	c.releaseThread()
 	if c.turn.failed = c.waitForTurn(&c.s.threads.long); c.turn.failed != nil {
@@ -180,8 +181,8 @@ func (c *conn) acquireThread(m *method) bool {
 		return true
 	}
 
-	// This call has to wait, so first write the earlier replies and forwarded requests, which would otherwise wait with
-	// it.
+	// The call has to wait for a thread. First write the buffered replies and forwarded requests of earlier calls, so
+	// that they are not delayed, too.
 	c.batch.Flush()
 	c.flush()
 	if c.waitForTurn(short) != nil {
@@ -234,9 +235,9 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 	}
 }
 
-// checkCall returns why the current call should end, or nil. It checks whether the client is still connected only if
-// the duration ago has passed since the last such check.
-func (c *conn) checkCall(now, ago time.Duration) error {
+// checkCall returns why the current call should end, or nil. It checks whether the client is still connected only if at
+// least minInterval has passed since the last such check.
+func (c *conn) checkCall(now, minInterval time.Duration) error {
 	t := &c.turn
 	if t.failed == nil {
 		c.checkCanceled()
@@ -249,7 +250,7 @@ func (c *conn) checkCall(now, ago time.Duration) error {
 		t.failed = fmt.Errorf("%w %v (--call_timeout)", outcome.CallTimeout, limit)
 		return t.failed
 	}
-	if !t.clientGone && now-t.lastConnected >= ago {
+	if !t.clientGone && now-t.lastConnected >= minInterval {
 		t.clientGone, t.lastConnected = c.isDisconnected(), now
 	}
 	if t.clientGone && !c.req.Notify {

@@ -44,7 +44,8 @@ func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, 
 	return aside.Dir, err
 }
 
-// Retire is like SetAside, but the retention keep decides for how long the directory stays.
+// Retire preserves the present model in a subdirectory before it is replaced, as SetAside does. The parameter keep
+// decides how long that directory is retained.
 func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
 	if c.isUntouched() {
 		return aside, nil
@@ -55,7 +56,7 @@ func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (asid
 	return c.setAsideUpTo(keep, func() (checkpointInfo, error) { return c.cut(ctx) })
 }
 
-// isUntouched reports whether nothing has happened since the model was cleared.
+// isUntouched reports whether the model has not changed since it was cleared, so that there is nothing to preserve.
 func (c *checkpointer) isUntouched() bool {
 	c.Model.RLock()
 	defer c.Model.RUnlock()

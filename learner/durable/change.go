@@ -24,7 +24,8 @@ var adjustableParameters = map[string][]string{
 	"regression":       {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 
-// adjustableKeys lists, by type of server, the keys outside "parameter" that can change, for messages.
+// adjustableKeys lists, by type of server, the configuration keys outside "parameter" that can change without making
+// the model invalid. It is only used in messages.
 var adjustableKeys = map[string][]string{
 	"classifier": {"evaluate", "label_timeout", "default_label"},
 	"regression": {"evaluate", "label_timeout", "default_label"},

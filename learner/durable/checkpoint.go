@@ -184,7 +184,8 @@ func (c *checkpointer) beginReplay() (done func(read int64)) {
 		last.heapBytes = measureMemory().used
 	}
 	return func(read int64) {
-		// The reopened journal counts its bytes from 0, so the checkpoint lies at a negative offset.
+		// The reopened journal counts its bytes from 0. Give the checkpoint a negative offset, so that the replayed
+		// bytes count as written since the checkpoint.
 		last.journalBytes = -read
 		c.last.Store(&last)
 	}
@@ -203,7 +204,7 @@ type Origin struct {
 	// Cluster is the name of the server's cluster, or empty if it was standalone.
 	Cluster string
 
-	// Foreign and Shared are the values of the fields of Options with these names.
+	// Foreign and Shared are the values that Options.Foreign and Options.Shared had when the checkpoint was written.
 	Foreign bool
 	Shared  changes.Model
 

@@ -52,13 +52,14 @@ type checkpointInfo struct {
 	// heapBytes is the live heap of the process with this model, or 0 if that was not measured.
 	heapBytes int64
 
-	// growth is by how many bytes the checkpoint has grown for each byte of the journal.
+	// growth is the ratio of the checkpoint's growth to the journal's growth since the previous checkpoint.
 	growth float64
 
 	// mixed is the set of all servers' changes that the checkpoint has through MIX.
 	mixed changes.Set
 
-	// inAllCheckpoints is the part of mixed that the previous checkpoint has too, or nil if that is not known.
+	// inAllCheckpoints is the set of changes received through MIX that both this checkpoint and the previous one
+	// contain, or nil if that is not known.
 	inAllCheckpoints changes.Set
 
 	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
@@ -72,8 +73,8 @@ const (
 	// checkpointPeriod is the default of Options.Period. Replaying the calls since a checkpoint takes at most as long
 	// as they did, so it also bounds the time of a restart.
 	checkpointPeriod = 5 * time.Minute
-	// checkpointBytes and checkpointRecords make a checkpoint due earlier once the journal has grown by that much,
-	// unless the model is larger than that growth.
+	// checkpointBytes and checkpointRecords make a checkpoint due before its period has passed, once the journal has
+	// grown by that many bytes or records. They do not apply while the model is larger than the journal's growth.
 	checkpointBytes   = 256 << 20
 	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which updates wait for checkpoints to 1/pauseShare of all time.
@@ -284,7 +285,8 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 	})
 }
 
-// Flush returns nil when the server would restore the present model even after a power failure.
+// Flush makes the present model durable. Once it has returned nil, the server would restore that model even after a
+// power failure.
 func (c *checkpointer) Flush(ctx context.Context) error {
 	needed := c.hasUnreplayableChanges() || c.rec.mustSave()
 	c.writing.Lock()
@@ -303,7 +305,7 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	return c.rec.failure()
 }
 
-// Kept returns the changes that the present model and all kept checkpoints have. The model must be locked.
+// Kept returns the changes that both the present model and all checkpoints on disk contain. The model must be locked.
 func (c *checkpointer) Kept() changes.Set {
 	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
 }

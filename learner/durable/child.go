@@ -42,10 +42,12 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 		return err
 	}
 
-	// The child process stops its replay where an unfinished MIX began, which might leave it nothing to replay.
+	// Wait for a MIX in progress, because the child process stops its replay where an unfinished MIX began, and might
+	// then have nothing to replay.
 	c.awaitMix(ctx)
 
-	// The child's result is verified by its model version, which a model from the original Jubatus does not have.
+	// A checkpoint from a child process is verified by its model version. A model from the original Jubatus (Foreign)
+	// has no version, so it cannot use a child process.
 	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChild(ctx, last, m)
@@ -63,7 +65,8 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 	c.writing.Lock()
 	defer c.writing.Unlock()
 
-	// Stop if another checkpoint was written meanwhile, as for an adopted model, which may be too large to copy again.
+	// Stop if another checkpoint was written meanwhile. It may be that of a model adopted from another server, which
+	// may be too large to copy a second time.
 	if c.last.Load() != last {
 		return nil
 	}

@@ -51,7 +51,7 @@ func (d *directory) chooseAndLock() error {
 	}
 	held, err := lockDir(d.Dir, os.O_CREATE)
 	if err != nil {
-		// createAndLock fails in the same way, and has a clear error message.
+		// Let createAndLock report the failure, because it has a clearer error message.
 		return d.createAndLock()
 	}
 	switch own {
@@ -96,9 +96,9 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// takeOverUnusedDir takes over the directory of a server that is not running. It prefers a directory that is in the
-// roster, and then the most recently written. swap is set if this server already has a directory that is not in the
-// roster; it is then only exchanged for one that is.
+// takeOverUnusedDir takes over the state directory of a server that is not running. It prefers a directory that is in
+// the roster, and then the most recently written. The flag swap means that this server already has a directory, which
+// is not in the roster. That is only exchanged for a directory that is in the roster.
 func (d *directory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
@@ -172,7 +172,8 @@ func (d *directory) retire() (path, until string, err error) {
 // replaceWithEmpty retires the directory, whose model does not fit the configuration as reason says, and creates an
 // empty one.
 func (d *directory) replaceWithEmpty(reason *configError) error {
-	// This unlocks the old directory, although d.lock is replaced below.
+	// The deferred call closes the old directory's lock, because d.lock is evaluated here, before createAndLock
+	// replaces it.
 	defer d.lock.Close()
 	old, until, err := d.retire()
 	if err == nil {

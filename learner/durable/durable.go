@@ -84,8 +84,8 @@ type Options struct {
 	Ring func() (server string, placement *manifest.Placement)
 	// Shared describes the model that the servers of the cluster have in common. Model guards it.
 	Shared *changes.Model
-	// Floor returns the changes that all models of the cluster must contain. The journal is kept for the changes above
-	// it. If Floor is nil, the journal only reaches back to the oldest checkpoint.
+	// Floor returns the cluster's low-water mark: the changes that all its models must contain. The journal keeps the
+	// records of all later changes. If Floor is nil, the journal only reaches back to the oldest checkpoint.
 	Floor func(ctx context.Context) (changes.Floor, error)
 	// First returns the version of the empty model with which the server begins in a new directory. It is nil if the
 	// model is never replaced by that of another server.
@@ -98,7 +98,7 @@ type Options struct {
 	// while large models are copied.
 	Checkpoint func(ctx context.Context, dir string) error
 	// Arrays is set if the model consists of flat arrays, so that copying it costs much less than replaying the
-	// journal. Only Snapshot then uses Checkpoint.
+	// journal. The child process of Options.Checkpoint is then only used for Store.Snapshot.
 	Arrays bool
 }
 

@@ -96,7 +96,7 @@ func (r *recorder) replace(commit func()) {
 // adopt calls replace, which installs another server's model. If that model may lack changes in this server's journal,
 // it then calls replay, and returns the number of replayed changes. The gate is shut.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
-	// The replay reads the journal from its files, so they must be complete.
+	// Flush first, because the replay reads the journal from its files and would miss buffered records.
 	if err := r.unlessBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 )
 
-// gate separates calls that change the model from checkpoints, which must contain all of a
-// call or nothing. For example, data are counted while they are converted, and learned later.
+// gate keeps calls that change the model apart from checkpoints, which must contain either all effects of a call or
+// none. The model's lock is not enough: for example, a call counts features while it converts its data, and learns the
+// data later.
 //
 // Calls wait at the gate only for a limited time, because a call that is inside may take long. While they wait, they
 // give their threads to reads and to the calls that are inside.
@@ -22,7 +23,7 @@ type gate struct {
 	// closer is held by the goroutine that is closing the gate, or has shut it.
 	closer waitlock.Mutex
 
-	// closing is the attempt in progress or the one that has succeeded. It is nil while the gate is open.
+	// closing is the attempt to close the gate that is in progress or has succeeded. It is nil while the gate is open.
 	closing atomic.Pointer[closeAttempt]
 }
 
@@ -88,9 +89,9 @@ func (c *closeAttempt) wait() {
 	}
 }
 
-// shut waits until no call is inside, and keeps others out until open is called. If calls stay inside, it lets traffic
-// continue between its attempts, so that one long call does not block all others. If parts is set, a call that is
-// executed in parts may be outside although it has not ended.
+// shut waits until no call is inside the gate, and keeps others out until open is called. If calls stay inside, it
+// reopens the gate between its attempts, so that one long call does not block all others. If the flag parts is set, a
+// call that is executed in parts leaves the gate between two parts, so shut need not wait for its end.
 func (g *gate) shut(ctx context.Context, parts bool) error {
 	for attempt := firstCloseTimeout; ; attempt = min(2*attempt, maxCloseTimeout) {
 		if g.tryShut(attempt, parts) {

@@ -77,8 +77,8 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	return c.size + int64(max(byHeap, byJournal))
 }
 
-// isMemoryTight reports whether the next checkpoint should be written early, because its estimated size is growing
-// towards the limit. That replaces the estimate by the true size while there is still memory to find it out.
+// isMemoryTight reports whether the next checkpoint should be written early, because its estimated size is approaching
+// the memory limit. Writing it reveals the true size, which must happen while a copy of the model still fits.
 func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 	size := c.estimateNextSize(written, m)
 	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)

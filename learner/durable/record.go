@@ -32,7 +32,8 @@ func appendHead(b []byte, c *engine.Change) []byte {
 	b = mpack.AppendInt(b, c.Time)
 	b = mpack.AppendRaw(b, c.Method)
 	b = mpack.AppendUint(b, c.Call)
-	// Force the uint8 form, which marks releases that record failures. Larger numbers have no shorter form anyway.
+	// Encode the argument count as a uint8 even if a shorter form exists. Readers take that as the sign of a release
+	// that also journals failed calls. Larger counts have no shorter form anyway.
 	if c.N <= math.MaxInt8 {
 		b = append(b, uint8Code)
 	}
@@ -48,7 +49,8 @@ func ReadRecord(content []byte) (c engine.Change, err error) {
 	return c, err
 }
 
-// readRecord is like ReadRecord. audited is set if the release that has written the record also records failed calls.
+// readRecord decodes content, a record of the journal. audited is set if the record was written by a release that also
+// journals failed calls.
 func readRecord(content []byte) (c engine.Change, audited bool, err error) {
 	r := mpack.NewReader(content)
 	d := mpack.Decode(&r)

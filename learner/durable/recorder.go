@@ -98,7 +98,7 @@ func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	return err
 }
 
-// Fresh reports whether the directory had no record when it was opened.
+// Fresh reports whether the state directory had no journal record when it was opened.
 func (r *recorder) Fresh() bool { return r.runStart <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
@@ -118,7 +118,8 @@ func (r *recorder) Begin(call Pauser) error {
 	return err
 }
 
-// unlessBestEffort returns err, an error of the disk, or nil if the server continues in spite of such errors.
+// unlessBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server continues
+// in spite of disk errors.
 func (r *recorder) unlessBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
@@ -152,8 +153,8 @@ func (r *recorder) failure() error {
 	return r.journal.Err()
 }
 
-// setUnsaved refuses changes, because neither a checkpoint nor the journal has the present model, and
-// returns the error for them. If reason is nil, it accepts them again.
+// setUnsaved makes the recorder refuse changes, because the present model is neither in a checkpoint nor in the
+// journal. It returns the error with which they are refused. If reason is nil, changes are accepted again.
 func (r *recorder) setUnsaved(reason error) error {
 	if reason == nil {
 		r.unsaved.Store(nil)
@@ -184,20 +185,23 @@ func (r *recorder) Changed(c engine.Change) {
 	} else {
 		r.record(c)
 	}
-	// afterLastUpdate may only change under the model's lock, which is not held for a change without a method.
+	// Skip changes without a method, such as the end of a call in parts. They are recorded without the model's lock,
+	// which guards afterLastUpdate.
 	if c.Method != "" {
 		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
 }
 
-// record appends c to the journal, after a record of the ring if that is needed.
+// record appends c to the journal. If a replay of c needs the hash ring and would not know it yet, the ring is recorded
+// first.
 func (r *recorder) record(c engine.Change) {
 	if r.suspend(r.failure()) {
 		return
 	}
 
 	wait.Wake(r.changed)
-	// The model is not locked for a change without a method, so r.head and r.clock must not be used.
+	// A change without a method, such as the end of a call in parts, is recorded without the model's lock. It must
+	// therefore not use r.head and r.clock, which that lock guards.
 	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendHead(nil, &c), c.Args)
@@ -211,7 +215,7 @@ func (r *recorder) record(c engine.Change) {
 	r.journal.Append(r.head, c.Args, c.Outside)
 }
 
-// recordRing appends a record of the ring if the next change depends on it, and a replay would not know it yet.
+// recordRing journals the hash ring if the next change depends on it, and a replay would not know the ring yet.
 func (r *recorder) recordRing(now int64) {
 	if r.dependent == nil || r.Ring == nil {
 		return
@@ -231,15 +235,15 @@ func (r *recorder) Sent() {
 	r.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
 }
 
-// Mixed journals that result, a mixed diff, was added to the model. with is set if it contains the diff that this
-// server has sent last. before is the model's version before that. The model is locked.
-func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
-	r.Committed(result, with, before, nil)
+// Mixed journals that result, a mixed diff, was added to the model. includesOwnDiff is set if it contains the diff that
+// this server has sent last. before is the version that the model had until then. The model is locked.
+func (r *recorder) Mixed(result []byte, includesOwnDiff bool, before changes.Model) {
+	r.Committed(result, includesOwnDiff, before, nil)
 }
 
-// Committed is like Mixed for a result that comes with clients' calls for all servers. The calls go into the same
-// record, because the model's new version counts them as applied.
-func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
+// Committed journals a mixed diff as Mixed does, together with the clients' calls for all servers that were distributed
+// with it. The calls go into the same record, because the model's new version counts them as applied.
+func (r *recorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.joined.Store(true)
 
@@ -248,7 +252,7 @@ func (r *recorder) Committed(result []byte, with bool, before changes.Model, cal
 		r.detours.Add(1)
 		return
 	}
-	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), with)
+	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), includesOwnDiff)
 	b = r.Shared.Append(before.Append(b))
 	if len(calls) > 0 {
 		b = replica.AppendCalls(b, calls)
@@ -264,7 +268,7 @@ func (r *recorder) Between() { r.gate.yieldBetweenParts() }
 type batchClock struct {
 	time int64
 
-	// reads is how many more records may use time.
+	// reads is how many more records may reuse the cached time before the system's clock is read again.
 	reads int
 }
 
@@ -293,8 +297,8 @@ func (r *recorder) Commit() error {
 const pauseTimeout = 500 * time.Millisecond
 
 // Pause waits until no call is changing the model, and keeps others from starting until resume is called. The model
-// then has exactly the changes that Own returns. Otherwise, a diff could count data that are only learned later. If a
-// call takes too long, Pause returns anyway.
+// then has exactly the changes that Own returns. Without the pause, a diff could include the feature counts of data
+// that a call has converted but not learned yet. If a call takes too long, Pause returns anyway.
 func (r *recorder) Pause(ctx context.Context) (resume func()) {
 	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
 	defer cancel()

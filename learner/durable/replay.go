@@ -15,11 +15,11 @@ import (
 
 // Mixing replays the changes that MIX has made to a model. Its functions are called with the model locked.
 type Mixing struct {
-	// Send marks what the server has learned as sent, as making a diff does.
+	// Send marks the model's unshared changes as sent, which replays the side effect of making a diff.
 	Send func()
 	// Put adds a mixed diff to the model. Its arguments are those of Store.Mixed. It returns false if the diff does not
 	// fit the model.
-	Put func(result []byte, with bool) (bool, error)
+	Put func(result []byte, includesOwnDiff bool) (bool, error)
 }
 
 // journalSurvey is what a first pass over the journal has found. The replay needs it to know which records to skip.
@@ -52,7 +52,7 @@ func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) e
 	return nil
 }
 
-// errUnfinishedMix stops a replay at journalSurvey.unfinishedMix.
+// errUnfinishedMix stops a replay at the record where a diff was sent for a MIX whose result is not in the journal.
 var errUnfinishedMix = errors.New("the result of a MIX is missing")
 
 // recordedMethod returns the engine's method with the given name, and whether its calls are journaled.
@@ -101,7 +101,7 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 	return nil
 }
 
-// replayRing makes the following changes use the ring in the record c.
+// replayRing applies c, a journal record of the hash ring, so that the following changes are replayed with that ring.
 func (r *restorer) replayRing(c *engine.Change) error {
 	keys, err := replay.ReadRing(c)
 	if err == nil {
@@ -110,8 +110,9 @@ func (r *restorer) replayRing(c *engine.Change) error {
 	return err
 }
 
-// assumeKeys makes the engine act as if it owned the keys in past, if its changes depend on the ring. nil returns it to
-// the present ring.
+// assumeKeys makes the engine act as if the server owned the keys in past, so that changes are replayed with the key
+// ownership under which they were recorded. nil restores the present ownership. It does nothing if the engine's changes
+// do not depend on the hash ring.
 func (r *restorer) assumeKeys(past owning.Keys) {
 	if r.rec.dependent == nil {
 		return
@@ -145,7 +146,7 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	return err
 }
 
-// errRecordReached ends reading in replayRingBefore.
+// errRecordReached is a sentinel with which replayRingBefore stops reading the journal at the requested record.
 var errRecordReached = errors.New("the record has been reached")
 
 // replayMix replays c, a record that Sent or Mixed has written.
@@ -162,7 +163,8 @@ func (r *restorer) replayMix(c engine.Change) error {
 		return err
 	}
 
-	// Skip the result if it was originally added to another model than the replay has built, as after an adoption.
+	// Skip the result of the MIX if it was originally added to a different model from the one that the replay has
+	// built. That happens if the server had adopted another server's model in between.
 	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
 		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
 		// no catch-up from another server follows.
@@ -201,7 +203,8 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		return 0, err
 	}
 	defer v.Close()
-	// The first missing records are gone if the cluster's low-water mark allowed deleting them and was lowered since.
+	// The oldest records that the model lacks may have been deleted already: the cluster's low-water mark allowed that,
+	// and was lowered later.
 	if first := v.First(); from < first {
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first
@@ -254,7 +257,8 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 		return nil
 	}
 
-	// The running server's model has these calls. Fail, so that the server writes the checkpoint from its own model.
+	// The running server's model has the calls that failed in this replay. Fail, so that the server writes the
+	// checkpoint from that model instead.
 	if r.purpose == restoreToCheckpoint {
 		return errors.New(losses[0].String())
 	}
@@ -265,7 +269,8 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	if r.purpose == restoreToRead {
 		return nil
 	}
-	// An earlier directory for the same checkpoint can be replaced, because the journal still has all its records.
+	// linkState may replace a directory that an earlier replay has preserved for the same checkpoint. Nothing is lost,
+	// because the journal still has all records of that directory.
 	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().next), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)

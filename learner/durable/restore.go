@@ -45,9 +45,9 @@ type restorer struct {
 type restorePurpose uint8
 
 const (
-	restoreToServe      restorePurpose = iota // Open restores it to answer calls
-	restoreToRead                             // Restore only reads it
-	restoreToCheckpoint                       // Repeat writes a checkpoint of it
+	restoreToServe      restorePurpose = iota // Store.Open restores the model to answer calls
+	restoreToRead                             // Store.Restore only reads the model
+	restoreToCheckpoint                       // Store.Repeat writes a checkpoint of the model
 )
 
 // reportPeriod is the time between two log lines about the progress of a replay.

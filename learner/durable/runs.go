@@ -37,7 +37,8 @@ func runsBefore(dir string, next uint64) ([]run, error) {
 	return runs, err
 }
 
-// firstMissingRecord returns the number of the first record in runs that is missing from the set has, if there is one.
+// firstMissingRecord returns the number of the first journal record of runs that the given set of changes lacks. ok is
+// false if it lacks none.
 func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 	for _, r := range runs {
 		if n := has[r.id]; n < r.changes() {
@@ -66,7 +67,8 @@ func (r *recorder) runsUpToRecord(next uint64) []run {
 // Own returns the changes that this server has made. The model is locked.
 func (r *recorder) Own() changes.Set { return changesOf(r.runsUpToRecord(r.journal.Stats().Next)) }
 
-// Updates is like Own, but may leave out the records of MIX after the last call. The model is locked.
+// Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may
+// leave out later records, which only describe MIX. The model is locked.
 func (r *recorder) Updates() changes.Set {
 	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }

@@ -25,8 +25,8 @@ func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func()
 	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
 }
 
-// Switch is like Replace, with the details in s. If s.Keep is set, it first sets the old model aside, and returns
-// where. A failure to do so does not prevent the switch.
+// Switch replaces the model as s describes, and writes a checkpoint. If s.Keep is set, it first preserves the old model
+// in a subdirectory, which it returns. A failure to do so does not prevent the switch.
 func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
 	if s.Keep != 0 {
 		c.flushForAside(ctx)

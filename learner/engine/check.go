@@ -2,12 +2,13 @@ package engine
 
 import "fmt"
 
-// Limiter decides how long a call may take. An rpc.Request is one.
+// Limiter decides how long a call may take. *rpc.Request implements it.
 type Limiter interface {
 	// Check returns an error if the call should end. If the call has run for some time and mayWait is set, it lets
 	// other calls run first.
 	Check(mayWait bool) error
-	// Long is like Check before a step that cannot be interrupted.
+	// Long is called before a long step that cannot be interrupted. It may let other calls run first, and returns an
+	// error if the call should end.
 	Long() error
 }
 
@@ -29,8 +30,8 @@ func (c *Call) Check() error {
 	return c.endErr
 }
 
-// Ended returns the error of a check that has failed before, unless the call is changing
-// the model. c may be nil.
+// Ended returns the error with which Check or Long has already failed, or nil. It always returns nil while the call
+// holds the exclusive lock, so that no change is left half done. c may be nil.
 func (c *Call) Ended() error {
 	if c == nil || c.held == lockedExclusive {
 		return nil
@@ -38,7 +39,8 @@ func (c *Call) Ended() error {
 	return c.endErr
 }
 
-// Steps counts n short steps, such as features, and calls Check about once per thousand steps. c may be nil.
+// Steps counts n small units of work, such as converted features, and calls Check about once per thousand units. c may
+// be nil.
 func (c *Call) Steps(n int) error {
 	if c == nil {
 		return nil
@@ -49,7 +51,8 @@ func (c *Call) Steps(n int) error {
 	return c.Check()
 }
 
-// Long is like Check before a step that can take seconds and cannot be interrupted.
+// Long must be called before a step that can take seconds and cannot be interrupted. It may let other calls run first,
+// and returns an error if the call should end. It does nothing while the model is locked.
 func (c *Call) Long() error {
 	if c == nil || c.Limiter == nil || c.held != unlocked {
 		return nil

@@ -82,7 +82,7 @@ func Append0[F func(out []byte) []byte | func(out []byte) ([]byte, error)](do F)
 	}
 }
 
-// Append1 is like Append0 for a method with one argument.
+// Append1 returns the handler of a method with one argument. do appends the encoded result to out itself.
 func Append1[A Value](do func(out []byte, a A) ([]byte, error)) Handler {
 	return func(c *Call) error {
 		a, err := readArg[A](c, nil)

@@ -19,7 +19,8 @@ type Env struct {
 	// Cluster is set if the model will be mixed with those of other nodes.
 	Cluster bool
 
-	// Foreign is set if some of those nodes may run the original Jubatus, so that the engine must count as it does.
+	// Foreign is set if some nodes of the cluster may run the original Jubatus, so that the engine must keep its counts
+	// in the same way as the original.
 	Foreign bool
 
 	// Peers gives access to the other nodes. It is nil outside a cluster.
@@ -32,7 +33,8 @@ type Env struct {
 	// engine evaluate and learn the examples of a call one by one, in order.
 	Predicted func(label string, value float64)
 
-	// VersionBefore, if set, returns the number of the model's newest version from at or before the given time, or 0.
+	// VersionBefore, if set, returns the number of the model's newest archived version that was made at or before the
+	// given time, or 0.
 	VersionBefore func(time.Time) uint64
 
 	// Clears returns how often the cluster's model was cleared or replaced. It may be nil, and must be called with the
@@ -127,7 +129,7 @@ type Requeuer interface {
 // Compact is implemented by mixables, and by their folds, that also have a smaller format for
 // diffs. Put and Add read both.
 type Compact interface {
-	// AppendCompact is like Diff or Append, in the smaller format.
+	// AppendCompact appends to b the same diff as Mixable.Diff or Fold.Append, but in the smaller format.
 	AppendCompact(b []byte) []byte
 }
 

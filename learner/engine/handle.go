@@ -11,7 +11,7 @@ import (
 // declares for the method, and calls do, which appends the result. Only do is called with the model locked. Later calls
 // reuse the state, unless the call was large. A state that embeds Current receives the call.
 func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mpack.Reader, s *S) error) Handler {
-	const large = 1 << 18 // the size of arguments and result, in bytes, from which a state is not reused
+	const large = 1 << 18 // a state is not reused if the call's arguments and result have this many bytes
 	var pool sync.Pool    // holds unused *S values
 	return func(c *Call) error {
 		s, ok := pool.Get().(*S)

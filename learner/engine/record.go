@@ -16,7 +16,8 @@ type Recorder interface {
 	Between()
 }
 
-// Change is a call, or the part of one that was applied while the model was locked.
+// Change is the record of a call that has changed the model. A call that applies its argument in parts, and unlocks the
+// model in between, has one Change for each part.
 type Change struct {
 	Method string
 	N      int    // the number of arguments
@@ -67,7 +68,8 @@ func (c *Call) Record(to Recorder, method string, call uint64) {
 	r.Change = Change{Method: method, N: c.N, Args: c.Args.Rest(), Outside: r.outsideBuffer[:0]}
 }
 
-// Recorded unlocks the model and ends a call that is recorded.
+// Recorded ends the recording that Record has begun. It unlocks the model and, if the call has made its changes in
+// parts, tells the recorder that there are no more.
 func (c *Call) Recorded() {
 	c.Unlock()
 	if r := &c.record; r.inParts {
@@ -103,8 +105,8 @@ func (c *Call) Instead(method string, args ...[]byte) {
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
-// Part declares that the next change applies only a part of the method's only argument, a list with length elements.
-// elements is the encoding of the n elements in that part.
+// Part declares that the next change applies only n of the length elements in the list that is the method's only
+// argument. The parameter elements has the encoding of those n elements.
 func (c *Call) Part(elements []byte, n, length int) {
 	r := &c.record
 	if r.recorder == nil || n == length {
@@ -114,8 +116,8 @@ func (c *Call) Part(elements []byte, n, length int) {
 	r.N, r.Args, r.Call, r.inParts, r.recorded = 1, r.argsBuffer, r.callID, true, false
 }
 
-// emitChange passes the pending change to the recorder, unless that was done when the model was locked before. The
-// caller holds the exclusive lock.
+// emitChange passes the pending change to the recorder. A call may lock the model several times, but each change is
+// passed only once. The caller holds the exclusive lock.
 func (r *recording) emitChange() {
 	switch {
 	case r.substitute != nil:
@@ -145,7 +147,8 @@ func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 	return n, err
 }
 
-// Time is like Number for the present time.
+// Time returns the result of now, and records it with the next change. When that change is replayed, Time returns the
+// recorded time without calling now.
 func (c *Call) Time(now func() time.Time) time.Time {
 	r := &c.record
 	if r.replayed != nil {
@@ -161,7 +164,8 @@ func (c *Call) Time(now func() time.Time) time.Time {
 	return t
 }
 
-// Bytes is like Number for bytes.
+// Bytes returns the result of get, which is nondeterministic, and records it with the next change. When that change is
+// replayed, Bytes returns the recorded bytes without calling get.
 func (c *Call) Bytes(get func() ([]byte, error)) ([]byte, error) {
 	r := &c.record
 	if r.replayed != nil {

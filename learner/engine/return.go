@@ -23,7 +23,7 @@ type Returner interface {
 	Return(c *Call) error
 }
 
-// Home is an Engine that shares only a part of what it learns through MIX.
+// Home is an Engine that shares only a part of what it learns through MIX, and keeps the rest on the nodes that own it.
 type Home interface {
 	// KeepOwn is called before the model is replaced by that of a peer (shared lock). Afterwards,
 	// restore puts back the part that is not shared (exclusive lock).

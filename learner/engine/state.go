@@ -16,8 +16,8 @@ type Stateful interface {
 	State(s *State)
 }
 
-// State encodes or decodes the values of a Stateful. Each of its methods passes one value, which means that it writes
-// or reads it, so that one function describes both directions.
+// State encodes or decodes the values of a Stateful. Each of its methods writes or reads one value, depending on the
+// direction, so that a single function can describe both encoding and decoding.
 type State struct {
 	out []byte
 
@@ -108,7 +108,7 @@ func (s *State) Random(r *mt19937.Source) {
 	}
 }
 
-// Part writes or reads p, a part that can be packed but is not in the model.
+// Part writes or reads p, a part of the engine that has Pack and Unpack methods but is not stored in the model file.
 func (s *State) Part(p Part) {
 	if s.in == nil {
 		s.out = p.Pack(s.out)

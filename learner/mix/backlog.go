@@ -64,8 +64,8 @@ func (b *backlog) clear() {
 	b.oldest, b.unsent = time.Time{}, time.Time{}
 }
 
-// delays returns the age of the oldest update that is not shared, and the smallest delay of the latest rounds.
-// sustained is 0 once the node has had nothing to share for a while.
+// delays returns the age of the oldest unshared update, and the sustained delay: the least time that the oldest update
+// had to wait in any of the latest rounds. sustained is 0 once the node has had nothing to share for a while.
 func (b *backlog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

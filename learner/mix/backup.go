@@ -102,7 +102,8 @@ func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	return model, translateUnsupported(err)
 }
 
-// Checkpoint is like Model, but the node writes a checkpoint and sends that, so that its calls hardly wait.
+// Checkpoint returns a copy of the model of the node at addr. Unlike for Model, the node sends a checkpoint that it
+// writes for this purpose, so that its clients' calls hardly wait.
 func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
 	return model, translateUnsupported(err)

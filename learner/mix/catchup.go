@@ -116,8 +116,9 @@ func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err er
 	})
 }
 
-// declarationsOf returns the column declarations for the model that was just copied from the node from. If that node
-// has replaced its model since, they may not fit, but the copy is then outdated and will be replaced, too.
+// declarationsOf fetches the column declarations of the model that was just copied from another node. If that node has
+// replaced its model since, they may not fit the copy. That is harmless, because the copy is then outdated and will be
+// replaced, too.
 func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {

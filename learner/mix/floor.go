@@ -40,7 +40,7 @@ func First(ctx context.Context, c coord.Coordinator, typ, name, config string, f
 		}
 		actives, err := coord.FetchNodes(ctx, c, coord.ActivesPath(typ, name))
 		m.Floor, m.Epoch.Config = nil, config
-		// Begin a new epoch only if no server is active. Active servers have a new model already.
+		// Begin a new epoch only if no server is active. If one is, its model already has the new configuration.
 		if len(actives) == 0 {
 			m.Epoch.Number = max(m.Epoch.Number+1, NewGeneration(time.Now()).Clears)
 		}

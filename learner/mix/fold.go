@@ -15,8 +15,8 @@ import (
 // mixable.
 var errDiffShape = errors.New("conversion failed")
 
-// splitArray returns the n objects in payload, which must begin with an array of that length. They alias payload. If it
-// has another shape, the error is shape. Data after the array are ignored.
+// splitArray returns the n objects in payload, which must begin with an array of that length. They alias payload. If
+// payload begins with anything else, it returns the error passed as shape. Data after the array are ignored.
 func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 	r := mpack.NewReader(payload)
 	whole, err := r.Object()
@@ -104,7 +104,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 		return false, err
 	}
 	defer recoverAsError(&err)
-	// Set partial in advance, so that it is returned if a fold panics.
+	// Set the result partial in advance, so that it is true if one of the calls of Add below panics.
 	partial = true
 	for i, f := range a.folds {
 		if parts[i] == nil {

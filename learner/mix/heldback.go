@@ -16,8 +16,8 @@ import (
 // Updates that come more often postpone it.
 const followUpDelay = 5 * time.Second
 
-// anyHeldBack reports whether one of mixables says that some node may have left a part of its changes out of its diff.
-// The model is locked.
+// anyHeldBack reports whether, according to any of mixables, some node may have left changes out of its last diff, so
+// that they still have to be shared. The model is locked.
 func anyHeldBack(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
 		holder, ok := m.(interface{ HeldBack() bool })

@@ -72,8 +72,8 @@ func newLinear(s Settings, n Node) *linear {
 	return m
 }
 
-// onStateChange is called after the node's membership has changed. It wakes the mixer if check is set, or if something
-// may have become due.
+// onStateChange is called after the node's membership state has changed. It wakes the mixer if something may have
+// become due, or in any case if the flag check is set.
 func (m *linear) onStateChange(check bool) {
 	m.master.recheckNeed()
 	if check || !m.isIdle() {
@@ -180,8 +180,8 @@ func (m *linear) run() {
 			continue
 		}
 		pause := m.counter.timeUntilCheck()
-		// A MIX can be due without a need for the lock, as in a draining node, which makes its last MIX itself. Wait
-		// then, or this loop would spin.
+		// A MIX can be due although this loop must not lead it, as in a draining node, whose last MIX is led by Drain.
+		// Wait then, or this loop would spin.
 		if pause <= 0 && !m.needsLock() {
 			pause = checkInterval
 		}
@@ -191,15 +191,15 @@ func (m *linear) run() {
 	}
 }
 
-// isIdle reports whether nothing can become due merely because time passes. The first update, every change of the
-// node's state, and a manifest that asks for a commit all wake the mixer.
+// isIdle reports whether the mixer needs no timer, because no work can become due merely as time passes. It is still
+// woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
 func (m *linear) isIdle() bool {
 	s := m.server.Status.State()
 	return !m.counter.wantsRound() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
-// step does what is due now, for which it takes the master lock. If that fails, it returns how long to wait before the
-// next attempt.
+// step takes the master lock and does the work that is due: a commit, a MIX, or copying another node's model. If that
+// fails, it returns how long to wait before the next attempt.
 func (m *linear) step() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return checkInterval
@@ -226,7 +226,8 @@ func (m *linear) step() time.Duration {
 	}
 }
 
-// doWhatIsDue commits, mixes and catches up, as far as necessary. This node is the master.
+// doWhatIsDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each only if it is
+// due. This node is the master.
 func (m *linear) doWhatIsDue(ctx context.Context) error {
 	if m.server.Protocol.CommitDue() {
 		m.server.Protocol.Commit(ctx)

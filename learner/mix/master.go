@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// master owns a node's use of the cluster's master lock. It implements member.Master.
+// master acquires and releases the cluster's master lock for this node. It implements member.Master.
 type master struct {
 	*mixer
 	lock *coord.Lock
@@ -118,7 +118,7 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 		defer cancel()
 		if err := m.lock.Unlock(free); err != nil {
 			m.Log.Warn("error in mix thread: " + err.Error())
-			// Wake the mixer, whose next step tries again to release the lock.
+			// Wake the mixer, which then tries again to release the lock.
 			m.counter.wake()
 		}
 	}()
@@ -141,7 +141,7 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 		err = nil
 	}
 	if !got {
-		// Wake the mixer, whose next step deletes this attempt's entry in the lock's queue if it was left behind.
+		// Wake the mixer, which then deletes the entry that this attempt may have left in the lock's queue.
 		m.counter.wake()
 	}
 	return got, err

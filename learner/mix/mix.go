@@ -212,7 +212,7 @@ func newMixer(s Settings, n Node) *mixer {
 	return m
 }
 
-// start runs the mixer until Stop.
+// start calls run, the mixer's main loop, in a goroutine for which Stop waits.
 func (m *mixer) start(run func()) {
 	m.running.Store(true)
 	m.wg.Go(run)

@@ -43,8 +43,8 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	return r.Append(b)
 }
 
-// readOrigin reads what appendOrigin has written, from the point of view of node. If args has nothing of the kind, the
-// master is the original's, and node's diff counts as included.
+// readOrigin reads from args the origin of a mixed diff, as appendOrigin has written it. node is the receiving node. If
+// args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
 func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	// An error can be ignored, because every MIX repeats all topic positions.
 	reached, _ := positions.ReadTrailer(args.Rest())
@@ -73,7 +73,7 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 // These are the nodes with that model, and those that describe none. They also include nodes that have missed a MIX and
 // have no journal: these could not replay their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
-	// Start with a model of unknown version (Foreign), than which every other one is newer.
+	// Start with a model of unknown version (Foreign), because every other model counts as newer.
 	model.Foreign = true
 
 	// Count the nodes that have each model, by its name.
@@ -119,8 +119,9 @@ func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.
 	return diffs
 }
 
-// describeResult returns the description of the result of adding diffs to model, or nil if there are no diffs. A
-// foreign model has no reliable version, so the result is then assumed to contain floor.
+// describeResult returns the version information for the result of adding diffs to model, or nil if there are no diffs.
+// If the version of model is unknown (Foreign), the result is assumed to contain all changes in floor, the low-water
+// mark.
 func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
@@ -132,7 +133,7 @@ func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Flo
 	return &r
 }
 
-// readDiff splits the payload b into a diff and its description, which is nil if b has none.
+// readDiff splits the payload b into a diff and its version information, which is nil if b has none.
 func readDiff(b []byte) (described *changes.Diff, diff []byte, err error) {
 	return splitDescription(b, (*changes.Diff).Read)
 }
@@ -142,7 +143,7 @@ func readModel(b []byte) (described *changes.Model, model []byte, err error) {
 	return splitDescription(b, (*changes.Model).Read)
 }
 
-// splitDescription splits b into its description, which read decodes, and the rest.
+// splitDescription splits the payload b into its version information, which the function read decodes, and the rest.
 func splitDescription[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
 	r := mpack.NewReader(b)
 	if !r.SkipNil() {

@@ -21,8 +21,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// participant is a node's side of every round, also of those that it leads. It sends its diff and receives the mixed
-// one, and gives and adopts whole models.
+// participant is the role that a node has in every round of MIX, including the rounds that it leads: it sends its diff
+// and receives the mixed diff. It also sends its whole model to other nodes, and adopts theirs.
 type participant struct {
 	*mixer
 	mixables []engine.Mixable
@@ -55,8 +55,8 @@ func newParticipant(m *mixer) *participant {
 	if m.State != nil {
 		p.journal = m.State
 	}
-	// A copy without what this node has learned since the last MIX is good enough, because
-	// this node will share that.
+	// A cached copy may lack what this node has learned since the last MIX. That is harmless, because this node shares
+	// those changes in a later MIX.
 	p.copies = packed.Copies{
 		Model: m.Model, Pack: func(b []byte) []byte { return m.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
 		Max: 2, Stamp: m.modelChanges.Load,
@@ -112,8 +112,8 @@ func (p *participant) registerMethods() {
 	services["get_model"].long.Store(true)
 	services["get_checkpoint"].long.Store(true)
 
-	// Register the calls in parts before the original's methods. transfers.fetch relies on that order to recognize a
-	// starting node.
+	// Register the chunked methods (put_part and get_part) before the original's methods. transfers.fetch relies on
+	// that order to distinguish a starting node from one that lacks them.
 	p.transfers.serve(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
@@ -173,9 +173,9 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		}
 	})
 
-	// Plan another round, because the master may die after only some nodes have received its result. Do not if nodes
-	// have missed this node's last round: it leads a round anyway when they answer, and until then, two nodes that miss
-	// each other's results would cause rounds in turn.
+	// Plan another round, because the master may die after only some nodes have received its result. Skip that if some
+	// nodes have missed the last round that this node led. It leads a new round anyway once they answer pings, and two
+	// nodes that cannot deliver results to each other would otherwise trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
 		p.counter.planRound(p.CallTimeout())
 	}
@@ -199,8 +199,8 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receiveResult adds a mixed diff to the model, and journals it. whole is diff together with all that follows it.
-// message is whole as it was received, possibly compressed.
+// receiveResult adds diff, the mixed diff of a round, to the model, and journals it. The parameter whole has diff and
+// all the data that follow it in the payload. message is that payload as it was received, possibly compressed.
 func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) error {
 	if len(p.mixables) == 0 {
 		return errConfigNotSet
@@ -222,8 +222,8 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	}
 	p.logRoutine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
 	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other nodes have this result too
-	// The caller expects the list of active nodes to be up to date, but must
-	// not wait for an unresponsive service.
+	// The master expects the list of active nodes to be up to date after this call. Wait for that, but only briefly,
+	// because the coordination service may be unresponsive.
 	select {
 	case <-t.Listed:
 	case <-p.ctx.Done():
@@ -309,7 +309,8 @@ func isUnsettled(m engine.Mixable) bool {
 	return ok && s.Unsettled()
 }
 
-// judgeResult decides whether and how to add the mixed diff with the origin from. The model is locked.
+// judgeResult decides whether and how to add a mixed diff to the model. The parameter from says whose diffs it
+// contains. The model is locked.
 func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
@@ -318,20 +319,22 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	if verdict == changes.Add && p.hasEarlierDiff(from) {
 		return changes.Refuse
 	}
-	// The master lists this node as a contributor, but its diff was sent without an id by which Judge could find it.
+	// The master lists this node as a contributor, although Judge has not found the node's diff in the result. That
+	// happens if the diff was sent without an id.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}
 	return verdict
 }
 
-// hasEarlierDiff reports whether the mixed diff with the origin from contains a diff that this node has sent before it
-// was restarted. The replay has made those changes unshared again, so they would count twice.
+// hasEarlierDiff reports whether a mixed diff, which from describes, contains a diff that this node sent before it was
+// restarted. Replaying the journal has marked those changes as unshared again, so they would count twice.
 func (p *participant) hasEarlierDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
-// versionAfter returns the model's version after the mixed diff with the origin from was added. The model is locked.
+// versionAfter returns the version that the model has after adding the mixed diff that from describes. The model is
+// locked.
 func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model

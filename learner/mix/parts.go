@@ -62,8 +62,8 @@ const (
 	workingInterval = 500 * time.Millisecond
 )
 
-// payload is the result of a method for another node. release, unless it is nil, must be called once when bytes is no
-// longer needed.
+// payload is the result of a method that another node has called. release, unless it is nil, must be called once when
+// bytes is no longer needed.
 type payload struct {
 	bytes   []byte
 	release func()
@@ -74,8 +74,8 @@ type payload struct {
 
 // partsMethod is a method that other nodes call in parts, so that its argument and result can have any size.
 type partsMethod struct {
-	// do executes the method. It calls working once it has the model and no longer waits for other nodes. From then on,
-	// the caller waits for as long as it takes.
+	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
+	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
 	// long is set if a call may take longer than the time limit of a request, for example because an earlier call was
 	// slow. Only then does the method run in a goroutine of its own, which makes a MIX with small diffs a tenth more
@@ -83,7 +83,8 @@ type partsMethod struct {
 	long atomic.Bool
 }
 
-// transfers makes and answers calls in parts.
+// transfers makes and answers calls in parts: calls whose argument and result are split into chunks, so that they can
+// have any size.
 type transfers struct {
 	services map[string]*partsMethod
 
@@ -110,8 +111,8 @@ type transfers struct {
 type transfer struct {
 	argument partBuffer
 
-	// working is closed when the method has the model, and done when it has returned. Both are nil until the argument
-	// is complete.
+	// working is closed when the method has locked the model, and done is closed when it has returned. Both are nil
+	// until the whole argument has arrived.
 	working, done chan struct{}
 	result        payload
 
@@ -429,8 +430,9 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 	}
 }
 
-// fetch calls method, which is get_diff or get_model, and returns the payload with its description. turn is as in call.
-// If the node has no calls in parts, fetch uses the original's method, and passes the reply to parse.
+// fetch calls method, which is get_diff or get_model, and returns the payload together with its version. Until turn is
+// closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the original's method,
+// and passes the reply to parse.
 func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
@@ -443,9 +445,9 @@ func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method stri
 	if err != nil {
 		return nil, err
 	}
-	// Try the call in parts again: the node may only have been starting, and has all methods now. Without the version
-	// that this call adds, the node's changes would be missing from the version vector, and would count again when it
-	// replays them.
+	// The node has answered the original's method, so if it was only starting, it has registered all methods by now.
+	// Retry the chunked call, because only that returns the version of the payload. Without the version, the node's
+	// changes would be missing from the version vector, and would count twice when the node replays them.
 	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err
 	}

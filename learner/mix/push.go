@@ -176,7 +176,7 @@ func (m *pushMixer) activate(ctx context.Context) error {
 	case <-m.setActive(true):
 	case <-ctx.Done():
 	case <-time.After(time.Second):
-		// Stop waiting. The presence keeps trying in the background to list the node.
+		// Stop waiting. coord.Presence keeps trying in the background to list the node as active.
 	}
 	return nil
 }

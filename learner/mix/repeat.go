@@ -13,7 +13,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 	stored := positioned.Wrap(e)
 	return durable.Mixing{
 		Send: func() { appendDiffs(mixables, nil, true) },
-		Put: func(message []byte, with bool) (ok bool, err error) {
+		Put: func(message []byte, includesOwnDiff bool) (ok bool, err error) {
 			defer recoverAsError(&err)
 			b, err := decompress(message)
 			if err != nil {
@@ -23,7 +23,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if err != nil {
 				return false, err
 			}
-			if !with {
+			if !includesOwnDiff {
 				requeueDiffs(mixables)
 			}
 			accepted, _, err := applyDiffs(mixables, parts)

@@ -34,7 +34,7 @@ type roundRunner struct {
 	history   *history
 	log       *slog.Logger
 
-	// routine logs a line that every round repeats.
+	// routine logs a message that occurs in every round, at a level that does not flood the log.
 	routine func(text string)
 
 	self     coord.Identity
@@ -50,9 +50,9 @@ func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 type modelFilter interface {
 	// Check returns nil if a model with the version v may be used, and otherwise the reason.
 	Check(v changes.Model) error
-	// Strict reports whether a round needs at least one diff of a usable model.
+	// Strict reports whether a round must fail unless at least one diff comes from a model that passes Check.
 	Strict() bool
-	// Floor returns the changes that every usable model contains.
+	// Floor returns the low-water mark: the changes that a model must contain to pass Check.
 	Floor() changes.Floor
 }
 
@@ -236,7 +236,7 @@ func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr stri
 
 // encodedResult is a mixed diff in the formats in which it is sent. All nodes get it from the same memory.
 type encodedResult struct {
-	// compact is for the nodes that can receive the compact format.
+	// compact is the mixed diff in the compact format, for the nodes that support it.
 	compact []byte
 
 	// size is the size of the diff in the original's format.
@@ -245,7 +245,8 @@ type encodedResult struct {
 	// params is the params of the original's put_diff: the diff as a raw, and its origin.
 	params []byte
 
-	// parts is params without its headers, for nodes that receive the original's format in parts.
+	// parts is the content of params without the MessagePack headers. It is sent to nodes that need the original's
+	// format, but support calls in parts.
 	parts []byte
 }
 
@@ -300,7 +301,7 @@ func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, des
 	return missed
 }
 
-// putDiffTo sends the mixed diff sent to the node at addr, in the compact format if compact is set.
+// putDiffTo sends the mixed diff of a round to the node at addr, in the compact format if the flag compact is set.
 func (r *roundRunner) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent encodedResult) error {
 	if compact {
 		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)

@@ -24,7 +24,8 @@ type mixScheduler struct {
 	last    time.Time
 	trigger trigger
 
-	// prompt is set if pace decides when a MIX is due, instead of trigger.
+	// prompt is Settings.Prompt. If it is set, the field pace decides when a MIX is due, and otherwise the field
+	// trigger.
 	prompt bool
 	pace   pace
 
@@ -41,7 +42,8 @@ type mixScheduler struct {
 	planned *time.Timer
 }
 
-// exampleCounts counts all examples, those that a MIX has shared (covered), and those up to the last diff (sent).
+// exampleCounts counts the examples that the node has learned: all of them, those that a MIX has shared (covered), and
+// those learned before the last diff was sent (sent).
 type exampleCounts struct {
 	all, covered, sent uint64
 
@@ -49,9 +51,9 @@ type exampleCounts struct {
 	atModelStart uint64
 }
 
-// isYoung reports whether the unshared examples are a large share of all that the node has added to the model. Nodes
-// differ most then, and gain most from a MIX. This holds for a number of rounds that grows with the logarithm of the
-// rate of examples.
+// isYoung reports whether the unshared examples are a large share of all that the node has added to the model, as they
+// are soon after learning begins. The nodes' models then differ most, and gain most from a MIX. The number of such
+// rounds only grows with the logarithm of the rate of examples.
 func (e exampleCounts) isYoung() bool {
 	const few, share = 64, 4
 	unshared := e.all - e.covered
@@ -62,7 +64,8 @@ func newMixScheduler(t trigger) *mixScheduler {
 	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
-// noteUpdate counts one update that has the given number of examples, and wakes the mixer if that matters.
+// noteUpdate counts one update that has the given number of examples, and wakes the mixer if the next MIX may now be
+// due earlier.
 func (c *mixScheduler) noteUpdate(examples uint64) {
 	c.mu.Lock()
 	c.updates++
@@ -89,19 +92,19 @@ func (c *mixScheduler) noteSent(began time.Time) {
 	c.examples.sent = c.examples.all
 }
 
-// noteMixed records that a MIX has ended. with is set if it has included this node's diff. It returns the number of
-// this node's examples in the MIX, and how long it took.
-func (c *mixScheduler) noteMixed(with bool) (examples uint64, took time.Duration) {
+// noteMixed records that a MIX has ended. includesOwnDiff is set if its result has this node's diff. It returns the
+// number of this node's examples in the MIX, and how long the MIX took.
+func (c *mixScheduler) noteMixed(includesOwnDiff bool) (examples uint64, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if with {
+	if includesOwnDiff {
 		c.covered = c.sent
 		examples = c.examples.sent - c.examples.covered
 		c.examples.covered = c.examples.sent
 	}
 	c.last = time.Now()
 	c.requested = false
-	if !with {
+	if !includesOwnDiff {
 		c.began = c.last
 	}
 	c.pace = pace{began: c.began, took: c.last.Sub(c.began)}
@@ -229,14 +232,14 @@ const (
 	headStart = 100 * time.Millisecond
 )
 
-// pace determines when a node that shares updates at once may start a round.
-// The zero value is for a node that has not seen a round yet.
+// pace determines when a node with Settings.Prompt may start its next round. The zero value is for a node that has not
+// seen a round yet.
 type pace struct {
-	// began is when the last round began, and took how long it was until this node received the result.
+	// began is when the last round began. took is the time from then until this node received the result.
 	began time.Time
 	took  time.Duration
 
-	// led is set if this node has led that round.
+	// led is set if this node was the master of the last round.
 	led bool
 }
 
@@ -246,8 +249,8 @@ func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}
-	// An update that just missed the last round waits for the gap and for the next round, which may
-	// be slower. However slow rounds are, a third of the time is left without one.
+	// An update that just missed the last round waits for the gap and then for the next round, which may be slower.
+	// Choose the gap so that this fits into maxShareDelay, but spend at most two thirds of the time on rounds.
 	latest := maxShareDelay - time.Second - p.took*5/4
 	gap := min(roundShare*p.took, max(latest, p.took*3/2))
 	if !young {

@@ -41,8 +41,8 @@ func (s *stragglers) beginRound() {
 	s.leading = true
 }
 
-// endRound is called after a round that this node has led. If sent is set, missed are the new stragglers. Otherwise,
-// the round has distributed no result, and they stay the same.
+// endRound is called after a round that this node has led. If the flag sent is set, the round has distributed a result,
+// and the nodes that missed it become the stragglers. Otherwise, the stragglers stay the same.
 func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,8 +84,8 @@ func (s *stragglers) list() []coord.Identity {
 // pingInterval is the time between two pings of a straggler, and the timeout of each.
 const pingInterval = time.Second
 
-// isRetryDue reports whether a round is due when stragglers have answered n pings in a row. A node may answer pings
-// and still fail in every round, so the pauses double, and the rounds end after about two minutes.
+// isRetryDue reports whether to lead another round after the stragglers have answered n pings in a row. A node may
+// answer pings and still fail in every round, so the retries back off exponentially, and end after about two minutes.
 func isRetryDue(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
 // awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when

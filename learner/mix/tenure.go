@@ -41,11 +41,11 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 		return nil
 	}
 
-	// Store the tenure before this server's address is written into the lock's node. Other servers delete a node with
-	// an address if the server there does not know the tenure.
+	// Publish the tenure in m.tenure before writing this server's address into the lock's coordination node. Other
+	// servers call that address, and delete the node if this server does not know the tenure.
 	m.tenure.Store(t)
 	defer close(t.ended)
-	// Wake the mixer afterwards, because the tenure may have ended for other work that is due.
+	// Wake the mixer when the tenure ends, because it may have ended so that other work, such as a commit, can be done.
 	defer m.counter.wake()
 	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.node, []byte(m.Self.Addr())); err != nil {
 		return err
@@ -86,7 +86,8 @@ func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time)
 		if err := m.mix(ctx); err != nil {
 			return err
 		}
-		// Servers that have asked during the round were part of it. They ask again if they have later updates.
+		// Answer the requests that arrived during the round, too, because their servers took part in it. They ask again
+		// if they have later updates.
 		for _, served := range append(requested, t.pendingRequests()...) {
 			close(served)
 		}
@@ -115,7 +116,8 @@ func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
 	}
 }
 
-// needsOnlyRounds reports whether this server is in the ordinary state, in which any master's round is as good as its own.
+// needsOnlyRounds reports whether this server only needs its updates shared, which a round led by any master does. That
+// is not so if it must catch up, commit or drain, or without Settings.Prompt.
 func (m *linear) needsOnlyRounds() bool {
 	s := m.server.Status.State()
 	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil

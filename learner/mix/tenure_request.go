@@ -43,7 +43,8 @@ func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []by
 	return mpack.AppendBool(out, keeps), err
 }
 
-// answer reports whether the tenure continues. If round is set, it first waits for the keeper's next round.
+// answer answers another server's call of ask_keeper: it reports whether this server still keeps the master lock. If
+// the flag round is set, it first waits for the next round.
 func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error) {
 	if !round {
 		return !wait.Closed(t.ended), nil

@@ -5,7 +5,8 @@ import "time"
 // Getting and releasing the master lock are two writes to the coordination service, which cost far more than a
 // small round. So a master keeps the lock while rounds follow each other closely. That period is its tenure.
 const (
-	// tenureIdle is the longest time between two rounds of a tenure. Rounds that are further apart begin none.
+	// tenureIdle is the longest time between two rounds of a tenure. If rounds are further apart, the master releases
+	// the lock after each.
 	tenureIdle = 5 * time.Second
 	// maxTenure limits how long a master keeps the lock, for the sake of programs that only try the lock without
 	// queuing, which the master cannot notice.
@@ -15,12 +16,12 @@ const (
 // tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
 // a tenure.
 type tenureFacts struct {
-	// plain is set if the server needs the lock only for rounds. For a commit or a copy of a model, it locks again,
-	// because other servers may delete the lock's node of a tenure.
+	// plain is set if the server needs the master lock only for ordinary rounds. To commit or to copy a model, it ends
+	// the tenure and takes the lock again, because other servers may break the lock during a tenure.
 	plain bool
-	// complete is set if every registered server has sent a described diff of the current model. Servers of
-	// the original and of the first release send no descriptions. They do not queue for the lock, so they
-	// get it only while it is free.
+	// complete is set if every registered server has sent a diff with the version of the current model. Servers of the
+	// original and of the first release send no versions. They also do not queue for the lock, so they could not get it
+	// during a tenure.
 	complete bool
 	// contested is set if another process or another task of this one waits for the lock.
 	contested bool

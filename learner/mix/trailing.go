@@ -19,8 +19,8 @@ type trailingMixable interface {
 // trailingMarker is the first element of the object with the diffs that earlier releases ignore.
 const trailingMarker = "jubatus diffs"
 
-// countLeadingMixables returns how many of mixables precede the first trailingMixable. Their diffs form the array that all
-// releases read.
+// countLeadingMixables returns how many of mixables precede the first trailingMixable. Only their diffs are in the
+// payload's main array, which earlier releases can read, too.
 func countLeadingMixables(mixables []engine.Mixable) int {
 	for i, m := range mixables {
 		if _, ok := m.(trailingMixable); ok {

@@ -137,7 +137,8 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 			if described == nil {
 				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
 			}
-			// The original Jubatus counts no epochs, so keep this node's: another number would look like a clear.
+			// The original Jubatus has no epochs, so keep this node's epoch. A different number would look as if the
+			// model had been cleared.
 			if described.Foreign {
 				described.Clears = max(described.Clears, p.replica.Version().Clears)
 			}
@@ -166,7 +167,8 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 	return nil
 }
 
-// reset forgets what a replaced model had not shared. The caller holds exchange.
+// reset forgets the unshared updates and sent diffs of a model that has been replaced. The caller holds the lock
+// p.exchange.
 func (p *participant) reset() {
 	p.sentIDs = nil
 	p.counter.reset()
@@ -197,8 +199,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadGeneration loads the model in file, in a cluster without a manifest. It returns the model's new version, which is
-// based on the parameter as, with an epoch that is later than the old model's.
+// loadGeneration loads the model in file, in a cluster without a manifest, and returns its new version. That is based
+// on the requested version as, with the epoch raised if necessary to be later than the old model's.
 func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
 	p.exchange.Lock()
 	defer p.exchange.Unlock()

@@ -14,7 +14,7 @@ var banditService = &Service{
 			result{"added", "bool", "Whether the arm is new."}, AllAnd),
 		deleting(committedWrite("delete_arm", "Deletes an arm and what is known about it.", args{armID},
 			result{"deleted", "bool", "Whether there was such an arm."}, AllAnd)),
-		// A choice only changes the model if earlier choices have expired, so it does not count as an update.
+		// choose only changes the model if earlier choices have expired, so its calls do not count as updates.
 		uncounted(writeMethod("choose", "Chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.",
 			args{{"data", "datum", "The context: what is known about the situation, such as the visitor."}},
 			result{"choice", "choice", "The arm and the id for the method reward."})),

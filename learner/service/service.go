@@ -8,7 +8,7 @@ import (
 // Role is the purpose of a method, and the role that a caller needs.
 type Role = role.Role
 
-// The roles.
+// The roles that a method can require of its callers.
 const (
 	Read  = role.Read  // changes nothing
 	Write = role.Write // changes the model with new data
@@ -19,7 +19,7 @@ const (
 // Routing is how a proxy chooses the servers for a call.
 type Routing uint8
 
-// The routings.
+// The ways in which a proxy chooses the servers for a call.
 const (
 	Random    Routing = iota // any one active server
 	Broadcast                // all active servers
@@ -31,7 +31,7 @@ const (
 // Lock is how a method locks the model.
 type Lock uint8
 
-// The locks. None means that the handler locks the model itself.
+// The modes in which a method locks the model. None means that the handler locks the model itself.
 const (
 	None Lock = iota
 	Update
@@ -41,7 +41,7 @@ const (
 // Aggregation is how a proxy combines the results of several servers.
 type Aggregation uint8
 
-// The aggregations.
+// The ways in which a proxy combines the results of several servers.
 const (
 	Pass     Aggregation = iota // the first answer to arrive
 	AllAnd                      // logical and
@@ -152,7 +152,7 @@ func (s *Service) RoleOf(method string) Role {
 	// "jubatus cluster check" calls these, and so do servers that may have withdrawn.
 	case "check_health", "probe_link":
 		return Read
-	// Callers of predict call this.
+	// Clients that call predict also call this method, so it needs the same role.
 	case "discard_predictions":
 		return Read
 	// Proxies and consumers of topics call these.

@@ -61,7 +61,8 @@ func broadcastWrite(name, doc string, a args, r result, merge Aggregation) Metho
 	return m
 }
 
-// committedWrite is like broadcastWrite for a method whose calls no server may miss.
+// committedWrite returns a method that updates the model on all servers, and whose calls no server may miss; see
+// Method.Commits.
 func committedWrite(name, doc string, a args, r result, merge Aggregation) Method {
 	m := broadcastWrite(name, doc, a, r, merge)
 	m.Commits = true
@@ -69,14 +70,15 @@ func committedWrite(name, doc string, a args, r result, merge Aggregation) Metho
 }
 
 // keyedRead returns a method that reads the data of the key in its first argument. Proxies send it to the key's owners
-// on the ring, whose number is copies.
+// on the ring. copies is the number of owners.
 func keyedRead(name string, copies int, doc string, a args, r result) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
 }
 
-// keyedWrite is like keyedRead for a method that writes.
+// keyedWrite returns a method that updates the data of the key in its first argument. Proxies send it to the key's
+// owners on the ring, and combine their results with merge. copies is the number of owners.
 func keyedWrite(name string, copies int, doc string, a args, r result, merge Aggregation) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
@@ -111,7 +113,7 @@ func internalWrite(name, doc string, a args, r result) Method {
 	return m
 }
 
-// internalRead is like internalWrite for a method that only reads.
+// internalRead returns a method that only reads the model, and that only servers call on each other.
 func internalRead(name, doc string, a args, r result) Method {
 	m := readMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal

@@ -8,7 +8,7 @@ import (
 // Kind is the kind of a Type.
 type Kind uint8
 
-// The kinds.
+// The kinds of values that methods take and return.
 const (
 	String Kind = iota + 1
 	Bool
