@@ -59,9 +59,9 @@ type backend struct {
 	// recoveredAt is when the server last became healthy, by the proxy's clock.
 	recoveredAt atomic.Int64
 
-	// readOnlyUntil is when the server stops counting as unable to journal updates. probeValidUntil is until when a
-	// server that is not active, but has answered a probe, needs no further one. Both are times of package monotonic, or
-	// 0.
+	// readOnlyUntil is the time until which the server counts as unable to journal updates. probeValidUntil is the time
+	// until which an inactive server that has answered a probe is not probed again. Both are times of package
+	// monotonic, or 0.
 	readOnlyUntil   atomic.Int64
 	probeValidUntil atomic.Int64
 
@@ -69,7 +69,7 @@ type backend struct {
 	// server was last told to catch up.
 	missed, reported atomic.Uint64
 
-	// reporting is set while a goroutine waits to report missed updates to the server.
+	// reporting is set while a goroutine is trying to tell the server that it has missed updates.
 	reporting atomic.Bool
 
 	// withdrawn is set while the server has withdrawn from its cluster. It then counts as unreachable, whatever its
@@ -128,7 +128,7 @@ func (b *backend) isReadOnly() bool {
 		return true
 	}
 
-	// The period has ended. Reset it, so that later calls need not read the clock.
+	// The read-only period has ended. Reset it, so that later calls need not read the clock.
 	b.readOnlyUntil.CompareAndSwap(until, 0)
 	return false
 }
@@ -175,8 +175,8 @@ func (s *backendSet) get(id coord.Identity) *backend {
 	return b
 }
 
-// retain drops the healthy servers for which wanted returns false. Failed ones stay, so that their state is not
-// forgotten.
+// retain drops the healthy servers for which the function wanted returns false. Failed ones stay, so that their state
+// is not forgotten.
 func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -199,8 +199,8 @@ func (s *backendSet) appendBusy(dst []*backend) []*backend {
 	return dst
 }
 
-// countFailedHosts returns how many hosts other than own have a server that is not healthy. It keeps the probes of
-// these servers going, so that their recovery is noticed even if no client uses this proxy meanwhile.
+// countFailedHosts returns how many hosts other than own, the proxy's host, have a server that is not healthy. It keeps
+// the probes of these servers going, so that their recovery is noticed even if no client uses this proxy meanwhile.
 func (s *backendSet) countFailedHosts(own string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -256,8 +256,8 @@ func (s *backendSet) startProbes(b *backend) {
 	}
 }
 
-// checkSilence probes b if it has answered none of its calls for a while, and lowers its condition if it does not
-// answer that probe either.
+// checkSilence probes b if it has answered none of its calls for a while, and marks it as suspect or unreachable if it
+// does not answer the probe either.
 func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	calls, probe := b.flight.silentFor(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
@@ -311,13 +311,13 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	}
 }
 
-// markHealthy marks b as healthy. answers is set if it has answered a call or registered again, which also resets its
-// count of timeouts. Answering a probe does not.
-func (s *backendSet) markHealthy(b *backend, answers bool) {
+// markHealthy marks b as healthy. The flag resetTimeouts also clears its count of consecutive timeouts. Callers set it
+// if b has answered a call or registered again, but not if it has only answered a probe.
+func (s *backendSet) markHealthy(b *backend, resetTimeouts bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.needsProbe = false
-	if answers {
+	if resetTimeouts {
 		b.timeouts, b.noProbeBefore = 0, time.Time{}
 	}
 	if condition(b.condition.Swap(uint32(healthy))) != healthy {
@@ -355,7 +355,8 @@ func (s *backendSet) probeUntilHealthy(b *backend) {
 	}
 }
 
-// nextProbe returns how long to wait before the next probe of b. over is set if probing has ended.
+// nextProbe returns how long to wait before the next probe of b. The result over is true if b is not to be probed any
+// more.
 func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

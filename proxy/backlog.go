@@ -10,13 +10,14 @@ type backlog struct {
 	// sent counts the calls that have been sent and have not ended.
 	sent atomic.Int32
 
-	// held counts the calls that wait in the proxy until the server answers one of the sent ones.
+	// held counts the calls that the proxy holds back until the server answers one that has been sent.
 	held atomic.Int32
 
 	// lastProgress is when a call last ended, or was sent while none was in flight.
 	lastProgress atomic.Int64
 
-	// totalWait is the sum of the durations for which calls were sent or held, since the last takeTotalWait.
+	// totalWait is the total time that calls have spent in flight or held back in the proxy, since the last
+	// takeTotalWait.
 	totalWait atomic.Int64
 }
 

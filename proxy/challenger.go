@@ -26,7 +26,7 @@ func isCopiedToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
-// forwardPair routes and sends a client's call for a model that has a challenger, or whose cluster has another name.
+// forwardPair routes and sends a client's call for a model that has a challenger, or that runs in the cluster NAME@2.
 // key is the call's routing key.
 func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
 	r := outgoing{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
@@ -53,8 +53,8 @@ func (p *Proxy) hasIssued(ctx context.Context, b *rpc.Batch, typ, name string, i
 	return err == nil
 }
 
-// originalCall is a client's call that is copied to the other model if it succeeds. Its params already name the
-// challenger's cluster.
+// originalCall is a client's call that is copied to the other model of a trial if it succeeds. Its params already name
+// the challenger's cluster.
 type originalCall struct {
 	outgoing
 	client  replier
@@ -79,8 +79,9 @@ func (o *originalCall) otherMirror() *mirror { return o.contest.mirrors[1-wanted
 func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
 	r := o.outgoing
 	r.params = withClusterName(o.params, o.executor)
-	// Scoring the examples delays the client, and is useless if the other model will not score them too. A label always
-	// needs the report, because its copy is built from the datum in it.
+	// Ask for a trial.Report only if it is needed: scoring the examples delays the client, and is useless if the other
+	// model will not score them too. A call of label always needs the report, which contains the datum for the other
+	// model.
 	o.wantsReport = o.m.Name == "label" || o.m.Name == "train" && !o.otherMirror().isStalled(time.Now())
 	if o.wantsReport {
 		r.params = trial.Request{Seed: o.seed, Limit: trial.MaxExamples}.AddTo(r.params)
@@ -120,8 +121,8 @@ func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 	o.client.Send(b, result)
 }
 
-// asTrain turns a label and its datum into a call of train for the other model, which may lack the prediction. params
-// is nil if datum is.
+// asTrain converts the client's call of label into a call of train with datum, because the other model may not have the
+// prediction that the label refers to. params is nil if datum is nil.
 func (o *originalCall) asTrain(datum []byte) (m forwardedMethod, params []byte) {
 	methods := o.contest.p.methods
 	m = methods[slices.IndexFunc(methods, func(m forwardedMethod) bool { return m.table == o.m.table && m.Name == "train" })]
@@ -138,7 +139,8 @@ func (o *originalCall) asTrain(datum []byte) (m forwardedMethod, params []byte) 
 	return m, trial.Request{Limit: 1, ID: o.key}.AddTo(params)
 }
 
-// Fail implements replier. A label that one model does not know goes to the other, which may have issued or inherited its id.
+// Fail implements replier. If one model does not know the prediction id of a call of label, Fail retries the call on
+// the other model, which may have issued or inherited that id.
 func (o *originalCall) Fail(b *rpc.Batch, err error) {
 	p := o.contest.p
 	switch {

@@ -156,7 +156,7 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	return t
 }
 
-// isRunning reports whether any model still has trial.
+// isRunning reports whether the trial with the given id is still in progress for any model.
 func (s *contestSet) isRunning(trial string) bool {
 	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
 }
@@ -194,7 +194,7 @@ func (s *contestSet) flush(ctx context.Context) {
 	}
 }
 
-// handleTally handles paired.Method.
+// handleTally handles the RPC method paired.Method, which returns this proxy's tally for a trial.
 func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var trial string
 	r := mpack.NewReader(req.Params)
@@ -219,7 +219,8 @@ func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
 		return routes.Copies{}
 	}
 
-	// Read pending before the tally. In the other order, a copy that ends in between would be in neither.
+	// Count the pending copies before reading the tally. In the other order, a copy that ends in between would be
+	// missing from both.
 	pending := uint64(max(t.countPending(), 0))
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -227,7 +228,7 @@ func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
 	return routes.Copies{Copied: calls.Copied, Missed: calls.Missed, Pending: pending}
 }
 
-// status calls set with one entry of get_proxy_status for each pair.
+// status calls set with one entry of get_proxy_status for each pair of a model and its challenger.
 func (s *contestSet) status(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
 		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copyCounts(pair)}.String())

@@ -19,7 +19,8 @@ import (
 // Other keys go to the same two servers in both implementations. One of these may have joined without the key's
 // data, so an answer with data is preferred to an empty one.
 
-// primaryIndex finds the keys of ring that have a primary.
+// primaryIndex finds out whether a key of ring has a primary: a server that owns both the key's point and the next one,
+// so that the original's proxy writes the key only to it.
 type primaryIndex struct {
 	ring *coord.Ring
 
@@ -45,8 +46,8 @@ func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
 	return &primaryIndex{ring: ring, next: coord.NewRing(next)}
 }
 
-// isPrimary reports whether first, the first server for key on ring, also has the next point, which makes it the key's
-// primary.
+// isPrimary reports whether first, the owner of the point for key on ring, also owns the next point. The original's
+// proxy then writes the key only to that server, which is called its primary.
 func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
@@ -77,7 +78,8 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 		err := c.attempts[i].err
 		switch {
 		case !c.isRead():
-			// The second server may reject the update because it lacks the key, but it must have received it.
+			// The primary's success is enough if the second server has answered too, even with an error: it may reject
+			// the update because it lacks the key.
 			_, missed := c.findDone(func(a *attempt) bool { return !wasAnswered(a.err) })
 			return i, err == nil && !missed
 		case wasAnswered(err):
@@ -95,9 +97,9 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 	return 0, false
 }
 
-// awaitsBetterCopy reports whether a read that one server has answered must still wait for the server late, because
-// that may have better data. The caller holds the lock.
-func (c *call) awaitsBetterCopy(late *backend) bool {
+// awaitsBetterCopy reports whether a read that one server has answered must still wait for slowServer, because that may
+// have better data. The caller holds the lock.
+func (c *call) awaitsBetterCopy(slowServer *backend) bool {
 	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
 	// no need to wait.
 	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError)
@@ -105,11 +107,11 @@ func (c *call) awaitsBetterCopy(late *backend) bool {
 		return false
 	}
 
-	mayAnswer := condition(late.condition.Load()) != unreachable
+	mayAnswer := condition(slowServer.condition.Load()) != unreachable
 	switch c.primary {
 	case nil:
 		return mayAnswer && !c.hasData()
-	case late:
+	case slowServer:
 		return mayAnswer || !c.hasData()
 	default:
 		return false
@@ -128,7 +130,7 @@ func (c *call) findDone(meets func(*attempt) bool) (i int, ok bool) {
 
 func (c *call) isOfPrimary(a *attempt) bool { return a.server == c.primary }
 
-// hasData reports whether any server has returned data.
+// hasData reports whether any attempt of the call has returned a result that is not empty.
 func (c *call) hasData() bool {
 	_, found := c.findDone(holdsData)
 	return found

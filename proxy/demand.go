@@ -9,7 +9,8 @@ import (
 
 // This file decides whether the calls of a model are too many for one server.
 
-// concurrency is the mean number of concurrent calls of one kind between two surveys.
+// concurrency is the mean number of concurrent calls of one kind, such as queries, between two surveys of the servers'
+// load.
 type concurrency struct {
 	// executing counts the calls from all clients that the model's servers were executing.
 	executing float64
@@ -18,16 +19,18 @@ type concurrency struct {
 	unanswered float64
 }
 
-// overloadUnansweredCalls is a number of unanswered calls that network latency alone does not explain.
+// overloadUnansweredCalls is the mean number of unanswered calls above which a server counts as overloaded, because
+// network latency alone does not explain so many.
 const overloadUnansweredCalls = 8
 
 // overloads reports whether one server would keep calls waiting at the concurrency l.
 //
-// A client that waits for each answer never exceeds 1 in either number, however large its calls are. More servers would
-// not make it faster.
+// A client that waits for each answer never exceeds 1 in either field of l, however large its calls are. More servers
+// would not make it faster.
 func (l concurrency) overloads() bool {
 	const (
-		// severalCalls is a mean number of concurrent calls that one client, waiting for each answer, cannot reach.
+		// severalCalls is the threshold above which the mean number of concurrent calls shows real concurrency: a
+		// single client that waits for each answer cannot reach it.
 		severalCalls = 1.2
 
 		// busy is the mean number of executing calls above which a server counts as busy. It is well below 1, because even
@@ -47,16 +50,19 @@ const (
 	// queries only makes answers older, so it begins sooner.
 	learningTimeConstant = 3 * time.Second
 	queryTimeConstant    = 500 * time.Millisecond
-	// demandLifetime is how long an overload counts without a further survey. Only calls cause surveys.
+	// demandLifetime is how long a measured overload stays in effect without a new survey of the servers' load. It must
+	// expire, because an idle cluster is not surveyed.
 	demandLifetime = 3 * time.Second
 )
 
-// demand is what the surveys of a cluster have found. The zero value is that of an idle cluster with a learning server.
+// demand estimates how often a cluster's calls would overload a single server, which decides whether they go to the
+// learning server or to all. The zero value describes an idle cluster that uses its learning server.
 type demand struct {
-	// at is the time of the latest survey.
+	// at is when the servers were last asked for their load.
 	at time.Time
 
-	// alwaysSpread is set if a server runs one of the original's methods, or cannot report its load.
+	// alwaysSpread is set if the cluster cannot use a learning server, because a server runs one of the original's
+	// algorithms, or cannot report its load.
 	alwaysSpread bool
 
 	// learning is the recent share of the time in which updates and predictions would have overloaded one server. all is
@@ -64,7 +70,8 @@ type demand struct {
 	learning, all float64
 }
 
-// afterSurvey returns the demand at the time now. learning and querying are the concurrency since d.at.
+// afterSurvey returns d with its moving averages advanced to the time now. learning and querying are the mean numbers
+// of concurrent calls since d.at: of updates and predictions, and of queries.
 func (d demand) afterSurvey(now time.Time, learning, querying concurrency) demand {
 	approach := func(share float64, l concurrency, memory time.Duration) float64 {
 		kept := math.Exp(-float64(now.Sub(d.at)) / float64(memory))

@@ -38,7 +38,7 @@ func mainFailure(failures []error) error {
 	return failures[0]
 }
 
-// clientError translates the error of a call to a server for the client.
+// clientError converts the error of a call to a server into the error that the client receives.
 func clientError(err error) error {
 	var remote *rpc.RemoteError
 	var system *rpc.SystemError
@@ -70,15 +70,15 @@ func mayHaveExecuted(err error) bool {
 
 // markUncertain returns err with a text that tells the client that its call may have been executed.
 func markUncertain(err error) error {
-	// Keep an error that already says so. ResultBusy still gets the mark, because clients of earlier releases take it for
-	// a refusal.
+	// Keep an error that already says that the call may have been executed. ResultBusy gets the suffix anyway, because
+	// clients of earlier releases take it to mean that the call was not executed.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
 		return err
 	}
 	return errors.New(err.Error() + outcome.Partial)
 }
 
-// serverError translates an error that a server returned.
+// serverError converts an error that a server has returned into the error that the client receives.
 func serverError(remote *rpc.RemoteError) error {
 	const prefix = outcome.ProxyPrefix
 	r := mpack.NewReader(remote.Object)
@@ -92,7 +92,8 @@ func serverError(remote *rpc.RemoteError) error {
 	case errors.Is(remote, rpc.ErrMethodNotFound):
 		return errMethodNotFound
 	case errors.Is(remote, rpc.ErrArgument):
-		// The proxy does not validate all params, so pass on the server's verdict as the proxy's own error.
+		// The proxy does not validate all params, so report a server's rejection of them as if the proxy had found the
+		// error itself.
 		return rpc.ErrArgument
 	case n < 0 && n >= -4095:
 		return errors.New(errno.Text(syscall.Errno(-n)))

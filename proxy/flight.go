@@ -13,7 +13,8 @@ type inFlight struct {
 	// load counts the calls that have not ended.
 	load atomic.Int32
 
-	// lastAnswer is when the server last answered, or got a call while it had none.
+	// lastAnswer is when the server last answered, or when it got a call while it was idle. Its silence is measured
+	// from then.
 	lastAnswer atomic.Int64
 
 	// probeSentAt is when the present probe was sent, or 0 if there is none.
@@ -44,7 +45,7 @@ func (f *inFlight) end(class workload.Class, now time.Duration) {
 	f.load.Add(-1)
 }
 
-// oldestBacklog returns the greatest age of the backlogs.
+// oldestBacklog returns the longest time for which the server has had calls of one class without finishing any of them.
 func (f *inFlight) oldestBacklog(now time.Duration) (age time.Duration) {
 	for i := range f.backlogs {
 		age = max(age, f.backlogs[i].age(now))
@@ -71,8 +72,8 @@ func (f *inFlight) recordLatency(method int, took time.Duration) {
 // beginProbe records that a probe is sent.
 func (f *inFlight) beginProbe(now time.Duration) { f.probeSentAt.Store(int64(now)) }
 
-// endProbe records the end of the probe. It reports whether the server has answered it, or
-// a call since then.
+// endProbe records the end of the present probe. It reports whether the server is responsive: it has answered the
+// probe, or any call since the probe was sent.
 func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
 	if answered {
 		f.recordAnswer(now)
@@ -80,8 +81,8 @@ func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
 	return f.lastAnswer.Load() > f.probeSentAt.Swap(0) || answered
 }
 
-// silentFor returns how long the server has left all its calls unanswered, and how long the present probe. An answer to
-// either restarts both durations.
+// silentFor returns two durations: how long the server has had calls in flight without answering any, and how long the
+// present probe has been unanswered. An answer to a call or a probe restarts both.
 func (f *inFlight) silentFor(now time.Duration) (calls, probe time.Duration) {
 	heard := time.Duration(f.lastAnswer.Load())
 	if f.load.Load() > 0 {

@@ -98,8 +98,8 @@ func (p *Proxy) registerGatewayMethods() {
 	}
 }
 
-// handlerForTypes returns a gateway's handler for one method name. It looks up the call's model, and forwards the entry
-// of methods for that model's service.
+// handlerForTypes returns a gateway's handler for one method name. It looks up the call's model, and forwards the call
+// as the method that the map methods has for that model's service.
 func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
 	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
 		r := mpack.NewReader(req.Params)

@@ -8,8 +8,8 @@ import "time"
 const (
 	// minHedgeDelay is the least time to wait for a server before another one is called, too.
 	minHedgeDelay = 20 * time.Millisecond
-	// hedgeShare is the share of all calls that may be hedged, and hedgeBurst how many
-	// of these can be saved up.
+	// hedgeShare is the share of all calls that may be hedged, and hedgeBurst is how many unused hedges can accumulate
+	// for a burst.
 	hedgeShare = 0.05
 	hedgeBurst = 100
 	// announceAfter is how long a query runs on two servers before the proxy tells the client that its reply is being
@@ -55,7 +55,8 @@ type latencyEstimate time.Duration
 
 // after returns the estimate after one more call, which lasted took.
 func (u latencyEstimate) after(took time.Duration) latencyEstimate {
-	// A step up is 99 times a step down, so the estimate settles where 1 call in 100 takes longer.
+	// A slower call raises the estimate 99 times as much as a faster call lowers it, so it settles where 1 call in 100
+	// takes longer.
 	step := max(u, latencyEstimate(time.Millisecond)) / 16
 	switch {
 	case u == 0:

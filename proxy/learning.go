@@ -43,8 +43,8 @@ func rankServers(name string, servers []*backend) []*backend {
 // active servers.
 //
 // An update cannot be hedged, so it is lost to a server that has just frozen or whose disk hangs. Therefore it waits
-// here while an earlier update is late, until the server answers or is passed over. Waiting here also keeps the order
-// of the connection's calls.
+// here while an earlier update is late, until the server answers or is replaced as the learning server. Waiting here
+// also keeps the order of the connection's calls.
 func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class) *backend {
 	if class == workload.Other || c.currentDemand(ctx, b).spreads(class) {
 		return nil
@@ -72,7 +72,8 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 	}
 }
 
-// nextLearningServer returns the server for a call that those in tried have not executed, or nil if any will do.
+// nextLearningServer returns the learning server on which to retry a call that the servers in tried have not executed.
+// It returns nil if the call can go to any server.
 func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *backend {
 	if d := c.survey.result.Load(); class == workload.Other || d == nil || d.spreads(class) {
 		return nil
@@ -95,7 +96,7 @@ func (c *cluster) learningServer(class workload.Class, tried []*backend) *backen
 // time of the proxy's clock.
 func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
 	// Queries also avoid a server that cannot journal updates, because they should go to the server that has the latest
-	// ones.
+	// updates.
 	if b.state() != healthy || b.isReadOnly() {
 		return false
 	}

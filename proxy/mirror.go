@@ -16,8 +16,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// mirror sends copies of calls to one cluster. No client waits for it: a copy is missed if the queue is full, or if
-// it has not succeeded within the time limit of a call.
+// mirror sends copies of clients' calls to one cluster of a trial, in the background. It drops a copy, which then
+// counts as missed, if the queue is full, or if the copy has not succeeded within the time limit of a call.
 type mirror struct {
 	contest  *contest
 	cluster  string
@@ -25,7 +25,7 @@ type mirror struct {
 
 	queue chan *copiedCall
 
-	// window is a semaphore that limits the number of copies in flight.
+	// window is a semaphore with one token for each copied call that has been sent and has not ended.
 	window chan struct{}
 
 	// pending and bytes are the number and the total size of the copies that are queued or in flight.
@@ -64,8 +64,9 @@ type copiedCall struct {
 	// originalReport has the scores of the model that has executed the client's call.
 	originalReport trial.Report
 
-	// affinity is the routing key of a consumer's call, or nil. It is kept here because a trial.Request at the end of
-	// params hides it. Until the next MIX, only the server that has learned a record can recognize its repetition.
+	// affinity is the routing key of a call from a topic's consumer, or nil. It sends a redelivered record to the same
+	// server, the only one that can recognize the duplicate until the next MIX. The key is stored here because it
+	// cannot be parsed from params once a trial.Request is appended.
 	affinity []byte
 
 	to       *mirror
@@ -88,15 +89,18 @@ func (c *copiedCall) key() ([]byte, error) {
 // isUpdate reports whether the copy changes the model, so that missing it makes the two models differ.
 func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 
-// isBacklogged reports whether the queue is more than half full. The other half is reserved for updates.
+// isBacklogged reports whether the queue is more than half full. The other half is reserved for copies of updates, as
+// opposed to reads.
 func (m *mirror) isBacklogged() bool {
 	return m.pending.Load() > maxQueuedCopies/2 || m.bytes.Load() > m.maxBytes/2
 }
 
-// mirrorStallTimeout is how long a cluster may leave copies unanswered before the models are no longer compared.
+// mirrorStallTimeout is how long a cluster may leave copied calls unanswered before the proxy stops asking the two
+// models to score examples.
 const mirrorStallTimeout = time.Second
 
-// isStalled reports whether a copy that is queued at the time now would probably not succeed.
+// isStalled reports whether the cluster has fallen behind: the queue is more than half full, or no copied call has
+// succeeded for mirrorStallTimeout.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
@@ -125,7 +129,7 @@ func (m *mirror) enqueue(c *copiedCall) {
 
 var errMissed = errors.New("the copy was not sent")
 
-// recordEnd counts the outcome of c, which is then no longer pending.
+// recordEnd adds the result or error of the copied call c to the trial's tally, and stops counting c as pending.
 func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
 	if err == nil {
 		m.unansweredSince.Store(0)
@@ -153,8 +157,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// send sends c, for which the caller has taken a place in the window. It waits while the cluster has no healthy server,
-// so that a restart misses no copy.
+// send sends c, for which the caller has taken a token of m.window. It waits while the cluster has no healthy server,
+// so that no copy is dropped while servers restart.
 func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	p := m.contest.p
 	key, err := c.key()
@@ -175,9 +179,9 @@ func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	c.end(nil, errMissed)
 }
 
-// chooseHealthyByHash returns the healthy one of servers that ranks highest for id, or nil. By this rendezvous hashing,
-// all proxies choose the same server, so the copy of a label finds that of its prediction even if the cluster has no
-// learning server.
+// chooseHealthyByHash returns the healthy one of servers that ranks highest for id, or nil. With this rendezvous
+// hashing, all proxies choose the same server, so a copied label reaches the server that has the copied prediction even
+// if the cluster has no learning server.
 func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 	var highest uint64
 	for _, server := range servers {

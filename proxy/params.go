@@ -34,8 +34,8 @@ func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err er
 	return name, key, nil
 }
 
-// appendStamped appends params, which must be valid, to out, and replaces the stamp after the cluster's name by stamp.
-// A zero stamp only removes the old one.
+// appendStamped appends params, which must be valid, to out. It replaces the manifest stamp that follows the cluster's
+// name, by which servers detect outdated routing, with stamp. A zero stamp only removes the old one.
 func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)

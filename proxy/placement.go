@@ -12,7 +12,8 @@ import (
 // A proxy gets the manifest from servers, which refuse calls that were routed by an earlier one. So
 // it follows the ring even while it cannot reach the coordination service.
 
-// placementFor returns the placement that routes calls of m, or nil if these are routed by the view.
+// placementFor returns the manifest's placement by which calls of m are routed. It returns nil if they are routed by
+// the servers that the coordination service lists; see View.
 func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 	if !m.Commits && m.Routing != service.Hashed {
 		return nil
@@ -26,16 +27,16 @@ func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 // manifestFetchPause is the minimum time between two requests for the manifest, unless a server has refused a call.
 const manifestFetchPause = 100 * time.Millisecond
 
-// refreshPlacement fetches the manifest from refuser, a server that has refused a call which was routed by the
-// placement used. It does nothing if another call has fetched a new one meanwhile. If refuser is nil, it asks any
-// active server whether there is a later manifest.
-func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement, refuser *backend) {
+// refreshPlacement fetches a newer manifest. routedBy is the placement by which a call was routed, and refuser is the
+// server that has refused that call as outdated. It does nothing if another call has replaced routedBy meanwhile. If
+// refuser is nil, it asks any active server whether there is a later manifest.
+func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Placement, refuser *backend) {
 	if c.manifestLock.LockContext(ctx) != nil {
 		return
 	}
 	defer c.manifestLock.Unlock()
 	known, from := c.placement.Load(), refuser
-	if known != used && known != nil && !known.Legacy && (used != nil || known.Ring.Copies > 0) {
+	if known != routedBy && known != nil && !known.Legacy && (routedBy != nil || known.Ring.Copies > 0) {
 		return
 	}
 	if from == nil {
@@ -64,7 +65,8 @@ func (c *cluster) refreshPlacement(ctx context.Context, used *manifest.Placement
 	}
 }
 
-// supersedes reports whether next is a later placement than known. An owner's new address changes only the revision.
+// supersedes reports whether next is a later placement than known. It also compares the manifests' revisions, because
+// nothing else changes when an owner gets a new address.
 func supersedes(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
@@ -87,13 +89,13 @@ func (p *Proxy) fetchPlacement(ctx context.Context, server *backend) (*manifest.
 	return m.Placement(), err
 }
 
-// adoptPlacement routes all further calls by next instead of before, which may be nil.
+// adoptPlacement routes all further calls by next instead of previous, which may be nil.
 //
-// Owners that have rejoined since before are marked as healthy at once. They catch up only on the updates from before
-// their return, so they must get all later ones.
-func (c *cluster) adoptPlacement(before, next *manifest.Placement) {
+// Owners that have rejoined since the placement previous are marked as healthy at once. An owner catches up only on the
+// updates that it missed before it rejoined, so no later update may bypass it.
+func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
-		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
+		if previous == nil || previous.Cluster != next.Cluster || progress.Returned > previous.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
 			b.reported.Store(b.missed.Load())
 			c.p.backends.markHealthy(b, true)

@@ -19,9 +19,11 @@ type prediction struct {
 	attempts atomic.Uint32
 }
 
-// identifyPrediction gives a call of predict an id, unless its client has done that.
+// identifyPrediction gives a call of predict an attempt id, by which duplicate predictions from retries and hedges can
+// be discarded. It keeps an id that the client has sent.
 func (c *call) identifyPrediction() {
-	// A copy needs no id, because a challenger keeps a prediction only once, and learns no default label from it.
+	// A call that is copied to a challenger needs no attempt id, which only serves to discard duplicate predictions. A
+	// challenger stores each prediction once, and learns no default label from it.
 	_, isCopy := c.reply.(*copiedCall)
 	if c.m.Name != attemptid.Predict || isCopy {
 		return
@@ -47,7 +49,7 @@ func (c *call) identifyPrediction() {
 }
 
 // paramsOf returns the params for the attempt a. Each attempt of predict that may be executed gets an id of its own, so
-// that its prediction can be discarded without the others.
+// that its prediction can be discarded while those of other attempts stay.
 func (c *call) paramsOf(a *attempt) []byte {
 	if c.prediction.id == 0 {
 		return c.params

@@ -28,7 +28,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 	if c := p.opt.Coordinator; c != nil && p.routes == nil && p.opt.Access.Certs != nil {
 		first, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
 
-		// An error can be ignored, because Follow reads the pairs again.
+		// An error can be ignored, because p.pairs.Follow reads the list of challengers again.
 		_ = p.pairs.Read(first, c)
 		cancel()
 		p.spawn(func() { p.pairs.Follow(p.ctx, c) })
@@ -149,7 +149,7 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	return nil
 }
 
-// listen opens the port.
+// listen opens the port on which the proxy accepts clients.
 func (p *Proxy) listen() (net.Listener, error) {
 	l, err := daemon.Listen(p.opt.Bind, p.opt.Port)
 	if err != nil {

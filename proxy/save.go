@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// beginSave prepares r, a call of save to the cluster to. It adds the number by which the servers record that their
-// files belong together, and requests a MIX. It blocks the client's connection, so that no later call overtakes the
+// beginSave prepares r, a call of save, for the given cluster. It adds a number that marks the files of all servers as
+// parts of the same save, and requests a MIX. It blocks the client's connection, so that no later call overtakes the
 // save.
 func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster) outgoing {
 	params := mpack.NewReader(r.params)

@@ -20,8 +20,8 @@ import (
 // answered.
 const skewGatherTimeout = 250 * time.Millisecond
 
-// gatherSkew sends r to all healthy servers if it is a call of get_columns that asks for skew, and reports whether it
-// did.
+// gatherSkew handles a call of get_columns that asks for the columns' skew: it sends r to all healthy servers and
+// merges their answers. It reports false, and does nothing, for other calls or if fewer than two servers are healthy.
 func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) bool {
 	if r.m.Name != "get_columns" || r.server != nil {
 		return false
@@ -115,7 +115,8 @@ func (g *skewMerger) expire() {
 	g.reply(nil)
 }
 
-// reply sends the fullest result with the skew of all, unless that has been done. The caller holds the lock.
+// reply sends the client g.fullest, with the skew that all servers have reported merged in. It does nothing if the
+// client already has its reply. The caller holds the lock.
 func (g *skewMerger) reply(b *rpc.Batch) {
 	if g.client == nil {
 		return

@@ -20,9 +20,11 @@ const (
 	// quorumTimeout is the timeout of a read from the coordination service. It leaves the coordinator time to try other
 	// members.
 	quorumTimeout = 5 * time.Second
-	// quorumWait is how long a ping waits for the first read after an idle period. Clients wait 250 ms for its answer.
+	// quorumWait is how long a ping waits for a read from the coordination service if there is no recent result. It
+	// must be shorter than the 250 ms for which clients wait for the ping's answer.
 	quorumWait = 100 * time.Millisecond
-	// catchUpTime is how long the servers of a machine get to catch up after it was isolated.
+	// catchUpTime is how long the proxy reports that it is not ready after it was isolated, so that the servers on its
+	// machine can catch up.
 	catchUpTime = 3 * time.Second
 )
 
@@ -53,26 +55,27 @@ func (p *Proxy) handleStanding() {
 	})
 }
 
-// quorumChecker finds out whether the proxy can reach a majority of the coordination service. It reads only while
-// clients ping.
+// quorumChecker finds out whether the proxy can reach a majority of the coordination service. It tests that by reading
+// a node, and only while clients ping the proxy.
 type quorumChecker struct {
 	coordinator coord.Coordinator
 
-	// wake requests a read.
+	// wake makes run read from the coordination service.
 	wake chan struct{}
 
 	mu sync.Mutex
 
-	// askedAt is the time of the first check since the last read ended, or zero.
+	// askedAt is when a ping first asked for the standing since the last read from the coordination service ended, or
+	// zero.
 	askedAt time.Time
 
-	// confirmedAt is when the last read ended, or zero if it failed.
+	// confirmedAt is when the last read from the coordination service ended, or zero if that read failed.
 	confirmedAt time.Time
 
-	// troubledAt is when the last read ended that failed or was slow.
+	// troubledAt is the end of the most recent read from the coordination service that failed or was slow.
 	troubledAt time.Time
 
-	// ended is closed and replaced whenever a read ends.
+	// ended is closed and replaced whenever a read from the coordination service ends.
 	ended chan struct{}
 }
 
@@ -80,7 +83,8 @@ func newQuorumChecker(c coord.Coordinator) *quorumChecker {
 	return &quorumChecker{coordinator: c, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
-// run reads on demand until ctx is done.
+// run reads from the coordination service whenever check requests it, at most once per quorumInterval, until ctx is
+// done.
 func (q *quorumChecker) run(ctx context.Context) {
 	wait.Each(ctx, q.wake, func() {
 		next := time.Now().Add(quorumInterval)
@@ -114,8 +118,8 @@ func (q *quorumChecker) read(ctx context.Context) {
 	q.ended = make(chan struct{})
 }
 
-// check requests a read, and returns the standing that follows from the earlier ones. It waits only if none of them is
-// recent.
+// check returns the proxy's standing, judged by recent reads from the coordination service, and requests another read.
+// It waits for that read, for at most quorumWait, only if there is no recent result.
 func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	q.mu.Lock()
 	if q.askedAt.IsZero() {

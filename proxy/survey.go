@@ -15,31 +15,34 @@ import (
 // This file asks the servers of a cluster for their load, while the cluster gets calls.
 
 const (
-	// surveyInterval is the least time between two surveys of a cluster.
+	// surveyInterval is the minimum time between two surveys, in which the proxy asks a cluster's servers for their
+	// load.
 	surveyInterval = 250 * time.Millisecond
-	// alwaysSpreadSurveyInterval is the least time between two surveys of a cluster whose calls always go to all servers.
-	// It is long, because only a restart of servers can change that.
+	// alwaysSpreadSurveyInterval replaces surveyInterval for a cluster that cannot use a learning server, so that its
+	// calls always go to all servers. It is long, because only a restart of servers can change that.
 	alwaysSpreadSurveyInterval = 5 * time.Second
-	// firstSurveyWait is how long the first calls of a cluster wait for its survey.
+	// firstSurveyWait is how long the first calls of a cluster wait for the first survey of its servers' load.
 	firstSurveyWait = 100 * time.Millisecond
-	// workloadReportTimeout is how long a server may take for its report.
+	// workloadReportTimeout is how long a server may take to report its load.
 	workloadReportTimeout = time.Second
 )
 
-// survey is the state of the surveys of one cluster.
+// survey is the state with which the proxy periodically asks one cluster's servers for their load.
 type survey struct {
-	// result is nil until the first survey has ended, or a call has given up waiting for it.
+	// result is the latest estimate of the cluster's load. It is nil until the first survey has ended, or a call has
+	// given up waiting for that.
 	result atomic.Pointer[demand]
 
 	// first is closed when the first survey has ended.
 	first   chan struct{}
 	running atomic.Bool
 
-	// reports are those of the previous survey. Only the running survey uses them.
+	// reports has each server's load report from the previous survey. Only the goroutine of the running survey uses it.
 	reports map[*backend]workload.Report
 }
 
-// currentDemand returns the result of the latest survey, and starts the next one if that is due. The cluster has active servers.
+// currentDemand returns the latest estimate of the cluster's load, and starts the next survey of its servers if that is
+// due. The cluster must have active servers.
 func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 	s := &c.survey
 	d := s.result.Load()
@@ -54,13 +57,13 @@ func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 		b.Flush()
 	}
 	wait.Within(ctx, s.first, firstSurveyWait)
-	// If the survey has not ended yet, assume an idle cluster, whose calls go to the learning server. For a short time,
-	// that harms no method.
+	// If the survey has not ended yet, assume an idle cluster, whose calls go to the learning server. A wrong guess
+	// does no harm, because the survey soon corrects it.
 	s.result.CompareAndSwap(nil, new(demand))
 	return s.result.Load()
 }
 
-// isOutdated reports whether the next survey is due. d may be nil.
+// isOutdated reports whether d is so old that the servers should be asked for their load again. d may be nil.
 func (d *demand) isOutdated() bool {
 	switch {
 	case d == nil:
@@ -71,7 +74,8 @@ func (d *demand) isOutdated() bool {
 	return time.Since(d.at) >= surveyInterval
 }
 
-// surveyServers asks the cluster's active servers for their reports, and publishes the demand that follows from these.
+// surveyServers asks the cluster's active servers for their load, and estimates how often one server alone would be
+// overloaded. It stores that estimate in c.survey.result.
 func (c *cluster) surveyServers() {
 	s := &c.survey
 	defer s.running.Store(false)
@@ -110,13 +114,13 @@ func (c *cluster) surveyServers() {
 	s.reports = reports
 }
 
-// meanCalls returns the mean number of calls during the time elapsed, if their durations add up to total. A negative
-// total means that the server has restarted.
+// meanCalls returns how many calls ran concurrently, on average, in a period of length elapsed, if their durations add
+// up to total. A negative total means that the server has restarted.
 func meanCalls(total, elapsed time.Duration) float64 {
 	return float64(max(total, 0)) / float64(elapsed)
 }
 
-// askWorkloads returns the reports of those servers that are healthy and answer.
+// askWorkloads returns the load reports of those servers that are healthy and answer.
 func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
@@ -137,7 +141,7 @@ func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
 	return reports
 }
 
-// askWorkload returns the report of a server, and whether it has answered.
+// askWorkload asks a server for its load report. The flag in the result is false if the server has not answered.
 func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 	ctx, cancel := context.WithTimeout(p.ctx, workloadReportTimeout)
 	defer cancel()
@@ -147,8 +151,8 @@ func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 		// The server does not know the method, so it runs the original or an earlier release.
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:
-		// Probe the server, because only the learning server may be getting calls. Otherwise, this one would still seem
-		// healthy when it has to take over.
+		// Probe the server, because it may get no calls that would reveal its failure. Otherwise, it would still seem
+		// healthy when it has to replace the learning server.
 		p.backends.probeSoon(server)
 		return workload.Report{}, false
 	}

@@ -65,7 +65,8 @@ func (p *Proxy) watchCalls() {
 		tick.Stop()
 		clock.stopped.Store(true)
 
-		// Look again after setting stopped, because a call that began just before has not woken the clock.
+		// Check for calls in flight again after setting stopped, because a call that began just before has not woken
+		// the clock.
 		if len(p.backends.appendBusy(nil)) == 0 {
 			if !wait.For(p.ctx, clock.start) {
 				return
@@ -119,7 +120,8 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requests)
 	w.requests = requests
 	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) {
-		// Skip other handlers, such as those of the search for a prediction's server, which waits for its calls itself.
+		// Skip response handlers that are not a *call. A search for a prediction's server, for example, waits for its
+		// own requests and is not hedged.
 		if c, ok := h.(*call); ok {
 			w.examineCall(c, i, now)
 		}
@@ -145,8 +147,9 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 	return true
 }
 
-// examineCall appends c to w.late if its i-th attempt takes too long and another server can answer, or marks that
-// attempt as unwanted. The pool keeps the call from ending meanwhile.
+// examineCall checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge and appends
+// c to w.late. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps the
+// call from ending meanwhile.
 func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
 
@@ -174,8 +177,8 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 		return
 	}
 
-	// Only the hedge of a random call to a healthy server counts against the budget. Hashed calls already go to all
-	// servers that hold the key.
+	// Only the hedge of a randomly routed call to a healthy server counts against w.hedgeBudget. Hashed calls already
+	// go to all servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
 	usual := time.Duration(a.server.flight.latencies[c.method].Load()) + rpc.TransferTime(len(c.params))
 	if limited && w.hedgeBudget < 1 || !shouldHedge(waited, usual, health) {
@@ -231,7 +234,8 @@ func (b *backend) heardAfter(t time.Duration) bool {
 	return time.Duration(b.flight.lastAnswer.Load()) > t
 }
 
-// announceReply tells the client that its reply is being computed, which keeps it from hedging through another gateway.
+// announceReply tells the client that its reply is being computed, which keeps the client from hedging through another
+// gateway.
 func (c *call) announceReply(b *rpc.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,25 +261,26 @@ func (c *call) isAbandoned() bool {
 const (
 	hedgeSettled    = -1 - iota // the results of other servers are enough
 	hedgeUnneeded               // the client has its response
-	hedgeImpossible             // no other server can answer it
+	hedgeImpossible             // no other server can answer the call
 )
 
-// prepareHedge adds an attempt on another server, because the server late has not answered in time, and returns its
-// index. The call cannot end until the caller has sent that attempt or, for hedgeSettled, has called respondNow.
-func (c *call) prepareHedge(late *backend) (next int) {
+// prepareHedge adds an attempt on another server, because slowServer has not answered in time. It returns the index of
+// that attempt, or else hedgeSettled, hedgeUnneeded or hedgeImpossible. The call cannot end until the caller has sent
+// the attempt or, for hedgeSettled, has called respondNow.
+func (c *call) prepareHedge(slowServer *backend) (next int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.answered {
 		return hedgeUnneeded
 	}
 	if c.m.Routing == service.Hashed && c.hasAnswer() {
-		if c.awaitsBetterCopy(late) {
+		if c.awaitsBetterCopy(slowServer) {
 			return hedgeImpossible
 		}
 		c.pending++
 		return hedgeSettled
 	}
-	if c.prefersRefuser(late) {
+	if c.prefersRefuser(slowServer) {
 		c.pending++
 		return hedgeSettled
 	}
@@ -310,8 +315,8 @@ func (c *call) hedgeServer() *backend {
 			return b
 		}
 	case service.Hashed:
-		// Other servers may not have the key. Like new calls, this one goes to them only if
-		// those that have it cannot be reached.
+		// Servers that do not own the key may lack its data. So the call is hedged to one of them only if all owners
+		// have failed or are unreachable.
 		for i := range c.attemptsMade {
 			if a := &c.attempts[i]; a.err == nil && condition(a.server.condition.Load()) != unreachable {
 				return nil

@@ -17,7 +17,8 @@ import (
 // healthReadTimeout is the timeout for reading the servers' health reports from the coordination service.
 const healthReadTimeout = 5 * time.Second
 
-// followWithdrawals tracks which servers have withdrawn, until the proxy is closed.
+// followWithdrawals tracks which servers have withdrawn from their clusters because of a fault, until the proxy is
+// closed.
 func (p *Proxy) followWithdrawals() {
 	c := p.opt.Coordinator
 	reported := c.Watch(p.ctx, health.Path)
@@ -51,15 +52,16 @@ func (p *Proxy) followWithdrawals() {
 	}
 }
 
-// setWithdrawn marks exactly the servers in the reports now as withdrawn.
-func (p *Proxy) setWithdrawn(now health.Reports) {
-	for _, r := range *p.withdrawn.Swap(&now) {
-		if !now.Has(r.Server) {
+// setWithdrawn marks the servers that have an entry in reports as withdrawn from their clusters, and clears that mark
+// on all others.
+func (p *Proxy) setWithdrawn(reports health.Reports) {
+	for _, r := range *p.withdrawn.Swap(&reports) {
+		if !reports.Has(r.Server) {
 			p.backends.get(r.Server).withdrawn.Store(false)
 		}
 	}
 
-	for _, r := range now {
+	for _, r := range reports {
 		b := p.backends.get(r.Server)
 		known := b.withdrawn.Swap(true)
 		if !known && !p.isLastResort(r) {
@@ -85,15 +87,16 @@ func (p *Proxy) closeConnections(b *backend) {
 // connsPerServer returns how many calls of this proxy a server can execute at a time.
 func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
-// isLastResort reports whether the withdrawn server of the report r may still answer this proxy's clients. That holds
-// for a server on the proxy's own host that has a whole model and a working disk, as on a machine that is cut off.
+// isLastResort reports whether the server that has withdrawn from its cluster with the health report r may still get
+// this proxy's calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold
+// the entire model rather than a partition. That lets a machine that is cut off from the others keep answering.
 func (p *Proxy) isLastResort(r health.Report) bool {
 	table, known := service.Lookup(r.Type)
 	return known && !(table.Divided && table.Ring) && r.Server.Host == p.opt.Addr && r.Disk == ""
 }
 
-// orLastResort returns chosen if that can be reached. Otherwise, it prefers a withdrawn server on the proxy's own host
-// that is not in tried. chosen may be nil.
+// orLastResort returns chosen if that server can be reached. Otherwise, it returns a withdrawn server that isLastResort
+// accepts and that is not in tried, or chosen if there is none. chosen may be nil.
 func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	if chosen != nil && chosen.state() != unreachable {
 		return chosen
@@ -107,12 +110,14 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	return chosen
 }
 
-// isDegraded reports whether a server on the proxy's own host has withdrawn. The proxy probably has the same fault.
+// isDegraded reports whether a server on the proxy's own host has withdrawn from its cluster because of a fault. The
+// proxy probably has the same fault.
 func (p *Proxy) isDegraded() bool {
 	return slices.ContainsFunc(*p.withdrawn.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
-// isCutOff reports whether the proxy is degraded, and also cannot reach a server on another host.
+// isCutOff reports whether this machine seems to be cut off from the others: a local server has withdrawn from its
+// cluster, and a server on another host cannot be reached.
 func (p *Proxy) isCutOff() bool { return p.isDegraded() && p.backends.countFailedHosts(p.opt.Addr) > 0 }
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")
