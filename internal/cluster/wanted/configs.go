@@ -90,16 +90,16 @@ func (r Record) configReferences() map[string]bool {
 }
 
 // Encode serializes the record so that it fits into one request. It also returns the configuration nodes, by path, that
-// the caller must create before it writes text. replaces is the current version of the record's node.
+// the caller must create before it writes text. recordVersion is the current version of the record's node.
 //
 // A record that fits as it is gets no references, so that release 1.7.0 can still read it.
-func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, err error) {
+func (r Record) Encode(recordVersion int64) (text []byte, nodes map[string][]byte, err error) {
 	if text = r.Text(); len(text) <= maxRecordBytes {
 		return text, nil, nil
 	}
 
 	r = r.clone()
-	if nodes, err = r.externalizeConfigs(replaces); err != nil {
+	if nodes, err = r.externalizeConfigs(recordVersion); err != nil {
 		return nil, nil, err
 	}
 
@@ -112,9 +112,9 @@ func (r Record) Encode(replaces int64) (text []byte, nodes map[string][]byte, er
 	return text, nodes, nil
 }
 
-// externalizeConfigs replaces each configuration in the record by a reference, and returns the texts by path. replaces
-// is the current version of the record's node.
-func (r Record) externalizeConfigs(replaces int64) (map[string][]byte, error) {
+// externalizeConfigs replaces each configuration in the record by a reference, and returns the texts by path.
+// recordVersion is the current version of the record's node.
+func (r Record) externalizeConfigs(recordVersion int64) (map[string][]byte, error) {
 	nodes := map[string][]byte{}
 	for name, m := range r.Models {
 		for _, config := range m.configFields() {
@@ -129,7 +129,7 @@ func (r Record) externalizeConfigs(replaces int64) (map[string][]byte, error) {
 					Base(name), errTooLarge, len(quoted), maxRecordBytes)
 			}
 
-			reference := fmt.Sprintf("%s/%d-%s", configsPath, replaces, checksum(*config))
+			reference := fmt.Sprintf("%s/%d-%s", configsPath, recordVersion, checksum(*config))
 			nodes[reference] = []byte(*config)
 			*config = reference
 		}
@@ -207,8 +207,8 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 }
 
 // usableByOldReleases reports whether releases before 1.8.0 can still read and change the record whose text is stored.
-// If so, references must wait until all machines are upgraded. A restore by such a release can leave a record that is
-// too large to change, and only references make that cluster usable again.
+// If so, the record must not refer to configuration nodes until all machines are upgraded. A restore by such a release
+// can leave a record that is too large to change, and only such references make that cluster usable again.
 func usableByOldReleases(stored []byte) bool {
 	// The caller has already parsed stored, so this cannot fail.
 	r, _ := Parse(stored)
@@ -230,7 +230,7 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 			case err != nil:
 				rec.Log.Debug("unused configurations were not deleted yet: " + err.Error())
 			case remain:
-				// Only a change of the record can turn the remaining nodes into garbage.
+				// The remaining configuration nodes are in use, so wait until the record changes before sweeping again.
 				wait.For(ctx, recordChanges())
 			default:
 				return
@@ -240,7 +240,8 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 	})
 }
 
-// sweepConfigs deletes the configurations that the record no longer needs, and reports whether others remain.
+// sweepConfigs deletes the configurations that the record no longer needs, and reports whether any configuration nodes
+// remain.
 func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err error) {
 	names, err := c.Children(ctx, configsPath)
 	if err != nil || len(names) == 0 {
@@ -272,7 +273,8 @@ func unreferencedConfigs(names []string, r Record, current int64) (garbage []str
 		number, _, _ := strings.Cut(name, "-")
 		replaces, err := strconv.ParseInt(number, 10, 64)
 
-		// A node with the current version may belong to a write that is still in flight.
+		// A node's name begins with the version of the record that its writer replaces. If that is the current version,
+		// the write may still be in flight, so the node stays.
 		if err == nil && replaces < current && !referenced[configsPath+"/"+name] {
 			garbage = append(garbage, name)
 		}

@@ -63,7 +63,8 @@ func (r Record) Uses(machine string) (names []string) {
 	return names
 }
 
-// Hosts is like Uses, and returns the names by which users know the models.
+// Hosts returns the models that have servers or a source file on machine. Unlike Uses, it returns the names by which
+// users know them, not those of their clusters.
 func (r Record) Hosts(machine string) (names []string) {
 	for _, cluster := range r.Uses(machine) {
 		names = append(names, r.Name(r.Models[cluster].Type, cluster))
@@ -79,7 +80,7 @@ func (d Departure) isOnHost(addr string) bool {
 }
 
 // Members returns the ids of the servers in the roster of m that were on the departing machine and are not registered.
-// all is set if the roster has no other servers.
+// The result all is true if the roster has no other servers.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
 	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isOnHost(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
@@ -105,7 +106,8 @@ func (r *reconcileLoop) reportDrained(ctx context.Context, record Record) error 
 	// Read the manifests without the cache, which may not know yet that a server has failed to leave.
 	for model, m := range record.Models {
 
-		// The machine keeps a model's versions until the model's own machines have copied them.
+		// This machine is not drained while it has archived versions of a model. It keeps them until the machines with
+		// that model's servers have copied them.
 		if m.Versions.ID != "" && r.History != nil && r.History.Holds(m.Versions.ID) {
 			return nil
 		}
@@ -217,7 +219,8 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
 			return err
 		}
-		// Keep the departure until the revocation is visible here, or the planner would place servers on the machine again.
+		// Keep the Departure in the record until this machine sees that the certificate is revoked, or the planner
+		// would place servers on the removed machine again.
 		done = p.Removed(name) || !slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name })
 	}
 	if done {

@@ -15,7 +15,8 @@ import (
 // servers have all its data, the planner evicts it in two steps. First the roster forgets it, after which it refuses
 // updates. Then it is removed from the placement, unless a later report shows that it accepted an update just before.
 
-// evictionDelay is the time between the two steps of an eviction. It is longer than a server needs to report an update.
+// evictionDelay is how long evicted servers stay in a model's placement after its roster has dropped them. It is longer
+// than a server needs to report that it has an unshared update.
 const evictionDelay = 3 * time.Second
 
 // Holdings describes which servers have the data of one model.
@@ -33,8 +34,8 @@ func (h Holdings) awayMembers(machine Machine) []string {
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countWithdrawnMembers counts the servers in the roster that have no session and are on one of machines that is
-// degraded.
+// countWithdrawnMembers counts the servers in the roster that have no session and are on a degraded machine in
+// machines.
 func (h Holdings) countWithdrawnMembers(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
@@ -57,7 +58,8 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		case h.Reports.Shared(r):
 			unknown = slices.DeleteFunc(unknown, func(id string) bool { return id == r.ID })
 		case r.Acknowledged != nil:
-			// The server has updates that no other server has. That counts even if the roster no longer lists it.
+			// The server has updates that no other server has. So it is indispensable, even if the roster no longer
+			// lists it.
 			return false
 		}
 	}
@@ -71,8 +73,8 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 		return false
 	}
 
-	// A server never withdraws if no other machine has a copy of its data: the model is fixed, or all its servers are on
-	// this machine.
+	// A server never withdraws from its cluster, even after a fault, if no other machine has a copy of its data: the
+	// model is fixed, or all its servers are on this machine.
 	neverWithdraw := m.Fixed() || placed == totalServers(m.Machines)
 	return neverWithdraw || !h.Dispensable(machine)
 }
@@ -97,9 +99,9 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 	return Machine{}, false
 }
 
-// shouldForgetAbsent reports whether the roster of m should forget its members on absent machines now, because another
-// server has to leave and cannot hand its rows to them. They stay in the placement, and join again if their machines
-// return.
+// shouldForgetAbsent reports whether the roster of m should drop its servers on absent machines now, because another
+// server has to leave and cannot hand its rows to absent ones. The dropped servers stay in the placement, and rejoin if
+// their machines return.
 func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
@@ -118,7 +120,8 @@ func (f fleet) mustMoveRows(m Model) bool {
 }
 
 // advanceEviction takes the next step to drop the servers of m on degraded or absent machines, if they block a change
-// and other servers have their data. If done is set, the planner must make no other change to m in this round.
+// and other servers have their data. If the result done is true, the planner must make no other change to m in this
+// round.
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
 	known := p.rosters.known[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}

@@ -83,8 +83,9 @@ func (f Files) Link(file, path string) error {
 	return os.Chtimes(f.Path(file), time.Time{}, time.Now())
 }
 
-// deleteUnneeded deletes the files that are not in needed. before lists the files that were needed at the previous
-// call. A file in neither list may be an upload whose source is not recorded yet, so it is kept for abandonedFileAge.
+// deleteUnneeded deletes the files that are not in the list needed. The list before has the files that were needed at
+// the previous call. A file in neither list may be an upload whose source is not recorded yet, so it is kept for
+// abandonedFileAge.
 func (f Files) deleteUnneeded(needed, before []string) {
 	// The directory does not exist on most machines, and then there is nothing to delete.
 	entries, _ := os.ReadDir(string(f))

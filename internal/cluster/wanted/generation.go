@@ -12,7 +12,7 @@ import (
 // was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to find its outdated
 // servers.
 type generation struct {
-	// id changes when the name gets another model, or the model is restored.
+	// id changes when the model is deleted and created again under the same name, or is restored from a backup.
 	id string
 
 	// hasFallback is set if the model had a Fallback when it was last read, which shows that its configuration was being
@@ -49,7 +49,8 @@ func (g generation) withConfig(config string, now time.Time) generation {
 }
 
 // updateGenerations updates the generations after the record has been read. A machine that was frozen or cut off may
-// have missed an update and the end of its fallback, so it compares the configurations in each new session.
+// have missed a whole change of configuration, including its Fallback, so it compares the configurations in each new
+// session.
 //
 // version is the version of the record's node. If a configuration differs although version has not grown, the
 // coordination data were restored from an earlier snapshot. Servers then keep running, because a restart with the

@@ -10,9 +10,10 @@ import (
 // This file remembers such machines for a while, and makes them start their servers last.
 
 const (
-	// suspicionPeriod is how long a machine stays suspected after it was last seen degraded.
+	// suspicionPeriod is how long a machine is still treated as unreliable after it was last seen degraded.
 	suspicionPeriod = time.Minute
-	// suspectStartDelay is how long a suspected machine waits for a server on another machine to become active.
+	// suspectStartDelay is how long a recently degraded machine delays starting its servers of a model, so that a
+	// server on another machine can become active first.
 	suspectStartDelay = 15 * time.Second
 )
 
@@ -29,7 +30,7 @@ func (s suspects) observe(machines []Machine, now time.Time) {
 	}
 }
 
-// names returns the set of the suspected machines.
+// names returns the set of the machines that were degraded recently.
 func (s suspects) names() map[string]bool {
 	names := map[string]bool{}
 	for name := range s {
@@ -38,10 +39,11 @@ func (s suspects) names() map[string]bool {
 	return names
 }
 
-// lateStarts maps the id of a model to the time since which this suspected machine has put off starting its servers.
+// lateStarts maps the id of a model to the time since which this machine, which was degraded recently, has put off
+// starting its servers.
 //
 // The first server of an empty model is the only one in its roster, so all later servers wait for it, even if they
-// cannot reach it. It should therefore not run on a suspected machine.
+// cannot reach it. It should therefore not run on such a machine.
 type lateStarts map[string]time.Time
 
 // shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the

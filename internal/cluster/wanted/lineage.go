@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
-// Traced returns the lineage of m, extended by the replacement that began e, the present epoch of its manifest. A
-// replacement that is still under way is left out.
+// Traced returns the lineage of m with an entry for the load, rollback or other replacement with which the epoch e
+// began. e is the present epoch in the model's manifest. A replacement that is still under way is left out.
 func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage

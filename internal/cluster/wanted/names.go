@@ -48,7 +48,7 @@ func Clusters(name string) [2]string {
 	return [2]string{Base(name), Base(name) + alternateClusterSuffix}
 }
 
-// Side returns the index of cluster in the result of Clusters: 0 for NAME, and 1 for NAME@2.
+// Side returns 0 for the cluster NAME and 1 for the cluster NAME@2, which is its index in the result of Clusters.
 func Side(cluster string) int {
 	if strings.HasSuffix(cluster, alternateClusterSuffix) {
 		return 1
@@ -89,7 +89,8 @@ func (r Record) Find(name string) (cluster string, ok bool) {
 	return "", false
 }
 
-// Cluster is the inverse of Name. It returns name itself if no wanted model of type typ has it.
+// Cluster returns the cluster of the model that users know as name, and so is the inverse of Name. It returns name
+// itself if no wanted model of type typ has it.
 func (r Record) Cluster(typ, name string) string {
 	if cluster, ok := r.Find(name); ok && r.Has(typ, cluster) {
 		return cluster
@@ -107,7 +108,8 @@ type Pair struct {
 
 	// Challenger is the challenger's cluster, or empty if there is none.
 	Challenger string `json:"challenger,omitempty"`
-	// Trial is set while the challenger gets copies of updates. It identifies the two models, whatever their roles.
+	// Trial is set while the challenger gets copies of updates. It is an id for the two models that stays the same when
+	// a promotion swaps their roles.
 	Trial string `json:"trial,omitempty"`
 }
 
@@ -132,7 +134,8 @@ func (r Record) Pair(name string) (Pair, bool) {
 	return p, ok
 }
 
-// Promote exchanges the roles of a challenger and its current model. The versions stay with the name.
+// Promote exchanges the roles of a challenger and its current model. The history of archived versions passes to the
+// promoted model.
 func (r Record) Promote(challenger string) {
 	next, earlier := r.Models[challenger], r.Models[Rival(challenger)]
 	next.Challenger, earlier.Challenger = false, true
@@ -154,7 +157,8 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	r.Models[promoted], r.Models[Rival(promoted)] = next, earlier
 }
 
-// FamilyID returns an id that stays the same from the creation of a name to its deletion, through all promotions.
+// FamilyID returns an id that all models under one name share, from "model create" until the name is deleted. Promoting
+// a challenger does not change it.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
 // fillInFamilies sets the Family of each model in a cluster NAME@2 that has none to the FamilyID of the model in the
@@ -184,7 +188,7 @@ func (n Names) Model(typ, cluster string) string {
 	return cluster
 }
 
-// Cluster is the inverse of Model.
+// Cluster returns the cluster of the model that users know as name, and so is the inverse of Model.
 func (n Names) Cluster(typ, name string) string {
 	for _, p := range n {
 		switch {

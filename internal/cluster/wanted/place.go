@@ -42,10 +42,11 @@ type fleet struct {
 	// replaceAfter is how long a machine may be absent before others take over its servers.
 	replaceAfter time.Duration
 
-	// The remaining fields describe the model that is being placed. excused counts, for each machine, its servers that
-	// cannot register because of a fault.
+	// The remaining fields describe the model that is being placed. excused counts, for each machine, that model's
+	// servers that cannot register because of a fault.
 	excused map[string]int
-	// withdrawn counts the members on degraded machines that are away, even if they are no longer placed there.
+	// withdrawn counts the servers in the roster that have no session and are on degraded machines, even if the
+	// placement no longer has them there.
 	withdrawn int
 
 	// ownsRows is set if the model's servers own rows, which they hand to all other members when they leave.
@@ -60,7 +61,8 @@ type census struct {
 	awayFor map[string]time.Duration
 }
 
-// isSteady reports whether the model has exactly n servers, all of them active, and no member is away.
+// isSteady reports whether the model has exactly n servers, all of them active, and every server in its roster has a
+// session.
 func (c census) isSteady(n int) bool {
 	return c.registered == n && c.active == n && len(c.awayFor) == 0
 }
@@ -90,8 +92,8 @@ func (f fleet) countWorking(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// hasEnoughServers reports whether m could do without its surplus servers: all working servers are active, and at least
-// m.Servers of them are on machines that stay.
+// hasEnoughServers reports whether m could do without its surplus servers: all servers that no fault keeps from
+// registering are active, and at least m.Servers of them are on machines that are not leaving.
 func (f fleet) hasEnoughServers(m Model, c census) bool {
 	working, staying := f.countWorking(m)
 	movable := !m.Fixed() && m.Source == nil
@@ -99,8 +101,8 @@ func (f fleet) hasEnoughServers(m Model, c census) bool {
 }
 
 // mayShrink reports whether a server of m could hand over its data and leave now. expected is the number of servers on
-// absent machines that may still return. The handover does not need those, nor the servers of degraded machines, unless
-// they own rows.
+// absent machines that may still return. The handover waits neither for those servers nor for servers on degraded
+// machines, unless the model's servers own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
 	tolerated := expected + max(totalServers(f.excused), f.withdrawn)
 	if f.ownsRows {
@@ -143,8 +145,8 @@ func chooseExporter(m Model, f fleet, c census) (machine string) {
 	return machine
 }
 
-// dropSurplus removes the servers of an exported model from the machines that are leaving, and then from
-// the fullest ones while it has too many.
+// dropSurplus shrinks the placement of m after its data were exported to a file. It removes the servers on the machines
+// in leaving, and then servers on the fullest machines while m has too many.
 func (m *Model) dropSurplus(leaving map[string]Departure) {
 	maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { _, leaves := leaving[machine]; return leaves })
 	surplus := -m.Servers
@@ -190,7 +192,8 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 
 	load := func(name string) int { return f.load[name] + next[name] - m.Machines[name] }
 
-	// ranked lists the connected machines that stay, by their servers of this model and then by their total load.
+	// ranked returns the connected machines that are not leaving, emptiest first: sorted by their number of servers of
+	// m, and then by their number of servers of all models.
 	ranked := func() []string {
 		all := slices.SortedFunc(maps.Keys(f.load), func(a, b string) int {
 			return cmp.Or(cmp.Compare(next[a], next[b]), cmp.Compare(load(a), load(b)), cmp.Compare(a, b))
@@ -246,16 +249,18 @@ func (f fleet) awaitsAbsentMachine(m Model) bool {
 // absentForever is the value in fleet.absentFor for a machine that will never return.
 const absentForever = time.Duration(1<<63 - 1)
 
-// shouldReplace reports whether the servers of m on a machine that has been away for the duration absent should start
-// elsewhere. That happens early if a newly joined machine has no server of m, because it is probably the replacement.
-func (f fleet) shouldReplace(m Model, c census, absent time.Duration) bool {
+// shouldReplace reports whether the servers of m should start elsewhere, given that their machine has been away for
+// absentFor. That happens before f.replaceAfter if a newly joined machine has no server of m, because it is probably
+// the absent machine's replacement.
+func (f fleet) shouldReplace(m Model, c census, absentFor time.Duration) bool {
 	switch {
 	case m.Fixed():
-		// A new server cannot get a fixed model's data from the others, so only the absent one has them.
-		return absent == absentForever
-	case absent >= f.replaceAfter:
+		// A new server of a fixed model cannot get its data from other servers. So wait for the absent machine, unless
+		// the operator has given it up.
+		return absentFor == absentForever
+	case absentFor >= f.replaceAfter:
 		return true
-	case absent < reconnectGrace || c.active == 0:
+	case absentFor < reconnectGrace || c.active == 0:
 		return false
 	}
 	for name := range f.newlyJoined {
@@ -266,15 +271,15 @@ func (f fleet) shouldReplace(m Model, c census, absent time.Duration) bool {
 	return false
 }
 
-// replacedMembers returns the ids of the members that the roster of m should forget, because they have been away for
-// the duration after and other servers have taken their place. It returns none if uncovered is set, which means that
-// the running servers may lack some of the model's data.
-func replacedMembers(m Model, c census, uncovered bool, after time.Duration) (ids []string) {
+// replacedMembers returns the ids of the servers that the roster of m should drop, because they have been away for at
+// least minAway and other servers have taken their place. It returns none if the flag uncovered is set, which means
+// that the running servers may lack some of the model's data.
+func replacedMembers(m Model, c census, uncovered bool, minAway time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.awayFor)) {
-		if c.awayFor[id] >= after {
+		if c.awayFor[id] >= minAway {
 			ids = append(ids, id)
 		}
 	}

@@ -21,8 +21,8 @@ import (
 // defaultReplaceAfter is the default of Reconciler.ReplaceAfter. It leaves a machine enough time to reboot.
 const defaultReplaceAfter = 10 * time.Minute
 
-// maxPlanBatchTime is how long the planner collects changes of models before it stores them. Each write has the whole
-// record, so writing one change at a time would make a restore cost the square of its models.
+// maxPlanBatchTime is how long the planner collects changes of models before it stores them. Each write contains the
+// whole record, so with one write per change, the cost of a restore would be quadratic in the number of models.
 const maxPlanBatchTime = time.Second
 
 // planner decides where servers run, and writes that to the record. Every machine has one, but only that of the first
@@ -39,7 +39,7 @@ type planner struct {
 	// reports are the health reports that were read together with the record.
 	reports health.Reports
 
-	// absentSince maps each absent machine to the time at which it was first missed.
+	// absentSince maps each absent machine to the time at which the planner first found it without a session.
 	absentSince map[string]time.Time
 
 	// evictionBeganAt maps the id of a model to the time at which its roster was first seen without the servers that are
@@ -50,7 +50,8 @@ type planner struct {
 // plan takes the next step for each model in r, and stores the changes. If no model changes, it advances the removal of
 // machines.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
-	// The session of a removed machine outlasts its certificate. It must neither get servers nor be expected to plan.
+	// A removed machine can still have a session after its certificate was revoked. That machine must neither get
+	// servers nor be expected to plan.
 	machines = slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return p.Removed(m.Name) })
 	f := p.observeFleet(r, machines, now)
 	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
@@ -67,28 +68,29 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 			f.reserveCapacity(m, next)
 		}
 
-		// errModelChanged is no failure: the change that caused it starts another round.
+		// errModelChanged is not a failure: the record has changed meanwhile, and that change starts another round of
+		// planning.
 		if failed != nil && failed != errModelChanged {
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 
-		// A record that was restored from another cluster must be adopted before anything else. storeChanges drops all
-		// changes in that round, so planning more would be wasted.
+		// A record that was restored from another cluster must first be assigned to this cluster's authority.
+		// storeChanges drops all changes in that round, so planning more would be wasted.
 		foreign := r.Authority != p.Authority
 		if len(changes) > 0 && (foreign || time.Since(began) >= maxPlanBatchTime) {
 			break
 		}
 	}
 
-	// Storing the changes starts another round, in which departures see the new record.
+	// Storing the changes starts another round, which advances the removal of machines with the new record.
 	if len(changes) > 0 {
 		return errors.Join(err, p.storeChanges(ctx, r, changes))
 	}
 	return errors.Join(err, p.advanceDepartures(ctx, r, machines))
 }
 
-// reserveCapacity adds the servers that m gains in next to the loads of the machines. The servers that it loses still
-// count, because the change may not be stored.
+// reserveCapacity adds to f.load the servers that next, the planned state of m, has in addition to those of m. Servers
+// that next removes still count, because the change may not be stored.
 func (f fleet) reserveCapacity(m Model, next *Model) {
 	if next == nil {
 		return
@@ -105,7 +107,7 @@ func (m Model) equal(other Model) bool {
 	return same && reflect.DeepEqual(m, other)
 }
 
-// observeFleet returns the planner's view of the machines, and updates since when each is absent.
+// observeFleet returns the planner's view of the machines, and updates p.absentSince.
 func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		connected:    machines,
@@ -300,8 +302,8 @@ func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func
 	return do()
 }
 
-// forgetMembers removes the servers that ids selects from the roster in store, except for those that have registered
-// again.
+// forgetMembers removes from the roster in store the servers that the function ids returns, except for those that have
+// registered again.
 func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		for _, id := range ids(m, registered) {
@@ -315,8 +317,9 @@ func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids f
 	return err
 }
 
-// storeChanges writes changes to the record, in which nil deletes a model. before is the record from which the changes
-// were planned. A model that has changed since then is skipped, so that a user's command is never overwritten.
+// storeChanges writes the models in changes to the record. A nil entry deletes its model. before is the record from
+// which the changes were planned. A model that has changed since then is skipped, so that a user's command is never
+// overwritten.
 func (p *planner) storeChanges(ctx context.Context, before Record, changes map[string]*Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
 		if r.Authority != before.Authority || !maps.Equal(r.Leaving, before.Leaving) {

@@ -33,8 +33,8 @@ type Agent interface {
 type Saves interface {
 	// Dir returns the directory for the saves of the cluster name. A challenger shares it with its current model.
 	Dir(typ, name string) string
-	// Claim assigns that directory to the model whose FamilyID is id. It sets aside the saves of an earlier model with
-	// the same name, which Reconciler.Erase then leaves alone.
+	// Claim assigns the directory that Dir returns to the model whose FamilyID is id. It sets aside the saves of an
+	// earlier model with the same name, which Reconciler.Erase then leaves alone.
 	Claim(typ, name, id string) error
 }
 
@@ -44,7 +44,8 @@ type SavesEraser interface{ EraseSaves(typ, name string) error }
 // Reconciler makes the servers on one machine match the record. Set its fields, and then call Run.
 type Reconciler = Keeper
 
-// Keeper is the declared name of Reconciler, which cannot change: it is the type of the released field visor.Options.Wanted.
+// Keeper is the type for which Reconciler is an alias. It cannot be renamed, because it is the type of the released
+// field visor.Options.Wanted.
 type Keeper struct {
 	// Machine describes this machine to the others.
 	Machine Machine
@@ -105,14 +106,14 @@ type Keeper struct {
 
 // History archives the versions of models on one machine.
 type History interface {
-	// Run archives versions when they are due, and copies those of other machines, until ctx is done. cached returns
-	// the latest record, which is nil until it has been read, and the connected machines.
+	// Run archives versions when they are due, and copies those of other machines, until ctx is done. The function
+	// cached returns the latest record, which is nil until it has been read, and the connected machines.
 	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
 	// Keep archives the present state of the model name as a version, and returns that version.
 	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
-	// Holds reports whether this machine has any version of the history id.
+	// Holds reports whether this machine has any archived version from the history with the given id.
 	Holds(id string) bool
-	// Erase deletes this machine's versions of the history id.
+	// Erase deletes this machine's archived versions from the history with the given id.
 	Erase(id string) error
 }
 
@@ -123,7 +124,8 @@ func (rec *Reconciler) cachedState() (*Record, []Machine) {
 	return nil, nil
 }
 
-// Has reports whether a cluster is a wanted model, as far as known. Any goroutine may call it.
+// Has reports whether a cluster is a wanted model, according to the record that was last read. Any goroutine may call
+// it.
 func (rec *Reconciler) Has(typ, name string) bool {
 	if rec == nil {
 		return false
@@ -132,7 +134,8 @@ func (rec *Reconciler) Has(typ, name string) bool {
 	return r != nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name)))
 }
 
-// Names returns the name mapping of the record that was last read. Any goroutine may call it.
+// Names returns the mapping between clusters and the names that users know, from the record that was last read. Any
+// goroutine may call it.
 func (rec *Reconciler) Names() Names {
 	if rec == nil || rec.record.Load() == nil {
 		return nil
@@ -219,7 +222,8 @@ type reconcileLoop struct {
 	// recordReread wakes runSources after the record has been read again.
 	recordReread chan<- struct{}
 
-	// drainedAt is when this machine was last known to have nothing left to hand over.
+	// drainedAt is when this machine was last known to be drained: leaving the cluster, with no servers or data left to
+	// move.
 	drainedAt time.Time
 
 	// cacheIsFresh is cleared when the record, the machines or their health change, and set when they have been read.
@@ -243,8 +247,8 @@ type reconcileLoop struct {
 // reconcile runs one round: it refreshes the cached state if necessary, starts and stops this machine's servers, and
 // lets the planner change the record.
 func (r *reconcileLoop) reconcile(ctx context.Context) error {
-	// Without a session, other machines and servers may only seem absent. Forget since when they are, or they would be
-	// replaced as soon as this machine reconnects.
+	// Without a session, other machines and servers may only seem absent. Forget how long they have been absent, or
+	// they would be replaced as soon as this machine reconnects.
 	if !r.c.Session().Valid {
 		r.cacheIsFresh = false
 		r.planner.absentSince, r.planner.rosters.known = nil, nil
@@ -283,8 +287,8 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 	return errors.Join(r.reconcileServers(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
-// claimSaves assigns each directory of saves to its present model, so that no model loads the saves of an earlier one
-// with the same name.
+// claimSaves assigns each directory of saved model files to the model that now has its name, so that no model loads the
+// files of an earlier one with the same name.
 func (rec *Reconciler) claimSaves(record Record) {
 	claimed := map[string]string{}
 	for name, m := range record.Models {
@@ -292,8 +296,8 @@ func (rec *Reconciler) claimSaves(record Record) {
 			continue
 		}
 
-		// Claim a cluster NAME@2 again each time: servers of release 1.4.0 write its saves to another directory, in which
-		// new files may have appeared.
+		// For a cluster NAME@2, repeat the claim every time: servers of release 1.4.0 write that cluster's saves to
+		// another directory, in which new files may have appeared.
 		done := rec.claimedFamilies[name] == m.FamilyID() && Side(name) == 0
 		if done || rec.claimModelSaves(name, m) {
 			claimed[name] = m.FamilyID()
@@ -375,8 +379,8 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	return r.agent.Do(ctx, s)
 }
 
-// isRowOwnerAway reports whether a server on another machine that owns rows of m is away. No server can hand over its
-// rows and leave until that one is back.
+// isRowOwnerAway reports whether a server on another machine that owns rows of m has no session. Until that server is
+// back, no other can hand over its rows and leave.
 func (r *reconcileLoop) isRowOwnerAway(name string, m Model) bool {
 	known := r.planner.rosters.known[m.ID]
 	disks := r.Disks(m.Type, name)
@@ -400,7 +404,8 @@ func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) erro
 func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) error {
 	m := record.Models[s.Name]
 
-	// A machine that was absent may still have the saves of an earlier model with this name, which must survive.
+	// A machine that was absent may still have the saves of an earlier model with this name. Claiming the directory
+	// sets those aside, so that they are not erased with this model's.
 	r.claimModelSaves(s.Name, m)
 	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
@@ -453,8 +458,8 @@ func (r *reconcileLoop) isForgotten(s Server, m Model) bool {
 	})
 }
 
-// findStrandedModels returns the models with a member that is away although its state directory is on this machine. own
-// are this machine's servers.
+// findStrandedModels returns the models whose roster has a server without a session, although that server's state
+// directory is on this machine. Such a server has not finished leaving. own lists the servers that run on this machine.
 func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, own []Server) (names map[string]bool, err error) {
 	names = map[string]bool{}
 	for name, m := range record.Models {
@@ -464,14 +469,14 @@ func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, o
 		}
 		starting := func(s Server) bool { return s.Name == name && !s.Registered }
 
-		// A server that is still starting may be the member that is away.
+		// A server that is still starting has no session yet, so it could be mistaken for one that has stopped.
 		if len(c.awayFor) == 0 || slices.ContainsFunc(own, starting) {
 			continue
 		}
 		disks := r.Disks(m.Type, name)
 		here := func(id string) bool { return slices.Contains(disks, id) }
 
-		// The cached roster may be old, so confirm that the member has not been forgotten since.
+		// The cached roster may be old, so confirm that the stored roster still lists the server.
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) {
 			away, failed := readStoppedMembers(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
 			names[name] = slices.ContainsFunc(away, here)

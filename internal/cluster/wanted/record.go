@@ -82,10 +82,12 @@ type Model struct {
 	// Machines is the placement: the number of servers on each machine, by the name in the machine's certificate.
 	Machines map[string]int `json:"machines,omitempty"`
 
-	// NextConfig is a configuration that is to be stored. No server runs until then. Like those of Fallback and Source,
-	// it can be a reference: use ConfigText and SameConfig.
+	// NextConfig is a configuration that the planner has yet to store for the model's cluster. No server runs until it
+	// has. Like Fallback.Config and Source.Config, it can be the path of a node instead of the text: use ConfigText and
+	// SameConfig.
 	NextConfig string `json:"next_config,omitempty"`
-	// Fallback is set from a change of the configuration until the servers have started with it.
+	// Fallback is the previous configuration, to which the model reverts if its servers do not start with a new one. It
+	// is nil once they have started.
 	Fallback *Fallback `json:"fallback,omitempty"`
 	// Rejected is why the last change of the configuration was undone.
 	Rejected string `json:"rejected,omitempty"`
@@ -97,7 +99,7 @@ type Model struct {
 	// Deleted is set from the user's command until all servers have exited and their data are erased.
 	Deleted bool `json:"deleted,omitempty"`
 
-	// Challenger is set if the other cluster with this name answers the clients.
+	// Challenger is set if this model is a challenger: the other of the clusters NAME and NAME@2 answers the clients.
 	Challenger bool `json:"challenger,omitempty"`
 
 	// Receives is set once a challenger gets copies of the clients' updates, which is when its servers are first
@@ -111,13 +113,14 @@ type Model struct {
 	// Versions describes the model's history. It is zero for a challenger, and for a model that has never kept a
 	// version.
 	Versions Versions `json:"versions,omitzero"`
-	// Lineage lists the loads, rollbacks and other replacements of the model within that history.
+	// Lineage lists the loads, rollbacks and other replacements of the model within the history that Versions
+	// describes.
 	Lineage versions.Lineage `json:"lineage,omitempty"`
 }
 
 // Trial records how a challenger relates to the current model.
 type Trial struct {
-	// Noted is set once Epochs is valid.
+	// Noted is set once Epochs has been recorded, which distinguishes real zeros from missing values.
 	Noted bool `json:"noted,omitempty"`
 
 	// Epochs has the epoch of each of the two clusters, indexed by Side, when the trial began or at the last promotion.
@@ -146,7 +149,8 @@ type Versions struct {
 type Fallback struct {
 	Config string `json:"config"`
 
-	// Keeps is set if the learned model fits both configurations, so that reverting loses nothing.
+	// Keeps is set if the data that the model has learned are valid under both the new configuration and Config, so
+	// that reverting loses nothing.
 	Keeps bool `json:"keeps,omitempty"`
 }
 
@@ -158,12 +162,14 @@ type Source struct {
 
 	// Machine names the machine that has the file, and therefore drives the load.
 	Machine string `json:"machine"`
-	// Export is set while the file has yet to be written from the servers. That is how the data of a Fixed model move.
+	// Export is set while the servers have yet to save their model to the file. Exporting and loading again is the only
+	// way to move the data of a model for which Model.Fixed is true.
 	Export bool `json:"export,omitempty"`
-	// Replace is set if the servers already have a model, which keeps answering until the switch.
+	// Replace is set if the servers already have a model, which keeps answering clients until the file is loaded.
 	Replace bool `json:"replace,omitempty"`
 
-	// Begun is set once the servers are on hold for the switch. Epoch is the number of their epoch at that time.
+	// Begun is set once the servers have suspended client calls for the load. Epoch is the number of the model's epoch
+	// at that time.
 	Begun bool   `json:"begun,omitempty"`
 	Epoch uint64 `json:"epoch,omitempty"`
 	// Version is the number of the version that a rollback restores.
@@ -172,16 +178,18 @@ type Source struct {
 	// model in the file has learned.
 	Import   bool   `json:"import,omitempty"`
 	Examples uint64 `json:"examples,omitempty"`
-	// Rollback is set for a rollback to a file. It discards the replaced model, even if the file has not become a version.
+	// Rollback is set if the file is loaded to roll the model back. The replaced model is then discarded, even if the
+	// file was not archived as a version.
 	Rollback bool `json:"rollback,omitempty"`
-	// Config is the configuration with which the servers must restart before the load, if they must.
+	// Config is the configuration with which the servers must restart before the load. It is empty if they can keep
+	// their present one.
 	Config string `json:"config,omitempty"`
 
 	// Broken is set if the servers must restart because they cannot use their present model.
 	Broken bool `json:"broken,omitempty"`
 
-	// Restarted is set once the servers were restarted because of Config or Broken. They then have no model that the
-	// source replaces.
+	// Restarted is set once the servers were restarted because of Config or Broken. They are then empty, so the load
+	// replaces no model.
 	Restarted bool `json:"restarted,omitempty"`
 	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`
@@ -223,8 +231,8 @@ func (r Record) Room(all []Machine) int {
 	return room
 }
 
-// Restore adapts r, the record in a backup, to being restored. Each model with an entry in configs, which is keyed by
-// cluster, starts over with that configuration and source. Restore returns these models.
+// Restore modifies r, the record in a backup, so that storing it restores the models. Each model with an entry in
+// configs, which is keyed by cluster, starts over with that configuration and source. Restore returns these models.
 func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
 	clear(r.Leaving)
 	restored := map[string]Model{}
@@ -243,8 +251,9 @@ func (r Record) Restore(configs map[string]string, source Source) map[string]Mod
 	return restored
 }
 
-// KeepHistories copies the version histories from present to the models with the same names in r, the record in a
-// backup. So a restore does not discard the versions that were archived since.
+// KeepHistories prepares r, the record in a backup, for a restore: each of its models gets the version history of the
+// model with the same name in present, the cluster's current record. So a restore does not discard the versions that
+// were archived since.
 func (r Record) KeepHistories(present Record) {
 	for cluster, m := range r.Models {
 		key, _ := present.Find(r.Name(m.Type, cluster))
@@ -375,7 +384,8 @@ func (r Record) Text() []byte {
 }
 
 // Update applies change to the stored record with compare-and-swap, and retries after each conflict. A write can
-// succeed although its reply is lost, so change must recognize its own earlier result.
+// succeed although its reply is lost, so change may be called on a record that it has already modified, and must not
+// apply its change twice.
 func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error) error {
 	for {
 		node, missing := c.Get(ctx, Path)
@@ -395,7 +405,7 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 			return err
 		}
 
-		// The nodes must exist before any reader can see a reference to them.
+		// Create the configuration nodes first, so that no reader sees a record that refers to a missing node.
 		if err := createConfigs(ctx, c, configs, node.Data); err != nil {
 			return err
 		}
@@ -443,7 +453,8 @@ type Machine struct {
 	// MaxServers limits the number of servers on the machine. Zero means DefaultMaxServers.
 	MaxServers int `json:"max_servers,omitempty"`
 
-	// Degraded is set if the machine is stalled, or one of its servers has withdrawn. Only MachinesByHealth sets it.
+	// Degraded is set if the machine is stalled, or one of its servers has withdrawn from its cluster because of a
+	// fault. Only MachinesByHealth sets it.
 	Degraded bool `json:"-"`
 
 	// Stalled is set if the machine's agent is blocked by a hung disk, and so cannot start or stop servers.

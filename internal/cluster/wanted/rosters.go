@@ -14,7 +14,7 @@ import (
 const (
 	// rosterPollPeriod is how often the roster of a model is read while a server in that roster has no session.
 	rosterPollPeriod = 2 * reconcilePeriod
-	// modelsPerRosterPoll limits the rate of these reads: the interval is one rosterPollPeriod for each
+	// modelsPerRosterPoll limits how often rosters are polled: the interval grows by one rosterPollPeriod for each
 	// modelsPerRosterPoll models. Otherwise, the absence of a machine with a hundred servers would cost each other
 	// machine hundreds of requests a second.
 	modelsPerRosterPoll = 32
@@ -35,7 +35,8 @@ type roster struct {
 	readAt             time.Time
 	registered, active []coord.Identity
 
-	// awaySince maps the id of each member without a session to the time at which it was first missed.
+	// awaySince maps the id of each server in the roster that has no session to the time at which that was first
+	// noticed.
 	awaySince map[string]time.Time
 
 	// servers are the registered servers with their details.
@@ -52,7 +53,7 @@ func (rs *rosterCache) retainModels(r Record) {
 	maps.DeleteFunc(rs.known, func(id string, _ roster) bool { return !exists[id] })
 }
 
-// maxAge returns how long a cached roster stays valid while one of its members is away.
+// maxAge returns how long a cached roster stays valid while a server in it has no session.
 func (rs *rosterCache) maxAge() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.known)/modelsPerRosterPoll, 1))
 }
@@ -107,9 +108,9 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 }
 
 // readStoppedMembers returns the ids of the servers in the roster of s that have no session. own lists the servers that
-// run on this machine. If one of those belongs to the model and has no session, it returns none, because that running
-// server could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a server
-// has withdrawn.
+// run on this machine. If one of those belongs to the model and has no session, the result is empty, because that
+// running server could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a
+// server has withdrawn.
 func readStoppedMembers(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {

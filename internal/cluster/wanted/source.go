@@ -30,21 +30,22 @@ type Transfer interface {
 	// cluster name, or "" if it has not.
 	Hold(ctx context.Context, addr, name string) (string, error)
 	// Save writes the cluster's model to the file at path, and Load replaces the model by that file. Both fail unless
-	// the manifest's Hold equals hold.
+	// hold equals the manifest's Hold, the file for which the servers have suspended client calls.
 	Save(ctx context.Context, s manifest.Store, hold, path string) error
 	Load(ctx context.Context, s manifest.Store, hold, path string) error
 	// Close releases the file that Load keeps open in case the next model is in the same backup.
 	Close()
 }
 
-// Stager is implemented by a Transfer that can send a file to the servers before they are on hold, which shortens Load.
+// Stager is implemented by a Transfer that can send a file to the servers before they suspend client calls, which
+// shortens Load.
 type Stager interface {
 	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 }
 
 // Importer is implemented by a History that can archive a source file as a version.
 type Importer interface {
-	// Import adds the file of s, which is on this machine, to the history id.
+	// Import adds the file of s, which is on this machine, as a version to the history with the given id.
 	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
 }
 
@@ -60,13 +61,13 @@ const (
 	holdConfirmTimeout = 15 * time.Second
 )
 
-// runSources loads the sources on this machine until ctx is done. While there are none, it sleeps until reread signals
-// a new record.
+// runSources loads the source files that are on this machine into their models' servers, until ctx is done. While there
+// are none, it sleeps until reread signals a new record.
 func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
 
-	// failed has the time of each model's last failure, and waiting its entry when it last lacked servers. Both are
-	// keyed by Model.ID.
+	// failed has the time of each model's last failed load. waiting has each model's entry in the record from when its
+	// load last had to wait for servers. Both are keyed by Model.ID.
 	failed := map[string]time.Time{}
 	waiting := map[string]Model{}
 
@@ -120,11 +121,12 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 	}
 }
 
-// errUnregistered means that a source waits for the servers of its model.
+// errUnregistered means that a source file cannot be loaded yet, because some of the model's servers have not
+// registered.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// lacksServers reports whether the source of m certainly has to wait for servers. While these are starting, the cached
-// view shows that without a request.
+// lacksServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
+// registered. It uses the cached view, so that waiting for servers to start costs no requests.
 func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
 	expected := 0
@@ -205,8 +207,9 @@ func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Mod
 	})
 }
 
-// beginReplacement stages a source that replaces a model, makes the servers suspend client calls, and continues with
-// the load. hold is the manifest's present Hold.
+// beginReplacement starts to replace the running model of m by its source file: it sends the file to the servers in
+// advance if it can, makes them suspend client calls, and continues with the load. hold is the present value of the
+// manifest's Hold.
 func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
 
@@ -251,16 +254,16 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 	return rec.advanceSource(ctx, s, begun)
 }
 
-// rejectSource gives up a source whose staging has failed with the error failed. If the cause is a server that has
-// stopped, it keeps the source for another attempt.
-func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
-	if ctx.Err() != nil || errors.Is(failed, rpc.ErrConnect) || errors.Is(failed, rpc.ErrClosed) {
-		return failed
+// rejectSource gives up the source file of m, because sending it to the servers in advance has failed with stageErr. If
+// the cause is a server that has stopped, it keeps the source for another attempt.
+func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Model, stageErr error) error {
+	if ctx.Err() != nil || errors.Is(stageErr, rpc.ErrConnect) || errors.Is(stageErr, rpc.ErrClosed) {
+		return stageErr
 	}
 	if _, err := abandonSource(ctx, s, m.Source); err != nil {
-		return errors.Join(failed, err)
+		return errors.Join(stageErr, err)
 	}
-	return rec.finishSource(ctx, s, m, failed)
+	return rec.finishSource(ctx, s, m, stageErr)
 }
 
 // loadSource loads the source of m into its servers, which have suspended client calls, and then clears the manifest's
@@ -268,8 +271,9 @@ func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Mod
 func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
-	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. This
-	// also keeps an unreachable server from becoming an owner of rows, after which it could not withdraw.
+	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. The
+	// wait also detects an unreachable server before the load makes it an owner of rows, which could no longer withdraw
+	// from the cluster.
 	if failed = rec.awaitHold(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
@@ -413,12 +417,12 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	})
 }
 
-// setHold sets the manifest's Hold, the file for whose load or save the servers suspend client calls, to the value to,
-// and its Replacing to replacing. It does nothing unless Hold currently equals from.
-func setHold(ctx context.Context, s manifest.Store, from, to string, replacing bool) error {
+// setHold changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does nothing if
+// Hold does not equal oldHold. Hold names the file for whose load or save the servers suspend client calls.
+func setHold(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		if m.Hold == from {
-			m.Hold, m.Replacing = to, replacing
+		if m.Hold == oldHold {
+			m.Hold, m.Replacing = newHold, replacing
 		}
 		return m, nil
 	})
@@ -442,7 +446,8 @@ func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold str
 	return err
 }
 
-// changeSource applies change to the model name in the record, unless it no longer has the ID and the source of before.
+// changeSource applies change to the model called name in the stored record. It changes nothing if that model's ID or
+// source differs from those in before, the entry that the caller has worked from.
 func changeSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
 	// If ctx has ended, the caller's work on the source may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {

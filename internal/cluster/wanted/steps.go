@@ -36,7 +36,8 @@ type Server struct {
 	// Outdated is set if the server was started for an earlier model with this name, or with another configuration.
 	Outdated bool
 
-	// Forgotten is set if the server has withdrawn, and is not in the roster.
+	// Forgotten is set if the server has withdrawn from its cluster because of a fault, and the roster no longer lists
+	// it.
 	Forgotten bool
 
 	// Others counts the other active servers of its cluster, on all machines.
@@ -68,7 +69,7 @@ type Step struct {
 }
 
 // serverStartupTimeout is how long a surplus server has to become active before it is retired anyway. It is also the
-// time after which a failed server is started again.
+// delay after which a failed server is started again.
 const serverStartupTimeout = time.Minute
 
 // planSteps returns what machine must do next so that its servers, own, match r.
