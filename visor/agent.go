@@ -26,7 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// Agent is a process agent. It cannot be reused.
+// Agent is a process agent: it starts, supervises and stops the servers of one machine. It cannot be reused.
 type Agent struct {
 	Options
 	server *rpc.Server
@@ -34,7 +34,7 @@ type Agent struct {
 	// bootID identifies the machine's current boot. Process ids from another boot are meaningless.
 	bootID string
 
-	// leavesChildren is set by LeaveChildren.
+	// leavesChildren is set by LeaveChildren. The children then keep running when the agent stops.
 	leavesChildren atomic.Bool
 
 	// crashes counts the children's processes that have ended unexpectedly.
@@ -44,8 +44,8 @@ type Agent struct {
 	overview *overview.Node
 	created  time.Time
 
-	// resumed is set once the agent is connected and the servers that it has resumed have all been ready. Later failures
-	// of servers do not clear it.
+	// resumed is set once the agent is connected, and each server that it has taken over from the previous agent has
+	// been ready. Later failures of servers do not clear it.
 	resumed atomic.Bool
 
 	// readyPorts has a key for the port of each server that has reported that it is ready.
@@ -322,7 +322,8 @@ func (a *Agent) spawn(c *child) error {
 	}
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
 
-	// A child of another cluster was adopted while it ran. It keeps its command line, and so stays in that cluster.
+	// Rebuild the command line only if the child uses the agent's coordination service. An adopted child may use
+	// another one, and keeps its command line so that it stays there.
 	if a.belongsTo(c.Cluster) {
 		if c.Options.BindInterface == "" {
 			// Use the agent's present address, because the machine may have a new one since the child was recorded.
@@ -460,7 +461,7 @@ func (a *Agent) deleteNodesLater(c *child) {
 	})
 }
 
-// deleteNodes deletes the nodes of a server. Any goroutine may call it.
+// deleteNodes deletes the nodes of a server from the coordination service. Any goroutine may call it.
 func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
 	c := a.coordinator.Load()
 	if c == nil {
@@ -482,7 +483,7 @@ func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
 // saveState records all children for the next agent.
 func (a *Agent) saveState() {
 	if a.Resume && a.closing {
-		// Do not record that the children are stopping, or the next agent would not start them again.
+		// Do not record that the children stop with the agent, or the next agent would not start them again.
 		return
 	}
 	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.former})

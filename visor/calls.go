@@ -148,7 +148,8 @@ func (a *Agent) logRejected(err error) {
 // logged.
 var errStart = errors.New("not all processes could be started")
 
-// startTarget validates the arguments of a call of start, and then starts servers of target until there are number.
+// startTarget validates the arguments of the RPC method start, and then starts servers of target until the given number
+// of them runs.
 func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
@@ -176,10 +177,11 @@ func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error
 	return a.startServers(server{Program: program, Type: typ, Name: name}, int(number), o)
 }
 
-// startServers starts servers until the machine has n of their cluster. like is their template, without an address.
-func (a *Agent) startServers(like server, n int, o *StartOptions) error {
-	if a.Programs[like.Program] != like.Type || checkName(like.Name) != nil {
-		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuotedLength))
+// startServers starts servers until this machine has n servers of the same cluster as template. Each is a copy of
+// template with its own address.
+func (a *Agent) startServers(template server, n int, o *StartOptions) error {
+	if a.Programs[template.Program] != template.Type || checkName(template.Name) != nil {
+		return refusedf("%s is no server that this agent can start", activity.Visible(template.label(), maxQuotedLength))
 	}
 
 	// host is the address with which the servers register, and bind the one on which they listen.
@@ -194,13 +196,13 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	case a.DefaultBind != "":
 		bind = a.DefaultBind
 	}
-	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, like.Program, like.Name))
-	like.Host, like.Cluster, like.Options = host, parseCoordinationAddress(a.Where), o.serverOptions()
-	actions, err := a.plan.start(like.Program, like.Name, n,
+	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, template.Program, template.Name))
+	template.Host, template.Cluster, template.Options = host, parseCoordinationAddress(a.Where), o.serverOptions()
+	actions, err := a.plan.start(template.Program, template.Name, n,
 		func(port int) bool { return port != a.Gateway && isPortFree(bind, port) },
 		func(port int) server {
-			like.Port = port
-			return like
+			template.Port = port
+			return template
 		})
 	if err != nil {
 		return err
@@ -249,8 +251,9 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	return 0, a.awaitAll(ctx, ends)
 }
 
-// serverHandler returns a handler for a method whose argument is the id of one server. The handler executes the actions
-// that do returns, waits until the process has ended or was restarted, and succeeds if done then reports true.
+// serverHandler returns a handler for an RPC method whose argument is the id of one server. The handler executes the
+// actions that the function do returns for that server, and waits until its process has ended or was restarted. The
+// call succeeds if the function done then reports true.
 func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
 	return func(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 		if n != 1 {
@@ -289,12 +292,12 @@ func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) 
 	}
 }
 
-// addWaiters returns a channel for each child that which selects. It is closed when the child's process has ended or
-// was restarted.
-func (a *Agent) addWaiters(which func(*child) bool) []chan struct{} {
+// addWaiters returns a channel for each child for which match reports true. The channel is closed when that child's
+// process has ended or was restarted.
+func (a *Agent) addWaiters(match func(*child) bool) []chan struct{} {
 	var ends []chan struct{}
 	for _, c := range a.plan.children {
-		if which(c) {
+		if match(c) {
 			end := make(chan struct{})
 			a.waiters[c] = append(a.waiters[c], end)
 			ends = append(ends, end)
@@ -332,9 +335,9 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	}
 
 	path := coord.SupervisorPath(a.identity())
-	// Replace the previous agent's registration only if its servers still run. If they were killed with it, their
-	// registrations are stale too. The agent's is then left to expire with theirs, so that a script that waits for this
-	// agent also waits until they are gone.
+	// Replace the previous agent's registration only if its servers still run. If they were killed with that agent,
+	// their registrations are stale too. The old agent's registration is then left to expire with theirs, so that a
+	// script that waits for this agent also waits until the stale ones are gone.
 	if adopted {
 		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)

@@ -35,7 +35,7 @@ func (o *StartOptions) serverOptions() serverOptions {
 	}
 }
 
-// startOptions is the inverse of StartOptions.serverOptions.
+// startOptions converts the stored options back to StartOptions. It is the inverse of StartOptions.serverOptions.
 func (s *serverOptions) startOptions() *StartOptions {
 	return &StartOptions{
 		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
@@ -64,8 +64,8 @@ func (o *Options) commandLine(s *server) []string {
 		if s.Wanted {
 			start.DataDir = o.Wanted.Saves.Dir(s.Type, s.Name)
 
-			// The stored number of threads is only the default of StartOptions, which no user has chosen. Use one that fits
-			// this machine's processors.
+			// The stored number of threads is only the default of StartOptions, which no user has chosen. Use a number
+			// that fits this machine's processors.
 			start.Threads = daemon.Threads()
 		}
 	}
@@ -138,7 +138,8 @@ type coordinationAddress struct {
 	Hosts    []string `json:"hosts"`
 }
 
-// parseCoordinationAddress returns the coordination service that where names. where has the form of Options.Where.
+// parseCoordinationAddress returns the coordination service that the command-line options in where select. They have
+// the form of Options.Where.
 func parseCoordinationAddress(where []string) coordinationAddress {
 	for i := 0; i+1 < len(where); i++ {
 		switch where[i] {
@@ -150,8 +151,8 @@ func parseCoordinationAddress(where []string) coordinationAddress {
 }
 
 // belongsTo reports whether the agent uses the coordination service at l. Two lists of hosts name the same service if
-// they have a host in common. With Resume, any embedded service matches: the agent's state is stored beside that of its
-// ensemble, whose addresses may change.
+// they have a host in common. With Resume, any embedded service matches, because the ensemble's addresses may change,
+// and the agent's state file is stored with the data of that very ensemble.
 func (o *Options) belongsTo(l coordinationAddress) bool {
 	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })

@@ -35,8 +35,8 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 
 	since := now
 
-	// If the child has run before without a state directory, date the new directory from that start, so that the server
-	// accepts a file that its earlier process has saved as its own.
+	// If the child has run before without a state directory, date the new directory from that earlier start. The server
+	// then accepts a model file that its earlier process has saved.
 	if !c.Started.IsZero() {
 		since = c.Started
 	}
@@ -65,7 +65,8 @@ func (a *Agent) releaseDirectory(c *child) {
 	}
 }
 
-// setDirectoryAside renames the state directory of c to a kept copy, and prunes older copies for the same address.
+// setDirectoryAside renames the state directory of c so that it is kept as a backup, and prunes older backups for the
+// same address.
 func (a *Agent) setDirectoryAside(c *child) {
 	dir := c.Directory.Dir
 	kept := strings.TrimSuffix(dir, assignedDirSuffix) + retention.Suffix

@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
-// reservePorts implements firewall.Reserve: it listens on the unused ports for servers while check runs. It occupies
-// Run's goroutine, so that no server gets a port meanwhile. That takes milliseconds, or a few seconds if packets are
-// dropped. Any goroutine may call it.
+// reservePorts implements firewall.Reserve: it listens on the unused ports for servers while the function check runs.
+// It occupies Run's goroutine, so that no server gets a port meanwhile. That takes milliseconds, or a few seconds if
+// packets are dropped. Any goroutine may call it.
 func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) {
 	a.runOnLoop(ctx, func() {
 		used := a.usedPorts()

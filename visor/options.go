@@ -42,8 +42,8 @@ type Options struct {
 	Programs map[string]string
 	// Executable is the file with all these programs; argv[0] selects one.
 	Executable string
-	// Where contains the options for the coordination service, which precede
-	// the others on the command lines of servers.
+	// Where contains the command-line options that select the coordination service, and that precede the others on the
+	// command lines of servers.
 	Where []string
 	// DefaultBind is the address on which servers listen unless the controller
 	// specifies an interface; empty for all addresses.

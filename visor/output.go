@@ -29,7 +29,7 @@ func logPath(dir string, s *server) string {
 	return filepath.Join(dir, fmt.Sprintf("%s.%s.%d.log", s.Program, s.Name, s.Port))
 }
 
-// openAppend opens a file of output for a child.
+// openAppend opens the file to which a child appends its output.
 func openAppend(path string, mode os.FileMode) (*os.File, error) {
 	f, err := files.Append(path, mode)
 	if err != nil {
@@ -64,8 +64,8 @@ func openFollower(path string, line func(string)) (*outputFollower, error) {
 	return &outputFollower{f: f, offset: firstKeptOffset(f), onLine: line}, nil
 }
 
-// run reads until the child has ended, and empties the file. It stops early if
-// ctx is done.
+// run passes the child's output to onLine until the child has ended, and frees the disk space of what it has read. It
+// stops early if ctx is done.
 func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 	defer o.f.Close()
 	for {
@@ -168,8 +168,8 @@ func (o *outputFollower) splitLines(b []byte) {
 	}
 }
 
-// emitLine passes line to onLine, without the zeros that replace discarded bytes, and without characters that control a
-// terminal.
+// emitLine passes line to onLine, without the zero bytes that are read from holes punched in the file, and without
+// characters that control a terminal.
 func (o *outputFollower) emitLine(line []byte) {
 	text := strings.NewReplacer("\x00", "", "\t", "    ").Replace(string(line))
 	if text != "" {

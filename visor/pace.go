@@ -8,7 +8,7 @@ const (
 	// restartCPUCost is about the processor time that the start of a small server costs, with its requests to etcd.
 	restartCPUCost = 500 * time.Millisecond
 
-	// stopsPerRestart is how many servers can stop for the cost of one start.
+	// stopsPerRestart is how many servers can stop in the processor time that starting one takes.
 	stopsPerRestart = 2
 	// maxStopSpread is the time within which all children get the signal to stop. Together with their grace period, it
 	// stays below the minute after which systemd and Kubernetes kill them.
@@ -21,7 +21,7 @@ type restartPacer struct {
 	// interval is the time between two restarts once the burst is used up.
 	interval time.Duration
 
-	// idleAt is when the restarts so far would have ended, if each took one interval.
+	// idleAt is when the pacer would have caught up with all restarts so far, at the rate of one per interval.
 	idleAt time.Time
 }
 
@@ -47,8 +47,8 @@ func (p *restartPacer) recordRestart(now time.Time) {
 	p.idleAt = p.idleAt.Add(p.interval)
 }
 
-// stopDelay returns how long a child waits for the signal to stop. preceding is the number of children that are stopped
-// before it, and all is the number of the agent's children.
+// stopDelay returns how long to delay the stop signal for a child, so that stops are staggered. The parameter preceding
+// is the number of children that are stopped before it, and all is the total number of the agent's children.
 func (p *restartPacer) stopDelay(preceding, all int) time.Duration {
 	interval := min(p.interval/stopsPerRestart, maxStopSpread/time.Duration(all))
 	return time.Duration(max(preceding+1-restartBurst, 0)) * interval

@@ -19,15 +19,14 @@ const (
 	maxCrashes  = 5
 	crashWindow = time.Minute
 	// minStableRunTime is how long the replacement of a failed server must run until it no longer counts as failed. A
-	// child that runs this long between its crashes has no more than maxCrashes within crashWindow.
+	// child that runs this long between its crashes stays within the limit of maxCrashes per crashWindow.
 	minStableRunTime = crashWindow / maxCrashes
 	// handoverGrace is how long a server of a wanted model may take to leave its cluster before it is killed. It is
 	// only a backstop: the server has a limit of its own, which depends on the size of its model.
 	handoverGrace = 6 * time.Hour
 )
 
-// backoff is the time before a child is restarted, by the number of its crashes
-// within crashWindow.
+// backoff has the delays before a crashed child is restarted, one for each number of its crashes within crashWindow.
 type backoff [maxCrashes]time.Duration
 
 var defaultBackoff = backoff{
@@ -97,7 +96,7 @@ type child struct {
 	// Deadline is when a stopping child is to be killed. It is zero once that is done.
 	Deadline time.Time `json:"-"`
 
-	// Cleaning is set while the nodes of a crashed process are being deleted.
+	// Cleaning is set while the coordination nodes of a crashed process are being deleted.
 	Cleaning bool `json:"-"`
 
 	// Adopted is set if the child comes from a previous agent and has not been restarted since.
@@ -127,7 +126,7 @@ const (
 	retire                         // request that the process leaves its cluster
 	kill                           // kill it
 	cleanNodes                     // delete the nodes of its process, then call recordCleanup
-	releaseFiles                   // dispose of its files, because it is no longer a child
+	releaseFiles                   // dispose of its output file and state directory, because the plan has dropped it
 )
 
 // An action is a step that the plan asks the agent to execute.
@@ -154,7 +153,7 @@ type plan struct {
 	backoff backoff
 	pace    restartPacer
 
-	// restartsSuspended suspends all restarts, until the other machines can reach this one.
+	// restartsSuspended is set until the other machines can reach this one. No child is restarted meanwhile.
 	restartsSuspended bool
 
 	// children is ordered by first start.
@@ -171,9 +170,9 @@ func refusedf(format string, args ...any) *refusedError {
 	return &refusedError{lines: []string{fmt.Sprintf(format, args...)}}
 }
 
-// start increases the number of servers with program and name to n, and replaces failed ones. usable reports whether no
-// other process uses a port, and with returns the server to start on a port.
-func (p *plan) start(program, name string, n int, usable func(port int) bool, with func(port int) server) ([]action, error) {
+// start increases the number of servers with program and name to n, and replaces failed ones. The function usable
+// reports whether a port is free of other processes, and newServer returns the server to start on a port.
+func (p *plan) start(program, name string, n int, usable func(port int) bool, newServer func(port int) server) ([]action, error) {
 	var actions []action
 	live, failed := 0, 0
 	for _, c := range p.children {
@@ -212,7 +211,7 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 			return nil, refusedf("no port is free for %d of %d processes.", need-len(fresh), need)
 		}
 		next.ports.markUsed(port)
-		c := &child{server: with(port), State: Backoff}
+		c := &child{server: newServer(port), State: Backoff}
 		c.Retry = c.Wanted && len(fresh) < failed
 		fresh = append(fresh, c)
 	}
@@ -225,11 +224,11 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 	return actions, nil
 }
 
-// inheritDirectories gives each child in fresh the state directory of the child in earlier whose port it takes, so that
-// it continues with that failed server's model.
-func inheritDirectories(fresh, earlier []*child) {
+// inheritDirectories lets new children continue with the models of failed ones: each child in fresh takes over the
+// state directory of the child in replaced that had its port.
+func inheritDirectories(fresh, replaced []*child) {
 	for _, c := range fresh {
-		for _, failed := range earlier {
+		for _, failed := range replaced {
 			if failed.Port == c.Port && c.hasJournal() {
 				c.Directory, failed.Directory = failed.Directory, nil
 			}
@@ -277,8 +276,8 @@ func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 		c.Error, c.Output = how.text, how.output
 	}
 	if how.clean {
-		// A process that exits cleanly has deleted its own nodes. If the agent did not stop it, a signal or the deletion of
-		// its node did, so it is only started again if a restart was requested.
+		// A process that exits cleanly has deleted its own nodes. Unless the agent stopped it, someone else did so on
+		// purpose, by a signal or by deleting its node. So it is only started again if a restart was requested.
 		if !c.Again {
 			c.Leaves = c.Leaves || !asked
 			return p.dropChild(c)
@@ -316,7 +315,7 @@ func (p *plan) scheduleFreshStart(c *child, now time.Time) {
 	c.Leaves = false
 }
 
-// recordCleanup records that the nodes of a child's process were deleted.
+// recordCleanup records that the coordination nodes of a child's ended process were deleted.
 func (p *plan) recordCleanup(c *child, now time.Time) []action {
 	c.Cleaning = false
 	switch {
@@ -330,13 +329,14 @@ func (p *plan) recordCleanup(c *child, now time.Time) []action {
 	}
 }
 
-// awaitsRestart reports whether only time must pass before a child is restarted.
+// awaitsRestart reports whether c is in backoff, and nothing but its delay keeps it from being restarted.
 func (p *plan) awaitsRestart(c *child) bool {
 	scheduled := c.State == Backoff && !c.Due.IsZero()
 	return scheduled && !p.restartsSuspended && !c.Cleaning
 }
 
-// awaitsSignal reports whether the signal to stop has not been sent to a child yet, because others precede it.
+// awaitsSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many children
+// are staggered.
 func (c *child) awaitsSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
 
 // tick returns the actions that are due.
@@ -380,14 +380,14 @@ func (p *plan) nextTick() time.Time {
 	return first
 }
 
-// stop stops the children that which selects. They stay in their clusters' rosters, and are expected back with their
-// state directories. Each is released when its process has ended.
-func (p *plan) stop(which func(*child) bool, now time.Time) []action {
+// stop stops the children for which match reports true. They stay in their clusters' rosters, and are expected back
+// with their state directories. The plan drops each child when its process has ended.
+func (p *plan) stop(match func(*child) bool, now time.Time) []action {
 	var actions []action
 	preceding := 0
 	for _, c := range slices.Clone(p.children) {
 		switch {
-		case !which(c):
+		case !match(c):
 		case c.State == Stopping:
 			c.Again = false
 			if c.Deadline.After(now.Add(p.grace)) && !c.awaitsSignal() {
@@ -471,7 +471,8 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	return p.recordExit(c, exitInfo{text: "ended while there was no agent"}, now)
 }
 
-// anchorTimes makes the times from a state file follow the monotonic clock. The clock that has written them may have been ahead.
+// anchorTimes converts the wall-clock times that c has from a state file to monotonic times. The wall clock may have
+// been ahead when they were written.
 func (c *child) anchorTimes(now time.Time) {
 	c.Started = wallclock.Anchor(c.Started, now)
 	for i, t := range c.Crashes {

@@ -73,7 +73,7 @@ func (p *ports) remove(port int) {
 	p.spare = slices.DeleteFunc(p.spare, is)
 }
 
-// formerPort is the port of a server that has ended.
+// formerPort records which cluster's server last used a port that is now unassigned.
 type formerPort struct {
 	Program string `json:"program"`
 	Name    string `json:"name"`
@@ -92,9 +92,10 @@ func (p *ports) isFree(port int) bool {
 	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
 }
 
-// takeFor removes and returns a port for a server with program and name. It prefers the cluster's former ports, because
-// clients know them and state directories are named after them: the lowest first, and last those of servers that have
-// left. Next come regular ports that no cluster has had, and then any port.
+// takeFor removes and returns a port for a server with program and name. It prefers ports that the cluster has used
+// before, because clients know them and state directories are named after them. Among those, lower ports come first,
+// and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had, and then
+// any port.
 func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, bool) {
 	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {

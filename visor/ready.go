@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// resumeReadyTimeout is how long after its start an agent reports that it is not ready because a server is not active.
-// It is limited so that one broken model cannot keep a load balancer away from the others.
+// resumeReadyTimeout is how long a starting agent waits for its servers to become active before it reports that it is
+// ready anyway. Without the limit, one broken model would keep a load balancer away from the machine's other models.
 const resumeReadyTimeout = 5 * time.Minute
 
 // checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
@@ -70,7 +70,8 @@ func (a *Agent) checkResumed() error {
 
 // confirmReady returns an error until s itself has reported once that it is ready. Any goroutine may call it.
 func (a *Agent) confirmReady(ctx context.Context, s server) error {
-	// Answers are remembered, because the timeout of one readiness check may be too short to ask all servers.
+	// Remember which servers have reported that they are ready, because the timeout of one readiness check may be too
+	// short to ask all servers.
 	if _, done := a.readyPorts.Load(s.Port); done {
 		return nil
 	}

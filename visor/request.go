@@ -67,8 +67,8 @@ func (o *StartOptions) check() error {
 	return nil
 }
 
-// arguments returns the command line of a server. where has the options for the coordination service, and more has the
-// options that the agent adds to the controller's.
+// arguments returns the command line of a server. The list where has the options for the coordination service, and the
+// list more has the options that the agent adds to the controller's.
 func (o *StartOptions) arguments(program, name string, port int, where, more []string) []string {
 	args := append([]string{program}, where...)
 	args = append(args,

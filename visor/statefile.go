@@ -22,7 +22,7 @@ func DefaultStateDir() (string, error) {
 	return filepath.Join(state, "visor"), nil
 }
 
-// stateFile is the file in which an agent records its children for the next one.
+// stateFile is the file in which an agent records its children for the next agent.
 type stateFile struct {
 	path string
 
@@ -91,8 +91,8 @@ func decodeState(text []byte) (r savedState, err error) {
 	return r, nil
 }
 
-// keepCopy copies the file, because some of its children will not be recorded again. It returns the
-// name of the copy.
+// keepCopy makes a backup of the state file, which is needed if later saves will omit some of its children. It returns
+// the name of the backup.
 func (f *stateFile) keepCopy() (string, error) {
 	path := f.path + ".old"
 	text, err := os.ReadFile(f.path)

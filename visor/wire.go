@@ -43,10 +43,10 @@ type StartOptions struct {
 	ZooKeeperTimeout    int    // -Z, seconds
 	InterconnectTimeout int    // -I, seconds
 	Threads             int    // -c
-	ProgramName         string // the type, as in the original's controller
+	ProgramName         string // the type of the servers, as the original's controller sends it
 	Type                string
 	ZooKeeper           string
-	Name                string // the target
+	Name                string // the target: program/name
 	DataDir             string // -d
 	LogDir              string // -l
 	LogConfig           string // -g
@@ -71,7 +71,7 @@ func DefaultStartOptions() StartOptions {
 	}
 }
 
-// numStartOptions is the number of options.
+// numStartOptions is the number of StartOptions fields that the original has on the wire, which excludes Intervals.
 const numStartOptions = 20
 
 // fields returns pointers to the options in wire order: *int, *string or *bool.
@@ -87,7 +87,8 @@ func (o *StartOptions) fields() [numStartOptions]any {
 // Append appends the encoded options.
 func (o StartOptions) Append(b []byte) []byte { return plain.Append(b, o.elements()) }
 
-// elements returns the array that is sent.
+// elements returns the values of the options in wire order, which Append encodes as an array. Intervals is only
+// included if it is true.
 func (o StartOptions) elements() []any {
 	all := o.fields()
 	if o.Intervals {
@@ -161,7 +162,7 @@ type State string
 // The states of children.
 const (
 	Running  State = "running"
-	Stopping State = "stopping" // on request; also the first half of a restart
+	Stopping State = "stopping" // stops on request, or in order to be restarted
 	Backoff  State = "backoff"  // crashed, will be restarted
 	Failed   State = "failed"   // crashed too often, is not restarted
 )
