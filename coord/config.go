@@ -141,7 +141,7 @@ func withConfigLock(ctx context.Context, c Coordinator, typ, name string, f func
 		}
 	}()
 
-	// List the servers only while holding the lock. Otherwise one could start between this check and f.
+	// List the servers only while holding the lock. Otherwise one could start between this check and the call of f.
 	servers, err := c.Children(ctx, NodesPath(typ, name))
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", NodesPath(typ, name), err)

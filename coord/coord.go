@@ -23,7 +23,7 @@ type Kind uint8
 const (
 	Persistent Kind = iota // exists until it is deleted
 	Ephemeral              // is deleted when the session that created it ends
-	Sequential             // is ephemeral, and gets the parent's next number, of ten digits, appended to its name
+	Sequential             // is ephemeral, and its name gets a ten-digit sequence number appended, counted per parent
 )
 
 // Node is what a coordinator stores at a path.
@@ -53,15 +53,13 @@ type Coordinator interface {
 	// Set replaces a node's data and returns its new version, or ErrNoNode.
 	Set(ctx context.Context, path string, data []byte) (version int64, err error)
 
-	// Replace is like Set if the node still has the given version. Otherwise, it
-	// returns ErrChanged. Of several calls with the same version, at most one
-	// succeeds, unless the node is deleted and created again in the meantime.
+	// Replace is like Set if the node still has the given version. Otherwise, it returns ErrChanged. Of several calls
+	// with the same version, at most one succeeds, unless the node is deleted and created again in the meantime.
 	//
-	// After ErrChanged and ErrNoNode, this call has certainly changed nothing. It
-	// returns ErrUncertain if the service's answer was lost and the node has
-	// changed or was deleted since: this call may have replaced the data first.
-	// After any other error, it may have replaced the data or may still do so. The
-	// caller then reads the node again.
+	// If it returns ErrChanged or ErrNoNode, Replace has certainly changed nothing. It returns ErrUncertain if the
+	// service's answer was lost and the node has changed or was deleted since: Replace may have replaced the data
+	// first. After any other error, it may have replaced the data or may still do so. The caller then reads the node
+	// again.
 	Replace(ctx context.Context, path string, data []byte, version int64) (newVersion int64, err error)
 
 	// Create creates a node and returns its path, which for a sequential node
@@ -93,7 +91,8 @@ type Coordinator interface {
 	// coordinator opens a new one by itself.
 	Session() Session
 
-	// SessionChanges is like Watch, for the session's ID and Valid.
+	// SessionChanges returns a channel that receives when the session's ID or Valid may have changed. The channel
+	// behaves like that of Watch.
 	SessionChanges(ctx context.Context) <-chan struct{}
 
 	// CheckSession asks the service whether the current session still exists.

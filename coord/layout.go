@@ -67,8 +67,8 @@ func RingPath(typ, name string) string { return ClusterPath(typ, name) + "/cht" 
 // holds.
 func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "/master_lock" }
 
-// FloorPath returns the path of the node with a cluster's floor: the changes that a model must contain before a server
-// may begin with it. Only clusters whose servers have state directories use it.
+// FloorPath returns the path of the node with a cluster's floor, or low-water mark: the changes that a model must
+// contain before a server may begin with it. Only clusters whose servers have state directories use it.
 func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
 // IsFloor reports whether a path is the FloorPath of any cluster.

@@ -131,7 +131,7 @@ func (l *Lock) Clean(ctx context.Context) error {
 	return nil
 }
 
-// beginCall waits until no other call of l is in progress. After success, the caller must call endCall.
+// beginCall waits until no other method of l is in progress. After success, the caller must call endCall.
 func (l *Lock) beginCall(ctx context.Context) error {
 	select {
 	case l.sem <- struct{}{}:
@@ -185,8 +185,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 		return false, err
 	}
 
-	// A call that may not wait first checks whether it can succeed, so that it writes nothing otherwise. The suffix "~"
-	// sorts after every sequence number, like that of a new node.
+	// If the caller will not wait, first check whether the lock is free, so that a failed attempt writes nothing. The
+	// suffix "~" sorts after every sequence number, so it stands for a node that would be created now.
 	if limit <= 0 {
 		names, err := l.c.Children(ctx, l.dir)
 		if before, _ := predecessor(prefix+"~", names); err != nil || before != "" {
@@ -310,9 +310,9 @@ func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
 	return nil
 }
 
-// predecessor returns the node in names that the node own has to wait for, or "": the nearest one with a smaller number
-// that excludes it. A writer is excluded by all nodes, and a reader only by writers. present reports whether own is in
-// names.
+// predecessor returns the node in names that this process's node, own, has to wait for, or "" if there is none. That is
+// the nearest node with a smaller number that excludes own. A writer is excluded by all nodes, and a reader only by
+// writers. present reports whether own is in names.
 func predecessor(own string, names []string) (before string, present bool) {
 	number, _ := sequenceNumber(own)
 	nearest := ""

@@ -27,14 +27,15 @@ type Losses struct {
 	lost map[Identity]time.Time
 }
 
-// FollowLosses starts to follow a cluster. The caller must close the result.
+// FollowLosses starts to record which servers of a cluster lose their sessions while they are active. The caller must
+// close the result.
 func FollowLosses(c Coordinator, typ, name string) *Losses {
 	l := &Losses{c: c, activesPath: ActivesPath(typ, name), nodesPath: NodesPath(typ, name), lost: make(map[Identity]time.Time)}
 	l.stop = wait.Go(context.Background(), l.run)
 	return l
 }
 
-// Close stops following the cluster.
+// Close stops watching the cluster's servers.
 func (l *Losses) Close() { l.stop() }
 
 // List returns when each server was lost. It omits servers that have registered again, or were lost more than ten
@@ -72,7 +73,8 @@ func (l *Losses) run(ctx context.Context) {
 	}
 }
 
-// lostBetween returns the servers that were active before, and are neither active now nor registered in nodes.
+// lostBetween returns the servers that have lost their sessions between two lists of active servers: they are in the
+// list before, but neither in the list now nor among the registered servers in nodes.
 func lostBetween(before, now, nodes []Identity) []Identity {
 	return slices.DeleteFunc(slices.Clone(before), func(id Identity) bool {
 		return slices.Contains(now, id) || slices.Contains(nodes, id)

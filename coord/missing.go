@@ -14,20 +14,22 @@ type missingCache struct {
 	// parents has the parent directories that are being watched.
 	parents map[string]bool
 
-	// changes counts the calls of forget.
+	// changes counts how often the cache has been cleared. The method add uses it to detect that a directory may have
+	// been created since the caller read it.
 	changes int
 }
 
-// has reports whether dir is known to be missing. changes must be passed to a later call of add.
+// has reports whether dir is known to be missing. The result changes, which counts how often the cache has been
+// cleared, must be passed to a later call of add.
 func (m *missingCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.dirs[dir], m.changes
 }
 
-// add records that dir is missing. changes is the result of the preceding call of has: if the cache has been cleared
-// since, dir may have been created, and nothing is recorded. add reports whether the caller must begin to watch the
-// parent of dir, and call forget at every change.
+// add records that dir is missing. The parameter changes is the count that missingCache.has returned before dir was
+// read: if the cache has been cleared since, dir may have been created, and nothing is recorded. add reports whether
+// the caller must begin to watch the parent of dir, and call forget at every change.
 func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -17,7 +17,7 @@ const (
 	attemptTimeout = 5 * time.Second
 	// retryPause is the time between a failed attempt and the next.
 	retryPause = 200 * time.Millisecond
-	// defaultSessionTimeout is assumed where a session has no timeout.
+	// defaultSessionTimeout is the timeout that is assumed for a session that reports none.
 	defaultSessionTimeout = 10 * time.Second
 	// deletedChanCapacity is how many paths of deleted nodes the channel of Presence.Deleted buffers.
 	deletedChanCapacity = 64
@@ -59,7 +59,7 @@ type ownNode struct {
 	// wanted is true if the node should exist, and false if it should be deleted.
 	wanted bool
 
-	// settled is closed when the tree agrees with wanted, or when wanted changes.
+	// settled is closed when the node has been created or deleted as the field wanted requires, or when wanted changes.
 	settled chan struct{}
 
 	// failed, if not nil, receives a failure to create the node, which is then not logged.
@@ -105,8 +105,8 @@ func (p *Presence) Keep(path string, data []byte) <-chan struct{} {
 	return p.startKeeping(path, data, nil)
 }
 
-// Drop deletes a node that is kept. It does not wait: the channel is closed when
-// the node is deleted, or when Keep is called.
+// Drop deletes a node that Keep or Add has created, and stops restoring it. It does not wait: the channel is closed
+// when the node is deleted, or when Keep is called.
 func (p *Presence) Drop(path string) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -119,8 +119,8 @@ func (p *Presence) Drop(path string) <-chan struct{} {
 	return p.setWanted(n, false)
 }
 
-// Has reports whether a node is kept and was created. After the loss of a session
-// it may be missing in the tree for a moment.
+// Has reports whether the node at path was passed to Keep or Add, has not been dropped, and has been created. After the
+// loss of a session it may be missing in the tree for a moment.
 func (p *Presence) Has(path string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,7 +128,7 @@ func (p *Presence) Has(path string) bool {
 	return n != nil && n.wanted && wait.Closed(n.settled)
 }
 
-// Add is like Keep, but waits until the node exists. If it returns an error, the node is not kept.
+// Add is like Keep, but waits until the node exists. If it returns an error, the node is not created later either.
 func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 	failed := make(chan error, 1)
 	err := p.awaitSettled(ctx, p.startKeeping(path, data, failed), failed)
@@ -180,8 +180,8 @@ func (p *Presence) Close(ctx context.Context) {
 	}
 }
 
-// startKeeping adds the node at path to the wanted nodes, and returns a channel as Keep does. failed, if not nil,
-// receives the first failure.
+// startKeeping adds the node at path to those that should exist, and returns a channel as Keep does. The channel
+// failed, if not nil, receives the first failure.
 func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -193,8 +193,8 @@ func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-c
 	return p.setWanted(n, true)
 }
 
-// setWanted changes whether n should exist, and returns the channel that is closed once the tree agrees. The caller
-// holds p.mu.
+// setWanted changes whether n should exist, and returns the channel that is closed once n has been created or deleted
+// accordingly. The caller holds p.mu.
 func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
 	if n.wanted == wanted {
 		return n.settled

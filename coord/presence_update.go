@@ -94,7 +94,7 @@ func (p *Presence) markSettled(n *ownNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n.wanted != exists {
-		// Keep or Drop was called during the attempt, and has already requested another one.
+		// Keep or Drop was called during the attempt, and has already requested another attempt.
 		return
 	}
 	n.failed = nil
@@ -137,8 +137,8 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 		switch {
 		case err == nil:
 			if p.c.Session().ID != session.ID {
-				// The session has changed during the call, so the node may belong to either one. The next attempt finds out
-				// which.
+				// The session has changed during the call, so the node may belong to the old session or the new one.
+				// The next attempt finds out which.
 				return ErrNoSession
 			}
 			created = true
@@ -208,8 +208,8 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 	case err != nil && !errors.Is(err, ErrNoNode):
 		return false, err
 	}
-	// The node was deleted by another process, or with its session. Only the former may stop a server, so the service
-	// must confirm that the session still exists.
+	// Either another process has deleted the node, or its session has expired. Only a deletion by another process
+	// should stop a server, so the service must confirm that the session still exists.
 	if err := p.c.CheckSession(ctx); err != nil {
 		return false, err
 	}

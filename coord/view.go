@@ -57,8 +57,8 @@ func fetchRing(ctx context.Context, c Coordinator, path string, known map[string
 }
 
 // View is a cache of the processes in directories and on hash rings, which watches keep up to date. While the service
-// is unavailable, it returns the last known state. Processes may lose their sessions in an outage, so after one, it
-// keeps returning them until they have had time to register again. Its methods may be called concurrently.
+// is unavailable, it returns the last known state. Processes may lose their sessions in an outage, so after an outage,
+// the view keeps returning them until they have had time to register again. Its methods may be called concurrently.
 type View struct {
 	c    Coordinator
 	log  *slog.Logger
@@ -77,7 +77,8 @@ type View struct {
 
 	sessionMu sync.Mutex
 
-	// session is the state of the session when it was last checked, with which the next check detects an outage.
+	// session is the state of the session at the last call of updateGrace. A difference at the next call reveals an
+	// outage.
 	session Session
 
 	// graceUntil is the time until which nodes stay in the view although they have left the tree.
@@ -122,7 +123,8 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 		empty:   &snapshot{ring: NewRing(nil)},
 		session: c.Session(),
 	}
-	// Follow the session, so that an outage starts the grace period even if no directory is read meanwhile.
+	// Follow the session, so that an outage starts the grace period (see updateGrace) even if no directory is read
+	// meanwhile.
 	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateGrace(c.Session()) }) })
 	return v
 }
@@ -143,7 +145,7 @@ func (v *View) Nodes(ctx context.Context, path string) ([]Identity, error) {
 	return s.nodes, nil
 }
 
-// Ring is like Nodes for the hash ring in a directory.
+// Ring returns the consistent hash ring whose entries are in the directory path. It caches the result as Nodes does.
 func (v *View) Ring(ctx context.Context, path string) (*Ring, error) {
 	s, err := v.getSnapshot(ctx, path, true)
 	if err != nil {
@@ -180,7 +182,7 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 		return v.empty, nil
 	}
 
-	// The caller may have set no deadline because it expects a cached entry, which may have been dropped.
+	// Set a timeout if the caller has none. It may have expected a cached entry, but that can have been dropped.
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
@@ -216,8 +218,8 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 	return s, nil
 }
 
-// watchForMissing watches a directory in which missing directories may be
-// created.
+// watchForMissing watches dir, the parent of directories that are cached as missing, and clears that cache whenever dir
+// changes.
 func (v *View) watchForMissing(dir string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -228,7 +230,8 @@ func (v *View) watchForMissing(dir string) {
 	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forget) })
 }
 
-// fetch reads the directory at path. If ring is set, it reuses the entries that old already has.
+// fetch reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that the
+// snapshot old already has are not read again.
 func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot) (*snapshot, error) {
 	s := &snapshot{}
 	var err error
@@ -339,9 +342,10 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 	return &snapshot{names: names, nodes: parseIdentities(names), stale: true}
 }
 
-// updateGrace records now as the current session, and returns what remains of the grace period, in which nodes that
-// have left the tree stay in the view. The period begins when this process's session is lost or not valid, and again
-// when it recovers. The service was then probably unavailable to all processes, which need time to register again.
+// updateGrace records the current state of the session, and returns what remains of the grace period, in which nodes
+// that have left the tree stay in the view. The period begins when this process's session is lost or not valid, and
+// again when it recovers. The service was then probably unavailable to all processes, which need time to register
+// again.
 func (v *View) updateGrace(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()
