@@ -58,8 +58,8 @@ func surveyWith(ctx context.Context, client *http.Client, addresses []string) *S
 	return s
 }
 
-// explore asks the slots at the addresses in asking, and then any new slots that their answers mention. It adds the
-// results to s.
+// explore fetches the state of the slots at the given addresses, and then that of any new slots that their answers
+// mention. It adds the results to s.
 func (s *Survey) explore(ctx context.Context, client *http.Client, asking []string) {
 	for len(asking) > 0 {
 		answers, failures := askEach(ctx, client, asking)
@@ -83,7 +83,8 @@ func (s *Survey) explore(ctx context.Context, client *http.Client, asking []stri
 	}
 }
 
-// mentionedSlots returns the addresses of the slots that a's record and member know.
+// mentionedSlots returns the addresses of all slots that are listed in the answer a, either in its record or by its
+// member.
 func (a *Answer) mentionedSlots() (addresses []string) {
 	if a.Record != nil {
 		addresses = append(addresses, a.Record.Wanted...)
@@ -119,9 +120,9 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	})
 }
 
-// writeThroughVoter calls f with a client of one voter after the other, until one accepts its calls. Without
-// certificates, only a voter on this machine does. That voter may have missed the survey, as during an election, so the
-// survey is repeated a few times.
+// writeThroughVoter calls f with a client of one voter after the other, until a voter accepts the calls that f makes.
+// Without certificates, only a voter on this machine does. That voter may not have answered the survey, as during an
+// election, so the survey is repeated a few times.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
 	voters := servingVoters(s.Answers, s.Ensemble.ID)
@@ -140,8 +141,8 @@ func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Conte
 	return err
 }
 
-// tryVoters calls f with a client of each of voters, until a call fails neither as unavailable nor as denied. It
-// returns the last result.
+// tryVoters calls f with a client of each of voters in turn. It moves on to the next voter only if f fails with the
+// code Unavailable or PermissionDenied, and returns the last result.
 func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *ensembleClient) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
@@ -160,8 +161,8 @@ func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx contex
 	return err
 }
 
-// planChange returns the list of wanted slots with add and without remove, or an error if the ensemble could not safely
-// follow it.
+// planChange returns the list of wanted slots after adding the addresses in add and removing those in remove, or an
+// error if the ensemble could not safely change its members to match that list.
 func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	e := s.Ensemble
 	if !e.Open {
@@ -248,7 +249,8 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	return nil
 }
 
-// Settled reports whether exactly the wanted slots have voters. If not, missing says what remains to be done.
+// Settled reports whether exactly the wanted slots have voters. If not, the result missing says what remains to be
+// done.
 func (s *Survey) Settled() (settled bool, missing string) {
 	e := s.Ensemble
 	if e == nil {

@@ -145,7 +145,8 @@ func (f *front) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(admitted) // fails if the client has disconnected
 }
 
-// admitSlot adds a learner for the slot that a names, if the ensemble wants that slot and the slot confirms a.
+// admitSlot adds a learner for the slot that has sent the join request a, if the ensemble wants a member there and the
+// slot confirms that it has sent the request.
 func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {
@@ -159,7 +160,7 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
 
-	// Adding a member removes the slot's earlier one, so a forged or stale request must not get that far.
+	// Adding a member removes the slot's earlier member, so a forged or stale request must not get that far.
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
@@ -174,8 +175,8 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 		return nil, err
 	}
 
-	// Read openKey again, because the ensemble may have opened since e was read. The slot's record must then be permanent
-	// from the start.
+	// Read openKey again, because the ensemble may have begun to accept writes since e was read. The new slot's record
+	// must then be permanent from the start.
 	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

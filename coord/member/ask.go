@@ -66,7 +66,7 @@ func askAll(ctx context.Context, client *http.Client, addresses []string) map[st
 	return answers
 }
 
-// askEach returns an Answer or an error for each address.
+// askEach asks the slots at addresses for their state, and returns an Answer or an error for each address.
 func askEach(ctx context.Context, client *http.Client, addresses []string) (map[string]*Answer, map[string]error) {
 	ctx, cancel := context.WithTimeout(ctx, askSlotTimeout)
 	defer cancel()
@@ -140,8 +140,8 @@ func certExpiry(certs *cert.Folder) time.Time {
 	return certs.Certificate().NotAfter
 }
 
-// answerHandler returns a handler that serves the result of answer. It adds the last position of the write-ahead log in
-// f only if the query has "log", since that requires reading the whole log.
+// answerHandler returns a handler that serves the result of the function answer. It adds the last position of the
+// write-ahead log in f only if the query has "log", since that requires reading the whole log.
 func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
 	// Only one request reads the log at a time, because that takes megabytes of memory.
 	var reading sync.Mutex
@@ -178,7 +178,7 @@ func programName(args []string) string {
 	return name
 }
 
-// thisProcess describes this process as one that hosts a slot from now on.
+// thisProcess returns the description of this process that a slot's Answer contains, with the current time as Since.
 func thisProcess() Process {
 	return Process{Program: programName(os.Args), PID: os.Getpid(), Since: time.Now()}
 }

@@ -17,9 +17,8 @@ import (
 
 // This file changes an ensemble: its members and its own keys.
 
-// changeTimeout is the timeout of an attempt to change an ensemble. It is short
-// because attempts are repeated, and etcd may not answer one that coincides
-// with another.
+// changeTimeout is the timeout of an attempt to change an ensemble. It is short because attempts are repeated, and etcd
+// may not answer a change of membership that coincides with another.
 const changeTimeout = time.Second
 
 // ensembleClient is a client that can change an ensemble.
@@ -70,14 +69,14 @@ func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setWanted replaces the list of wanted slots with wanted, and executes writes in the same transaction. It returns
-// errChanged if the list is no longer old.
-func (c *ensembleClient) setWanted(ctx context.Context, old, wanted []string, writes ...clientv3.Op) error {
-	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(old))
-	if len(old) == 0 {
+// setWanted replaces the stored list of the slots that should have voters with newSlots, and executes writes in the
+// same transaction. It returns errChanged if the stored list differs from oldSlots.
+func (c *ensembleClient) setWanted(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
+	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(oldSlots))
+	if len(oldSlots) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
 	}
-	writes = append(writes, clientv3.OpPut(etcd.MembersKey, joinAddresses(wanted)))
+	writes = append(writes, clientv3.OpPut(etcd.MembersKey, joinAddresses(newSlots)))
 	ok, err := c.commit(ctx, []clientv3.Cmp{condition}, writes...)
 	if err == nil && !ok {
 		err = errChanged
@@ -85,8 +84,8 @@ func (c *ensembleClient) setWanted(ctx context.Context, old, wanted []string, wr
 	return err
 }
 
-// openWhenConfirmed opens the ensemble for writes if the current member of
-// every wanted slot has confirmed that the slot's record is permanent.
+// openWhenConfirmed lets the ensemble accept writes, provided that the current member of every wanted slot has
+// confirmed that the slot has joined for good; see Record.Permanent.
 func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
@@ -100,22 +99,22 @@ func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) err
 	return err
 }
 
-// moveMember records that the slot of member id has moved from one address to another. It retries if other members
+// moveMember records that the slot of member id has moved from oldAddress to newSlot. It retries if other members
 // change the list of wanted slots at the same time.
-func (c *ensembleClient) moveMember(ctx context.Context, id ID, from string, to Slot, encrypted bool) error {
-	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
+func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress string, newSlot Slot, encrypted bool) error {
+	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(newSlot.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
-	// Prefer the address that the ensemble has stored for the member. from comes from the slot's record, which is
+	// Prefer the address that the ensemble has stored for the member. oldAddress comes from the slot's record, which is
 	// outdated if the process stopped during an earlier move.
 	confirmed, err := c.Get(ctx, confirmedKeys+id.String())
 	if err != nil {
 		return err
 	}
 	for _, kv := range confirmed.Kvs {
-		from = string(kv.Value)
+		oldAddress = string(kv.Value)
 	}
-	confirmation := clientv3.OpPut(confirmedKeys+id.String(), to.String())
+	confirmation := clientv3.OpPut(confirmedKeys+id.String(), newSlot.String())
 	for {
 		resp, err := c.Get(ctx, etcd.MembersKey)
 		if err != nil {
@@ -126,12 +125,12 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, from string, to 
 			e.parseKeys(map[string]string{etcd.MembersKey: string(kv.Value)})
 		}
 		wanted := slices.Clone(e.Wanted)
-		i := slices.Index(wanted, from)
-		if i < 0 || e.wants(to.String()) {
+		i := slices.Index(wanted, oldAddress)
+		if i < 0 || e.wants(newSlot.String()) {
 			_, err := c.commit(ctx, nil, confirmation)
 			return err
 		}
-		wanted[i] = to.String()
+		wanted[i] = newSlot.String()
 		if err := c.setWanted(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
 			return err
 		}
@@ -146,7 +145,8 @@ func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 	return err
 }
 
-// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed its slot.
+// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed that its slot's
+// record is permanent.
 func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
@@ -157,8 +157,8 @@ func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	return err
 }
 
-// addMember adds a learner for slot, and removes the slot's earlier members, whose data is lost. members maps the names
-// of all members to their peer URLs, and the learner must be started with it.
+// addMember adds a learner for slot, and removes the slot's earlier members, whose data is lost. The result members
+// maps the names of all members to their peer URLs, and the learner must be started with that map.
 func (c *ensembleClient) addMember(ctx context.Context, e *Ensemble, slot Slot) (id ID, members map[string]string, err error) {
 	for _, m := range e.Members {
 		if m.Address != slot.String() && m.Peer != slot.peerAddr() {

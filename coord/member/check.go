@@ -207,8 +207,8 @@ func (s *Survey) checkLostMajority() []Problem {
 	return problems
 }
 
-// checkMovedSlots returns the problems of slots that have their data at a new address, and wait for the other members.
-// The old addresses do not answer then, although nothing is lost.
+// checkMovedSlots returns the problems of slots whose machine has a new address, and that have their data but still
+// wait for the other members. The old addresses do not answer then, although nothing is lost.
 func (s *Survey) checkMovedSlots() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]

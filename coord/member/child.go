@@ -80,8 +80,9 @@ func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*ch
 	return c, nil
 }
 
-// explainExit returns the error for a member whose process has ended with the result ended. panicked is the first line
-// of its panic, if any. A panic before the data was verified counts as damage.
+// explainExit returns the error that says why a member's process has ended. The parameter ended is the result of
+// waiting for the process, and panicked is the first line of its panic, if any. A panic before the data was verified
+// counts as damage.
 func explainExit(ended error, log *logRelay, panicked string) error {
 	log.mu.Lock()
 	defer log.mu.Unlock()
@@ -129,7 +130,7 @@ type logRelay struct {
 	verified bool
 }
 
-// Attributes of log entries that have a meaning for this process.
+// Attributes in the member's log entries that the hosting process evaluates.
 const (
 	reasonKey   = "reason"   // the entry says why the member ends
 	verifiedKey = "verified" // the member has verified its data

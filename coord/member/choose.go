@@ -75,8 +75,8 @@ func checkVoters(n int) error {
 	return nil
 }
 
-// withdrawalWrites returns the writes that mark the slots in removed as withdrawn, and clear that mark for those in
-// added. Without the mark, an ensemble that chooses its members would choose a removed slot again.
+// withdrawalWrites returns the writes that mark the slots in removed as withdrawn by the operator, and clear that mark
+// for those in added. Without the mark, an ensemble that chooses its members would choose a removed slot again.
 func (e *Ensemble) withdrawalWrites(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil

@@ -73,8 +73,9 @@ func verifyData(dir string) (err error) {
 	return &damageError{err}
 }
 
-// verifyDatabase checks the database at path, and that it has applied no entry after logged, the last index of the log.
-func verifyDatabase(path string, logged uint64) error {
+// verifyDatabase checks the integrity of the database at path. It also checks that the database is not ahead of the
+// Raft log, whose last entry has the index lastLogIndex.
+func verifyDatabase(path string, lastLogIndex uint64) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
@@ -103,17 +104,16 @@ func verifyDatabase(path string, logged uint64) error {
 			return nil
 		}
 		if index := meta.Get([]byte("consistent_index")); len(index) == 8 {
-			if applied := binary.BigEndian.Uint64(index); applied > logged {
-				return fmt.Errorf("the log ends at entry %d, the database has %d", logged, applied)
+			if applied := binary.BigEndian.Uint64(index); applied > lastLogIndex {
+				return fmt.Errorf("the log ends at entry %d, the database has %d", lastLogIndex, applied)
 			}
 		}
 		return nil
 	})
 }
 
-// logPosition is the end of a log. If one of two members of an ensemble has all
-// writes that were acknowledged to clients, it is the one with the later
-// position.
+// logPosition is the term and index of the last entry in a member's Raft log. Of two members, the one with the later
+// position has at least the acknowledged writes that the other has.
 type logPosition struct {
 	Term  uint64 `json:"term"`
 	Index uint64 `json:"index"`
@@ -159,7 +159,7 @@ func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.W
 }
 
 // commitAllLogEntries marks all entries of the log in dir as committed. The ensemble may have committed the last ones
-// without this member knowing it. etcd would drop them when it makes the member the only one.
+// without this member knowing it. etcd would drop them when a recovery makes this member the ensemble's only one.
 func commitAllLogEntries(dir string) error {
 	w, _, err := openLog(dir, wal.Open)
 	if err != nil {
@@ -210,7 +210,7 @@ func rewritePeers(dir string, peers map[ID]string) (err error) {
 }
 
 // skipLog makes the member in dir ignore its log up to index, which its database already contains. Otherwise it would
-// replay earlier changes of addresses.
+// replay earlier changes of membership, which would restore outdated peer addresses.
 func skipLog(dir string, index, term uint64, members *raftpb.ConfState) error {
 	w, at, err := openLog(dir, wal.Open)
 	if err != nil {

@@ -44,24 +44,25 @@ type situation struct {
 	lost []string
 }
 
-// action is what to do about a slot.
+// action is what the host of a slot does next with the slot's member and data.
 type action int
 
 const (
 	actionWait     action = iota // do nothing until the situation changes
-	actionFound                  // found an ensemble
+	actionFound                  // create a new ensemble with this slot's member
 	actionJoin                   // join an ensemble as a new member
 	actionRun                    // run the member from its data
 	actionSetAside               // stop the member and move its data aside
 	actionForget                 // stop the member, move its data aside and delete the record
-	actionAbstain                // leave the slot empty, and only be a client
+	actionAbstain                // host no member in the slot, and only be a client of the ensemble
 )
 
 func (a action) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
-// A step is an action and its arguments.
+// A step is what the host of a slot has decided to do next, such as to found or join an ensemble: an action and its
+// arguments.
 type step struct {
 	action
 
@@ -111,15 +112,15 @@ func decideStep(s situation) step {
 	reason := s.waitReason()
 
 	// Only a slot without a record may found an ensemble. A slot that has merely lost its data would create a second
-	// one beside the first.
+	// ensemble beside the first.
 	if reason == "" && r == nil {
 		return step{action: actionFound}
 	}
 	return step{action: actionWait, reason: reason}
 }
 
-// joinOrAbstainStep returns the step for a slot without data that has found e: to join if e wants the slot, and
-// otherwise to wait or abstain.
+// joinOrAbstainStep returns the step for a slot without data that has found the ensemble e: to join if e wants a member
+// in the slot, and otherwise to wait or to remain a mere client.
 func (s situation) joinOrAbstainStep(e *Ensemble) step {
 	if len(e.Wanted) == 0 {
 		return step{action: actionWait, reason: "the ensemble is being founded"}
@@ -145,21 +146,24 @@ func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
 	return nil
 }
 
-// successor returns the ensemble that has replaced the recorded one, if any.
+// successor returns the ensemble that a restore or recovery has created in place of the one in the slot's record, or
+// nil.
 func (s situation) successor() *Ensemble {
 	return s.findServing(func(e *Ensemble) bool {
 		return e.ID != s.record.Ensemble && slices.Contains(e.Ancestors, s.record.Ensemble)
 	})
 }
 
-// servingEnsemble returns the ensemble in the slot's record if it has a majority, or nil. A slot without data or a
-// usable record may join any ensemble, and gets one that wants it if possible.
+// servingEnsemble returns the ensemble in the slot's record if it has a majority, or nil. For a slot that has neither
+// data nor a usable record, it returns any ensemble that has a majority, preferably one that wants a member in this
+// slot.
 func (s situation) servingEnsemble() *Ensemble {
 	if s.record != nil && s.record.Ensemble != 0 {
 		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		// The data belong to an unknown ensemble. Join no other one: the slot's own member will report which it is.
+		// The slot has data, but no record says of which ensemble. Do not join any ensemble: once the slot's own member
+		// runs, it reports the right one.
 		return nil
 	}
 	if e := s.findServing(func(e *Ensemble) bool { return e.includes(s.self) }); e != nil {
@@ -168,8 +172,8 @@ func (s situation) servingEnsemble() *Ensemble {
 	return s.findServing(func(*Ensemble) bool { return true })
 }
 
-// isDispensable reports whether the recorded ensemble has a majority without this
-// slot's member, so that the member's data is not needed.
+// isDispensable reports whether the ensemble in the slot's record has a majority without this slot's member, so that
+// the member's data is not needed.
 func (s situation) isDispensable() bool {
 	e := s.servingEnsemble()
 	if e == nil {
@@ -184,9 +188,9 @@ func (s situation) isDispensable() bool {
 	return 2*others > len(voters)
 }
 
-// majorityLost reports whether an ensemble that never opened cannot get a majority any more. That is certain if all
-// wanted slots in the start list answer, none has a permanent record of the ensemble, and none has a member that can
-// lead it.
+// majorityLost reports whether an ensemble that is still forming cannot get a majority any more. That is certain if all
+// wanted slots in s.startList answer, none has a permanent record of the ensemble, and none has a member that can lead
+// it.
 func (s situation) majorityLost() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canLead(own) {
 		return false
@@ -230,10 +234,10 @@ func (s situation) canLead(a *Answer) bool {
 	return votes && 2*left > voters
 }
 
-// shouldYield reports whether an ensemble that never opened, and whose only voter is this slot's member, should be
-// forgotten. That is so if the operator has corrected the list of slots, or if a wanted slot belongs to a rival
-// ensemble that is permanent or whose founder sorts first. It reports false unless the member runs, because only the
-// member knows the current voters.
+// shouldYield reports whether this slot should abandon its ensemble, which is still forming and has this slot's member
+// as its only voter. That is so if the operator has corrected the list of slots, or if a wanted slot belongs to a rival
+// ensemble that is permanent or whose founder's address sorts first. It reports false unless the member runs, because
+// only the member knows the current voters.
 func (s situation) shouldYield() bool {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves || len(own.Member.Ensemble.Wanted) == 0 {

@@ -8,21 +8,22 @@ import (
 // This file decides what a slot's process does for the ensemble while its
 // member runs.
 
-// duty is a change of the ensemble, or of this slot's record.
+// duty is a kind of maintenance that the host of a running member performs, such as promoting a learner or updating the
+// slot's own record.
 type duty int
 
 const (
 	dutyNone               duty = iota
 	dutyInitWanted              // write the list of wanted slots of a new ensemble
 	dutyWantCurrentMembers      // write the list of wanted slots for an ensemble that was founded without one
-	dutyRelocate                // write this slot's new address
+	dutyRelocate                // store this slot's new address in the ensemble
 	dutyCorrectPeer             // correct a member's peer address
 	dutyMakePermanent           // make this slot's record permanent
 	dutyConfirm                 // tell the ensemble that this slot's record is permanent
 	dutyOpen                    // open the ensemble for writes
 	dutyPromote                 // make a learner a voter
 	dutyRemove                  // remove a member whose slot is not wanted
-	dutyPlace                   // change the placement of members
+	dutyPlace                   // change which slots should have members
 )
 
 func (d duty) String() string {
@@ -37,8 +38,8 @@ type task struct {
 	// peer is the member's correct peer address, for dutyCorrectPeer.
 	peer string
 
-	// successor is the voter that should lead before the leader's own member is removed. It is 0 if there is no need or
-	// no candidate.
+	// successor is the voter to which the leader hands over leadership before its own member is removed. It is 0 if
+	// another member is removed, or if no voter can take over.
 	successor ID
 
 	// placement is the new placement, for dutyPlace.
@@ -108,9 +109,9 @@ func (s situation) removalTask(e *Ensemble, m Member) task {
 	return t
 }
 
-// findWrongPeer returns a member for which any member has a wrong peer address, and the correct address. That happens
-// if a member was started before another's new address was known. It checks e, the leader's own view, first: a member
-// that the leader cannot reach would not receive any other correction.
+// findWrongPeer returns the id and the correct peer address of a member that some member lists under a wrong address.
+// That happens if one member was started before another's new address was known. It checks e, the leader's own view,
+// first: a member that the leader cannot reach would not receive any other correction.
 func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {
@@ -139,9 +140,9 @@ func (s situation) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
 
-// allVote reports whether every wanted slot runs a voter that has already
-// learned of its promotion. Until then, the loss of one disk may be the loss of
-// the majority, so it must still be possible to forget the ensemble.
+// allVote reports whether every wanted slot runs a voter that has already learned of its promotion. Until then, losing
+// one disk could cost the majority, so no record may become permanent: the slots must remain free to abandon this
+// ensemble and found another.
 func (s situation) allVote(e *Ensemble) bool {
 	for _, w := range e.Wanted {
 		a := s.answers[w]
@@ -155,9 +156,8 @@ func (s situation) allVote(e *Ensemble) bool {
 	return len(e.Wanted) > 0
 }
 
-// isPromotable reports whether a learner may become a voter. A single voter
-// promotes none until members run in all wanted slots: from the second voter
-// on, the majority depends on other machines.
+// isPromotable reports whether a learner may become a voter. While the ensemble has a single voter, no learner is
+// promoted until members run in all wanted slots, because a second voter makes the majority depend on other machines.
 func (s situation) isPromotable(e *Ensemble, m Member) bool {
 	if !e.wants(m.Address) || !s.isRunning(m) {
 		return false
@@ -173,11 +173,11 @@ func (s situation) isPromotable(e *Ensemble, m Member) bool {
 	return true
 }
 
-// keepsMajority reports whether most voters of e would still be running if the member without were removed.
-func (s situation) keepsMajority(e *Ensemble, without ID) bool {
+// keepsMajority reports whether most voters of e would still be running without the member removedID.
+func (s situation) keepsMajority(e *Ensemble, removedID ID) bool {
 	all, up := 0, 0
 	for _, v := range e.voters() {
-		if v.ID == without {
+		if v.ID == removedID {
 			continue
 		}
 		all++

@@ -33,7 +33,8 @@ var errManualEdit = status.Error(codes.FailedPrecondition,
 	"nothing was changed: the keys below /jubatus and /.jubatus are read-only, because an edit could destroy a model. "+
 		"Use jubatus model, machine, token, cert or cluster, or jubaconfig")
 
-// isManualEdit reports whether a request changes keys of Jubatus in a way that no release does.
+// isManualEdit reports whether a request changes keys of Jubatus in a way that no release of Jubatus does, as an edit
+// with etcdctl would.
 func isManualEdit(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
@@ -54,7 +55,8 @@ func isProtected(key, end []byte) bool {
 }
 
 // namesInternalKey reports whether a condition or an operation of r names a single key below /.jubatus. All
-// transactions of Jubatus do, because each change of a node involves its directory mark or its parent's counter.
+// transactions of Jubatus do, because each change of a node involves bookkeeping keys there: the node's directory
+// marker, or its parent's counter.
 func namesInternalKey(r *pb.TxnRequest) bool {
 	internal := func(key, end []byte) bool { return len(end) == 0 && strings.HasPrefix(string(key), internalKeys) }
 	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {
@@ -66,7 +68,8 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 	})
 }
 
-// setsNumber reports whether r could come from Survey.SetVoters or etcd.AdvanceIDs, which write without a transaction.
+// setsNumber reports whether r is a valid write of the number of voters or of an id generator's value. Survey.SetVoters
+// and etcd.AdvanceIDs make those without a transaction, so they must not count as manual edits.
 func setsNumber(r *pb.PutRequest) bool {
 	// Accept only 63 bits, so that an id generator set to n is far from overflowing.
 	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63)

@@ -10,9 +10,8 @@ type Ensemble struct {
 	ID      ID       `json:"id"`
 	Members []Member `json:"members"`
 
-	// Serves is set if there is a majority of voters: a linearizable read
-	// succeeded before everything else here was read. Otherwise the rest may be
-	// old.
+	// Serves is set if there is a majority of voters: a linearizable read succeeded before everything else here was
+	// read. Otherwise, the other fields may be outdated.
 	Serves bool `json:"serves"`
 
 	// Open is set once the ensemble accepts writes, which is when every wanted
@@ -25,7 +24,7 @@ type Ensemble struct {
 	// Wanted lists the addresses of the slots that should have a voter.
 	Wanted []string `json:"wanted,omitempty"`
 
-	// Confirmed maps each member whose slot has a permanent record to the address of that slot.
+	// Confirmed maps each member whose slot has a permanent record (see Record.Permanent) to the address of that slot.
 	Confirmed map[ID]string `json:"confirmed,omitempty"`
 
 	// Ancestors has the id of this ensemble, and the ids of the ensembles that it has replaced.
@@ -35,7 +34,7 @@ type Ensemble struct {
 	// of machines. It is 0 if only the operator changes the wanted slots.
 	Voters int `json:"voters,omitempty"`
 
-	// Learner is the address of a slot that is to have a member, but no voter.
+	// Learner is the address of a slot that should have a non-voting member, or is empty.
 	Learner string `json:"learner,omitempty"`
 }
 
@@ -69,7 +68,7 @@ func (e *Ensemble) voters() (voters []Member) {
 
 func (e *Ensemble) wants(address string) bool { return slices.Contains(e.Wanted, address) }
 
-// slots returns all addresses that are to have a member.
+// slots returns the addresses of all slots that should have a member: the wanted voters, and the learner.
 func (e *Ensemble) slots() []string {
 	if e.Learner == "" || e.wants(e.Learner) {
 		return e.Wanted
@@ -77,7 +76,7 @@ func (e *Ensemble) slots() []string {
 	return append(slices.Clone(e.Wanted), e.Learner)
 }
 
-// includes reports whether a slot is to have a member.
+// includes reports whether the slot at address should have a member, either a voter or the learner.
 func (e *Ensemble) includes(address string) bool { return slices.Contains(e.slots(), address) }
 
 // allConfirmed reports whether every wanted slot has a voter with a permanent
@@ -102,7 +101,7 @@ type Answer struct {
 	// Data is set if a member was ever started in the slot.
 	Data bool `json:"data"`
 
-	// Log is the end of the write-ahead log. It is only set on request.
+	// Log is the end of the write-ahead log. It is only set if the request's query has "log".
 	Log     *logPosition `json:"log,omitempty"`
 	Process Process      `json:"process"`
 

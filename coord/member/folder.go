@@ -64,9 +64,8 @@ func (f folder) setAside(now time.Time) (string, error) {
 	return to, nil
 }
 
-// forget moves the data aside and deletes the record, so that the slot counts
-// as one that never joined an ensemble. The record is last: until it is
-// deleted, the slot still counts as one that did.
+// forget moves the data aside and deletes the record, so that the slot counts as one that never joined an ensemble. The
+// record is deleted last, so that the slot still counts as having joined after a crash in between.
 func (f folder) forget(now time.Time) error {
 	if _, err := f.setAside(now); err != nil {
 		return err
@@ -187,7 +186,7 @@ func (l *lock) flock(how int) (locked bool, err error) {
 	}
 }
 
-// isCurrent reports whether the locked file is still the one in the folder.
+// isCurrent reports whether the locked file is still the lock file in f, and has not been deleted or replaced.
 func (l *lock) isCurrent(f folder) bool {
 	own, err := l.file.Stat()
 	if err != nil {
@@ -198,8 +197,8 @@ func (l *lock) isCurrent(f folder) bool {
 }
 
 // claimFolder creates the folder of s in dir if there is none. If dir has the folder of a slot whose address this
-// machine no longer has according to ours, it renames that folder instead, and returns its old name. All processes on a
-// machine may call it at once.
+// machine no longer has (the function ours reports false), it renames that folder instead, and returns its old name.
+// All processes on a machine may call it at once.
 func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
 	l, err := folder(dir).waitLock(ctx)
 	if err != nil {
@@ -230,7 +229,8 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// findAbandonedFolder returns the newest folder in dir of a slot for which ours reports false, or "".
+// findAbandonedFolder returns the newest folder in dir whose slot has an address that this machine has lost, or "". The
+// function ours reports whether the machine still has a slot's address.
 func findAbandonedFolder(dir string, ours func(Slot) bool) (found folder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {

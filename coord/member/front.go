@@ -34,12 +34,11 @@ import (
 
 // These keys are only used by members. Package coord/etcd has the keys that clients read too.
 const (
-	openKey       = etcd.EnsembleKeys + "open"       // exists once the ensemble is open
+	openKey       = etcd.EnsembleKeys + "open"       // exists once the ensemble has finished forming and accepts writes
 	confirmedKeys = etcd.EnsembleKeys + "confirmed/" // prefix of a key for each member's id, whose value is its slot's address
 )
 
-// quorumReadTimeout is the timeout of the linearizable read that shows whether the
-// ensemble serves.
+// quorumReadTimeout is the timeout of the linearizable read that shows whether the ensemble has a majority.
 const quorumReadTimeout = 700 * time.Millisecond
 
 // keepalivePolicy permits pings as often as etcd's own server does. By default, gRPC disconnects clients that send one
@@ -58,7 +57,7 @@ type front struct {
 	launch launchSpec
 	certs  *cert.Folder
 
-	// opened is set once isOpen has seen the ensemble open, which is permanent.
+	// opened is set once isOpen has found that the ensemble accepts writes. That never changes back.
 	opened  atomic.Bool
 	writers writeLimiter
 	stall   *stallDetector
@@ -116,8 +115,8 @@ func (f *front) stop() {
 }
 
 // guardUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, manual edits,
-// and all but maintenance calls while there is no leader. It refuses writes beyond the limits, and writes before the
-// ensemble is open, since it may then still be forgotten.
+// and all but maintenance calls while there is no leader. It refuses writes beyond the limits, and writes while the
+// ensemble is still forming, since its slots may then still abandon it and its data.
 func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
@@ -144,8 +143,8 @@ func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerI
 	return resp, err
 }
 
-// admitWrite returns an error if there is no room for what a request writes. It
-// slows down hosts that write much.
+// admitWrite returns an error if the database's quota has no room for what a request writes. It also limits the rate at
+// which each host writes.
 func (f *front) admitWrite(ctx context.Context, req any) error {
 	message, ok := req.(proto.Message)
 	if !ok {
@@ -214,7 +213,7 @@ func isWrite(req any) bool {
 	return true
 }
 
-// isOpen reports whether the ensemble is open, as far as this member knows.
+// isOpen reports whether the ensemble has finished forming and accepts writes, according to this member's local data.
 func (f *front) isOpen() bool {
 	if f.opened.Load() {
 		return true
@@ -227,9 +226,10 @@ func (f *front) isOpen() bool {
 	return false
 }
 
-// buildAnswer describes the slot and its member.
+// buildAnswer returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
 func (f *front) buildAnswer(ctx context.Context) Answer {
-	// The error can be ignored: readRecord then returns a permanent record, so no slot founds a second ensemble.
+	// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that the
+	// slot has joined an ensemble for good. That keeps the other slots from founding a second one.
 	record, _ := readRecord(string(f.launch.Folder))
 	s := &Status{
 		ID:      ID(f.server.MemberID()),
@@ -289,7 +289,7 @@ func (f *front) readEnsemble(ctx context.Context) Ensemble {
 	return e
 }
 
-// parseKeys sets the fields of e that the ensemble stores in keys.
+// parseKeys fills in the fields of e that are stored in etcd, from keys, which maps etcd keys to their values.
 func (e *Ensemble) parseKeys(keys map[string]string) {
 	_, e.Open = keys[openKey]
 	if wanted := keys[etcd.MembersKey]; wanted != "" {
@@ -308,8 +308,8 @@ func (e *Ensemble) parseKeys(keys map[string]string) {
 	}
 }
 
-// addressOf returns the address of the slot of member id: the address that the member has confirmed, or else that of
-// the slot with the peer address peer.
+// addressOf returns the address of the slot of member id. It prefers the address in e.Confirmed, and otherwise looks
+// for the slot whose peer address equals peer.
 func (e *Ensemble) addressOf(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address

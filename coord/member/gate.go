@@ -17,7 +17,7 @@ import (
 // This file accepts connections with TLS, which only nodes of the cluster may
 // open.
 
-// handshakeTimeout is the time for a connection to begin, including TLS.
+// handshakeTimeout is how long a new connection may take to send its first bytes and complete any TLS handshake.
 const handshakeTimeout = 10 * time.Second
 
 // recordTypeHandshake is the first byte of a TLS connection.
@@ -40,7 +40,7 @@ type tlsGate struct {
 	wg   sync.WaitGroup
 }
 
-// newGate wraps l in a gate. If certs is nil, it returns l itself.
+// newGate wraps l in a tlsGate, which checks the certificates of clients. If certs is nil, it returns l itself.
 func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
 	if certs == nil {
 		return l

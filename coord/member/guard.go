@@ -17,8 +17,8 @@ import (
 // This file decides which of etcd's calls a member without TLS accepts from
 // other machines.
 
-// publicCalls lists the calls that clients need, and other calls that only read. The rest could stop the ensemble: they
-// change members, users, alarms or the version.
+// publicCalls lists the calls that clients need, and other calls that only read. All other calls could stop the
+// ensemble, because they change members, users, alarms or the version.
 var publicCalls = []string{
 	"/etcdserverpb.KV/Range", "/etcdserverpb.KV/RangeStream",
 	"/etcdserverpb.KV/Put", "/etcdserverpb.KV/DeleteRange", "/etcdserverpb.KV/Txn",

@@ -95,15 +95,15 @@ type Host struct {
 	failure string
 }
 
-// hostedSlots returns the slots for which this process contends so far.
+// hostedSlots returns the slots that this process hosts, or for which it is a standby.
 func (h *Host) hostedSlots() []*slotHost {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.slots
 }
 
-// Start begins to contend for the slots of this machine and returns at once. The
-// context only bounds the resolution of host names.
+// Start begins to compete with this machine's other processes for hosting its slots, and returns at once. The context
+// only bounds the resolution of host names.
 func Start(ctx context.Context, config Config) (*Host, error) {
 	if len(os.Args) > 0 && os.Args[0] == processName {
 		return nil, errors.New("host a slot: this program does not call member.Main")
@@ -165,7 +165,7 @@ func (h *Host) Known() []string {
 // process should found an ensemble but must not.
 func (h *Host) Refused() <-chan error { return h.refused }
 
-// Waits returns a description of what the slots of this machine wait for, or "".
+// Waits returns the reasons why no member runs yet in the slots of this machine, or "".
 func (h *Host) Waits() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -26,7 +26,7 @@ const (
 	// less than the time after which clients try another member.
 	maxWriteDelay = time.Second
 
-	// maxWriters is the number of tracked hosts at which the idle ones are forgotten.
+	// maxWriters is how many hosts a writeLimiter tracks before it forgets the idle ones.
 	maxWriters = 1000
 )
 

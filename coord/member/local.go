@@ -30,7 +30,8 @@ type localSlot struct {
 	listen netip.Addr // the address that its member listens on
 }
 
-// localAddresses has the addresses that show which slots are local.
+// localAddresses has what is needed to decide which slots are on this machine: its own IP addresses, and those of the
+// slots' hosts.
 type localAddresses struct {
 	// ownAddrs has the addresses of this machine's interfaces.
 	ownAddrs []netip.Addr
@@ -43,8 +44,8 @@ func (m localAddresses) hasAddr(a netip.Addr) bool {
 	return a.IsLoopback() || slices.Contains(m.ownAddrs, a)
 }
 
-// localSlots returns the elements of slots that belong to m. If flag is empty, they are the slots whose addresses m
-// has. Otherwise flag names the only one, or is SlotNone.
+// localSlots returns the elements of slots that are on the machine m. flag is the value of Config.SlotFlag. If it is
+// empty, they are the slots whose addresses m has. Otherwise flag names the only one, or is SlotNone.
 //
 // The member of a slot listens on the slot's address only. If flag names a slot whose address m does not have, the
 // network is assumed to translate it, and the member listens on all addresses.

@@ -12,8 +12,9 @@ import (
 // Its old address may belong to another machine now.
 const unknownPeer = "127.0.0.1:1"
 
-// movedPeers returns the current peer addresses of the members of the recorded ensemble, or nil if none has changed. It
-// recognizes members by their ids. If it finds too few for a majority, missing says what to wait for.
+// movedPeers returns the current peer addresses of the members of the ensemble in the slot's record, or nil if none has
+// changed. It recognizes members by their ids. If it finds too few for a majority, the result missing says what to wait
+// for.
 func movedPeers(s situation) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
@@ -35,8 +36,8 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	for _, m := range members {
 		peers[m.ID] = now[m.ID]
 		if peers[m.ID] == "" && e != nil {
-			// The member's slot has not answered. Use the address that the serving ensemble has, which the member itself has
-			// reported.
+			// The member's slot has not answered. Use the peer address that the running ensemble has stored for the
+			// member, because the member itself has reported it.
 			peers[m.ID] = m.Peer
 		}
 		if peers[m.ID] == "" {
@@ -56,8 +57,7 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	return peers, ""
 }
 
-// currentPeers returns the current peer addresses of members of the recorded ensemble,
-// as far as known.
+// currentPeers returns the current peer addresses of members of the ensemble in the slot's record, as far as known.
 func (s situation) currentPeers() map[ID]string {
 	now := make(map[ID]string)
 	for _, address := range append(sortedKeys(s.answers), s.self) {

@@ -37,7 +37,7 @@ func (h *Host) Use(client *etcd.Client) {
 	})
 }
 
-// keepOffer offers a slot in each session of the client.
+// keepOffer tells the ensemble that slot is available for a member, and repeats that offer in each new session of c.
 func (h *Host) keepOffer(c *etcd.Client, slot string) {
 	changes := c.SessionChanges(h.ctx)
 
@@ -102,8 +102,8 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// downSince returns, for each slot of e without a running member, since when it has been down. before is the previous
-// result.
+// downSince returns, for each slot of e without a running member, since when it has been down. The map before is the
+// result of the previous call.
 func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.slots() {

@@ -27,7 +27,8 @@ import (
 // is open, changes of members, and calls to a learner. The connection begins
 // with a secret that only the two processes have.
 
-// newSecret returns a secret. Its first byte distinguishes it from HTTP and TLS.
+// newSecret returns a random secret, which a client sends first on a connection to a member's client port to get
+// privileged access. Its first byte distinguishes such a connection from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
 // matchSecret returns a cmux matcher for connections whose first bytes are secret. Apart from the fixed first byte, it

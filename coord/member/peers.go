@@ -47,8 +47,8 @@ func isEncrypted(members []*membership.Member) bool {
 	})
 }
 
-// peerTLS returns the configuration for connections to other members. etcd reads
-// the certificate's files again for each of them.
+// peerTLS returns the configuration for connections to other members. etcd reads the certificate's files again for each
+// connection.
 func peerTLS(certs *cert.Folder) (info transport.TLSInfo) {
 	if certs == nil {
 		return info
@@ -68,7 +68,7 @@ type peerPort struct {
 	done chan struct{}
 }
 
-// servePeers opens the port.
+// servePeers opens the port on which the member talks to the other members, and serves it until stop is called.
 func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder) (*peerPort, error) {
 	address := net.JoinHostPort(l.Listen, strconv.Itoa(l.Slot.PeerPort))
 	port, err := transport.NewListenerWithOpts(address, "http", transport.WithTimeout(rafthttp.ConnReadTimeout, rafthttp.ConnWriteTimeout))

@@ -22,7 +22,7 @@ const votersKey = etcd.EnsembleKeys + "voters"
 // Numbers of voters.
 const (
 	defaultVoters = 3
-	maxVoters     = maxSlots - 2 // a list of all members and one more machine is valid
+	maxVoters     = maxSlots - 2 // leaves room in a list of slots for all members and one more machine
 )
 
 // A placement says which slots of an ensemble should have members. Its fields hold the values of the ensemble's keys.
@@ -69,8 +69,8 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 		case slices.Contains(s.lost, w):
 			lost = append(lost, w)
 		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
-			// The slot runs a voter. A learner counts too while there is only one voter, which promotes none until all wanted
-			// slots have a member.
+			// The slot runs a voter. A learner counts too while the ensemble has only one voter, because no learner is
+			// then promoted until all wanted slots have a member.
 			steady++
 		}
 	}
@@ -99,7 +99,8 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	case size < len(wanted):
 		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offeredSlots, w) })
 		if i < 0 {
-			// No other wanted slot is offered by its machine, and only offered slots are removed automatically.
+			// There is no slot to remove: only slots that their machines offer are removed automatically, and there is
+			// none besides this host's own.
 			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)
@@ -114,8 +115,9 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	return now
 }
 
-// needsLearner reports whether e has no learner that is worth waiting for. A slot that is silent and has no member has
-// no data to return with, like the old slot of a learner whose machine has a new address.
+// needsLearner reports whether e should get a new learner, because it has none or its learner is not worth waiting for.
+// The latter holds if the learner's slot does not answer and has no member, and so has no data, like the old slot of a
+// machine that has a new address.
 func (s situation) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lost, e.Learner)

@@ -30,7 +30,7 @@ const processName = "jubatus-member"
 // Files that the process inherits, besides stdin, stdout and stderr.
 const (
 	lockFile     = 3 // keeps the slot locked while the process runs
-	listenerFile = 4 // of the client port
+	listenerFile = 4 // the listening socket of the client port
 )
 
 // exitDamaged is the exit code if the data is damaged.

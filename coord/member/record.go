@@ -34,10 +34,9 @@ func (id *ID) UnmarshalText(text []byte) error {
 // the slot belongs. It is written before the member first starts, and replaced
 // atomically.
 type Record struct {
-	// Permanent is set before the ensemble accepts its first write. A permanent
-	// record is never deleted, so that the slot never again counts as one that
-	// did not join. Until then the ensemble is still forming, and may be
-	// forgotten.
+	// Permanent is set once the slot has joined the ensemble for good, which precedes the ensemble's first write. A
+	// permanent record is never deleted, so the slot never again takes part in founding another ensemble. Until it is
+	// set, the ensemble is still forming, and its slots may abandon it.
 	Permanent bool `json:"permanent"`
 
 	// Encrypted is set once the members accept connections with TLS only.
@@ -58,7 +57,7 @@ type Record struct {
 	// Wanted lists the addresses of the slots that should have a voter.
 	Wanted []string `json:"wanted,omitempty"`
 
-	// Former lists addresses that were once wanted, so that an outdated list of slots can be recognized.
+	// Former lists the addresses that were once in Wanted, so that an outdated list of slots can be recognized.
 	Former []string `json:"former,omitempty"`
 
 	// Members lists the members, as this slot's member last reported them.
@@ -82,8 +81,9 @@ type Member struct {
 
 const recordFile = "record"
 
-// readRecord returns the record in dir, or nil if there is none. If it is unreadable, readRecord returns a permanent
-// record with the error. The slot did join an ensemble, and must not found another.
+// readRecord returns the record in dir, or nil if there is none. If the file is unreadable, readRecord returns both the
+// error and a record with Permanent set: the file's existence shows that the slot has joined an ensemble, so it must
+// not found another.
 func readRecord(dir string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(dir, recordFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -182,8 +182,8 @@ type remainingData struct {
 	members []Member
 }
 
-// collectRemainingData returns the data that slots still have, by address. It reads the folders of local in dir itself,
-// since no process may be hosting them.
+// collectRemainingData returns the data that slots still have, by address. For the slots in local, it reads their
+// folders in dir directly, since no process may be hosting them.
 func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
 	left := make(map[string]remainingData)
 	for address, a := range s.Answers {
@@ -220,9 +220,10 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 	return left, nil
 }
 
-// isReplaced reports whether a slot in left has data of an ensemble that has replaced the ensemble of r.
-func (r remainingData) isReplaced(left map[string]remainingData) bool {
-	for _, other := range left {
+// isReplaced reports whether any slot has data of an ensemble that has replaced the ensemble of r. bySlot has the
+// remaining data of all slots, by address.
+func (r remainingData) isReplaced(bySlot map[string]remainingData) bool {
+	for _, other := range bySlot {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
 			return true
 		}
@@ -230,15 +231,16 @@ func (r remainingData) isReplaced(left map[string]remainingData) bool {
 	return false
 }
 
-// hasMajority reports whether most voters of r's ensemble still have their data in left.
-func (r remainingData) hasMajority(left map[string]remainingData) bool {
+// hasMajority reports whether most voters of r's ensemble still have their data. bySlot has the remaining data of all
+// slots, by address.
+func (r remainingData) hasMajority(bySlot map[string]remainingData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
 		if m.Learner {
 			continue
 		}
 		voters++
-		for _, other := range left {
+		for _, other := range bySlot {
 			if other.record != nil && other.record.Member == m.ID {
 				have++
 			}
@@ -247,15 +249,16 @@ func (r remainingData) hasMajority(left map[string]remainingData) bool {
 	return 2*have > voters
 }
 
-// chooseSurvivor returns the element of left with the latest log, or an error if the ensemble cannot or must not be
-// recovered on this machine. destroyed lists the slots that the operator has declared lost.
-func (s *Survey) chooseSurvivor(left map[string]remainingData, destroyed []string) (best remainingData, err error) {
+// chooseSurvivor returns the data from which to recover the ensemble: the element of bySlot with the latest Raft log.
+// It returns an error if the ensemble cannot or must not be recovered on this machine. destroyed lists the slots that
+// the operator has declared lost.
+func (s *Survey) chooseSurvivor(bySlot map[string]remainingData, destroyed []string) (best remainingData, err error) {
 	if s.Ensemble != nil {
 		return best, errors.New("the ensemble has a majority; a lost slot heals by itself, or: jubatus cluster replace")
 	}
 	var silent []string
 	for _, address := range s.Asked {
-		if s.Answers[address] == nil && !left[address].isLocal && !slices.Contains(destroyed, address) {
+		if s.Answers[address] == nil && !bySlot[address].isLocal && !slices.Contains(destroyed, address) {
 			silent = append(silent, address)
 		}
 	}
@@ -266,13 +269,14 @@ func (s *Survey) chooseSurvivor(left map[string]remainingData, destroyed []strin
 			joinAddresses(silent), shell.Quote(joinAddresses(slices.Concat(destroyed, silent))))
 	}
 	where := ""
-	for _, address := range slices.Sorted(maps.Keys(left)) {
-		r := left[address]
-		if r.record == nil || r.isReplaced(left) {
+	for _, address := range slices.Sorted(maps.Keys(bySlot)) {
+		r := bySlot[address]
+		if r.record == nil || r.isReplaced(bySlot) {
 			continue
 		}
 
-		// The latest log has the most acknowledged writes. Of equal ones, only a local one can be recovered here.
+		// The latest log has the most acknowledged writes. Among equal logs, prefer a local one, because only that can
+		// be recovered on this machine.
 		isLater := where == "" || best.logEnd.isBefore(r.logEnd)
 		winsTie := r.logEnd == best.logEnd && r.isLocal
 		if isLater || winsTie {
@@ -282,7 +286,7 @@ func (s *Survey) chooseSurvivor(left map[string]remainingData, destroyed []strin
 	if where == "" {
 		return best, errors.New("no slot has any data left; restore a backup or a snapshot: jubatus cluster restore")
 	}
-	if best.hasMajority(left) {
+	if best.hasMajority(bySlot) {
 		return best, errors.New("most members still have their data, and continue by themselves once they reach each other")
 	}
 	if !best.isLocal {

@@ -46,9 +46,9 @@ type oldData struct {
 	database  string
 }
 
-// rebuildEnsemble prepares in f the first member of a new ensemble, with the keys of from. The host of slot installs it
-// later. ancestors lists the ensembles that the new one replaces.
-func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
+// rebuildEnsemble prepares in f the first member of a new ensemble, with the etcd keys that source contains. The host
+// of slot installs it later. ancestors lists the ensembles that the new one replaces.
+func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("make a new ensemble from old data: %w", err)
@@ -70,22 +70,22 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, from oldData, wan
 	}
 	r.Permanent = true
 	r.Ancestors = append(slices.Clone(ancestors), r.Ensemble)
-	force := from.memberDir != ""
+	force := source.memberDir != ""
 	if force {
-		if err = os.CopyFS(old, os.DirFS(from.memberDir)); err == nil {
+		if err = os.CopyFS(old, os.DirFS(source.memberDir)); err == nil {
 			err = commitAllLogEntries(old)
 		}
 		if err == nil {
-			err = makeVoter(old, from.member)
+			err = makeVoter(old, source.member)
 		}
 	} else {
-		err = restoreDatabase(from.database, old, slot, r)
+		err = restoreDatabase(source.database, old, slot, r)
 	}
 	if err != nil {
 		return err
 	}
 	change := func(c *clientv3.Client) error {
-		if from.database != "" {
+		if source.database != "" {
 			if err := forgetFloors(ctx, c); err != nil {
 				return err
 			}
@@ -149,7 +149,7 @@ func newFoundingRecord(slot Slot, wanted []string, encrypted bool) (Record, erro
 	return r, nil
 }
 
-// initialCluster returns the only member of a new ensemble as etcd expects it.
+// initialCluster returns the value of etcd's setting initial-cluster for a new ensemble whose only member is in slot.
 func (r *Record) initialCluster(slot Slot) string {
 	return slot.String() + "=" + peerURL(slot.peerAddr(), r.Encrypted)
 }
@@ -165,9 +165,9 @@ func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	})
 }
 
-// editDatabase starts a member without ports from dir, calls change with a client of it, and saves its database to the
-// file to. force makes it the only member of its ensemble.
-func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, to string, change func(*clientv3.Client) error) (err error) {
+// editDatabase starts a member from the data in dir without opening any port, calls change with a client of that
+// member, and saves its database to the file outPath. The flag force makes it the only member of its ensemble.
+func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, outPath string, change func(*clientv3.Client) error) (err error) {
 	config := embed.NewConfig()
 	config.Name, config.Dir, config.ForceNewCluster = slot.String(), dir, force
 	config.ListenPeerUrls, config.ListenClientUrls = nil, nil
@@ -195,7 +195,7 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	server.Server.Backend().ForceCommit()
 	saved := server.Server.Backend().Snapshot()
 	defer func() { err = errors.Join(err, saved.Close()) }()
-	file, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := os.OpenFile(outPath, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -256,8 +256,8 @@ func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error 
 	return etcd.AdvanceIDs(ctx, c, time.Now())
 }
 
-// installReplacement replaces the slot's data by the data in replacementDir, and reports
-// whether there was any. After a crash, the next call completes it.
+// installReplacement replaces the slot's data by the data in replacementDir, and reports whether there was any. If a
+// crash interrupts the replacement, the next call completes it.
 func (f folder) installReplacement(now time.Time) (bool, error) {
 	r, err := readRecord(f.path(replacementDir))
 	if r == nil || err != nil {

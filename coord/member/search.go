@@ -17,12 +17,13 @@ import (
 // address late, and a directory may be repaired, so a process without a slot keeps searching.
 
 const (
-	// minSearchPause and maxSearchPause are the shortest and the longest pause between two searches.
+	// minSearchPause and maxSearchPause are the shortest and the longest pause between two attempts to find this
+	// machine's slots.
 	minSearchPause = 500 * time.Millisecond
 	maxSearchPause = 10 * time.Second
 
-	// unhostedPath has a node for each process that cannot host a slot which no other one hosts.
-	// Its data is the reason.
+	// unhostedPath has a node for each process that has failed to host a slot of its machine, while no other process
+	// hosts that slot. The node's data is the reason.
 	unhostedPath = "/.jubatus/unhosted"
 )
 
@@ -36,8 +37,8 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// contendForSlots begins to contend for each slot of this machine for which the host does not contend yet. The error is
-// a *hostingError if this process cannot write a slot's directory.
+// contendForSlots finds the slots of this machine, and starts to wait for the lock of each that h is not already
+// waiting for or hosting. The error is a *hostingError if this process cannot write a slot's directory.
 func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
@@ -108,7 +109,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 		if presence != nil && reason != "" {
 			presence.Keep(node, []byte(reason))
 		} else if presence != nil {
-			// Remove fails only when the host stops, and Close is called then.
+			// The error can be ignored: Remove fails only when the host stops, and presence.Close then deletes the
+			// node.
 			_ = presence.Remove(h.ctx, node)
 		}
 		if err == nil && h.Local() != "" {
@@ -123,8 +125,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}
 }
 
-// recordFailure records and returns why a slot of this machine has no host after a search that ended with err, or "". A
-// slot that another user's process hosts is no failure.
+// recordFailure handles err, the result of contendForSlots. It stores and returns the reason why a slot of this machine
+// has no host, or "" if there is no such slot. It is not a failure if another user's process hosts the slot.
 func (h *Host) recordFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {

@@ -12,8 +12,8 @@ import (
 
 // This file carries out the tasks of a slot's process while its member runs.
 
-// tendEnsemble updates the slot's record, or else carries out the next task. progress reports whether there may be more
-// to do at once.
+// tendEnsemble does one piece of maintenance while the slot's member runs: it updates the slot's record, or else
+// carries out the task that nextTask returns. The result progress reports whether there may be more to do at once.
 func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
@@ -27,7 +27,8 @@ func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool
 
 	// If the slot's record is missing, unreadable or names another ensemble, rebuild it from what the member reports.
 	if s.record == nil || s.record.Ensemble != m.Ensemble.ID {
-		// Record the address under which the ensemble knows the slot. If the slot has moved, a later task updates both.
+		// Record the address under which the ensemble knows the slot. If the slot has moved, a later task updates the
+		// address in both the record and the ensemble.
 		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self)
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}

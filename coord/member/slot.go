@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	// minPause and maxPause are the shortest and the longest pause between two
-	// decisions. The pause grows while nothing changes.
+	// minPause and maxPause are the shortest and the longest pause between two decisions on what to do with the slot.
+	// The pause grows while nothing changes.
 	minPause = 50 * time.Millisecond
 	maxPause = time.Second
 
-	// unwantedSlotPause is the shortest pause between two decisions while the ensemble does not want the slot. It is long
-	// because there may be a thousand such slots. The members ask for a slot's state as soon as they want it, which ends
-	// the pause.
+	// unwantedSlotPause is the shortest pause between two decisions on what to do with a slot in which the ensemble
+	// wants no member. It is long because there may be a thousand such slots. The members ask for a slot's state as
+	// soon as they want a member there, which ends the pause.
 	unwantedSlotPause = 30 * time.Second
 
 	// minFreeDiskBytes is the disk space that a member needs to be started.
@@ -60,7 +60,8 @@ type slotHost struct {
 	defragmentAfter time.Duration
 	insecure        bool
 
-	// refused receives an error if the slot should found an ensemble, but must not.
+	// refused receives an error if the slot should found an ensemble, but must not because it lacks certificates; see
+	// ErrInsecure.
 	refused chan<- error
 
 	lock *lock
@@ -71,7 +72,7 @@ type slotHost struct {
 	// web answers on clientSocket while no member runs.
 	web *http.Server
 
-	// gate accepts the connections for web.
+	// gate is the listener of web. It checks the TLS of each connection; see newGate.
 	gate       net.Listener
 	webServers sync.WaitGroup
 	client     *http.Client
@@ -106,7 +107,8 @@ type slotHost struct {
 	// seenSlots lists the slots of the last ensemble that this slot has found without being part of it.
 	seenSlots []string
 
-	// restUntil is the time before which the host only decides again if another slot has asked it.
+	// restUntil is the end of a pause in which the host makes no new decision about the slot, unless another slot asks
+	// for its state.
 	restUntil time.Time
 
 	// hosting is set while the member runs.
@@ -124,7 +126,8 @@ type slotHost struct {
 	waitReason string
 }
 
-// run contends for the slot and hosts it, until the context ends.
+// run competes with this machine's other processes for the slot's lock, and hosts the slot while it has the lock, until
+// the context ends.
 func (h *slotHost) run(ctx context.Context) {
 	retry, last := minPause, ""
 	for ctx.Err() == nil {
@@ -148,8 +151,8 @@ func (h *slotHost) run(ctx context.Context) {
 	}
 }
 
-// lockAndHost hosts the slot as soon as its lock is free. It returns an error if this
-// process cannot do that, or should contend for the lock again.
+// lockAndHost hosts the slot as soon as its lock is free. It returns an error if this process cannot host the slot, or
+// has to give up the lock and wait for it again.
 func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	if h.lock, err = h.folder.waitLock(ctx); err != nil {
 		return err
@@ -174,8 +177,8 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	return h.decideRepeatedly(ctx)
 }
 
-// decideRepeatedly repeatedly decides about the slot and acts, until the context ends or
-// the lock is lost.
+// decideRepeatedly observes the other slots, decides what to do with this one and does it, over and over, until the
+// context ends or the lock is lost.
 func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 	pause, last := minPause, ""
 	for {
@@ -184,7 +187,8 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 		}
 		progress, err := h.installReplacement()
 
-		// Clear h.asked only if a step is then taken. Otherwise, the wake-up by another slot's request would be lost.
+		// Clear h.asked only if takeStep is then called. Otherwise, another slot's request for this slot's state would
+		// fail to end the pause.
 		isIdle := !progress && err == nil
 		if isIdle && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
 			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
@@ -224,7 +228,8 @@ func listen(ctx context.Context, addr netip.Addr, port int) (*os.File, error) {
 	return file, errors.Join(err, l.Close())
 }
 
-// answerWithoutMember answers for the slot while no member runs.
+// answerWithoutMember starts an HTTP server on the slot's client port, which reports the slot's state to other slots
+// while no member runs.
 func (h *slotHost) answerWithoutMember() error {
 	l, err := net.FileListener(h.clientSocket)
 	if err != nil {
@@ -234,7 +239,8 @@ func (h *slotHost) answerWithoutMember() error {
 	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
 		h.asked.Store(true)
 
-		// The error can be ignored: readRecord then returns a permanent record, so no slot founds a second ensemble.
+		// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that
+		// the slot has joined an ensemble for good. That keeps the other slots from founding a second one.
 		record, _ := readRecord(string(h.folder))
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -332,8 +338,8 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	return s
 }
 
-// takeStep carries out the step that decideStep returns for s. progress reports whether another step may follow at
-// once.
+// takeStep carries out the step that decideStep returns for s. The result progress reports whether another step may
+// follow at once.
 func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, err error) {
 	next := decideStep(s)
 	if next.action != actionRun || h.child == nil {
@@ -373,7 +379,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	case actionForget:
 		h.stopMember()
 
-		// Another member may have become a voter since the decision. Only the stopped member's data settles that.
+		// Another member may have become a voter since the step was decided. Check that in this member's data, which
+		// cannot change now that it has stopped.
 		if next.onlyIfAlone {
 			if alone, err := votesAlone(h.folder.dataDir(), s.record.Member); !alone || err != nil {
 				// Keep the data. The next step starts the member again.
@@ -385,8 +392,8 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	case actionAbstain:
 		h.restUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:
-		// Say already now that this process may not found an ensemble without certificates. It only tries that once all
-		// machines answer, and a daemon has left its terminal by then.
+		// Warn early that this process may not found an ensemble without certificates. It only tries to found one once
+		// all machines answer, and by then a daemon has detached from the terminal, where the user would see the error.
 		if s.record == nil && !h.mayFound() {
 			next.reason += "; " + ErrInsecure.Error()
 		}

@@ -255,7 +255,8 @@ func compareSlots(a, b Slot) int {
 	return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.PeerPort, b.PeerPort))
 }
 
-// sortAddresses returns the addresses in texts in the order of sortedAddresses. It drops invalid ones.
+// sortAddresses parses texts as addresses of slots, and returns them in the canonical order, as sortedAddresses does.
+// It drops invalid ones.
 func sortAddresses(texts []string) []string {
 	slots := make([]Slot, 0, len(texts))
 	for _, text := range texts {

@@ -16,7 +16,8 @@ const (
 	// defragments its database, which blocks the member.
 	defaultDefragmentAfter = 5 * time.Minute
 
-	// maxSmallWriteBytes is the largest write that may use the last part of the quota.
+	// maxSmallWriteBytes is the size up to which a write counts as small, so that it may exceed the quota; see
+	// databaseUsage.accepts.
 	maxSmallWriteBytes = 4 << 10
 
 	// logEntriesPerSnapshot is the number of log entries after which etcd takes a snapshot and drops older entries. It is
@@ -51,8 +52,8 @@ func (u databaseUsage) accepts(write int) bool {
 }
 
 // needsCompaction reports whether to delete old revisions now, because the data has grown much since the last
-// compaction. periodicCheckDue is set for the occasional check that needs no growth. etcd's own compaction always keeps
-// the last keepRevisions.
+// compaction. The flag periodicCheckDue is set now and then, so that old revisions are also deleted without such
+// growth. etcd's own compaction always keeps the last keepRevisions.
 func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8
 	isOccasionalDue := periodicCheckDue && u.inUse >= u.quota/8
@@ -63,12 +64,12 @@ func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 // defragmented.
 func (u databaseUsage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
-// paddingEntries returns how many empty entries to add to a log that has grown by entries with a total size of bytes.
-// etcd drops entries by their number, whatever their size, and keeps the last ones in memory too. So a few large
-// entries must be pushed out by empty ones.
-func paddingEntries(entries uint64, bytes int64) int {
-	if bytes < logPaddingThreshold || entries > 2*logEntriesPerSnapshot {
+// paddingEntries returns how many no-op entries to append to the Raft log, which has recently grown by entryCount
+// entries with totalBytes bytes. etcd keeps a fixed number of recent entries, whatever their size, on disk and in
+// memory. So a few large entries must be pushed out by small ones.
+func paddingEntries(entryCount uint64, totalBytes int64) int {
+	if totalBytes < logPaddingThreshold || entryCount > 2*logEntriesPerSnapshot {
 		return 0
 	}
-	return int(2*logEntriesPerSnapshot - entries)
+	return int(2*logEntriesPerSnapshot - entryCount)
 }

@@ -34,7 +34,7 @@ func (s *stallDetector) requestProbe() {
 	}
 }
 
-// run probes a directory whenever the disk is suspected, until ctx is done.
+// run probes a directory whenever requestProbe is called, until ctx is done.
 func (s *stallDetector) run(ctx context.Context, dir string) {
 	for {
 		select {
@@ -51,7 +51,7 @@ func (s *stallDetector) run(ctx context.Context, dir string) {
 	}
 }
 
-// isHung reports whether a probe is overdue.
+// isHung reports whether the disk probe in progress has taken longer than diskProbeTimeout.
 func (s *stallDetector) isHung() bool {
 	began := s.probeBegan.Load()
 	return began != nil && time.Since(*began) >= diskProbeTimeout

@@ -51,7 +51,7 @@ func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
 var ErrInsecure = errors.New("a new cluster that other machines can reach needs certificates: start it with jubatus up. " +
 	"To let anyone who reaches it read and change everything: --insecure")
 
-// mayFound reports whether this process may found an ensemble; see ErrInsecure.
+// mayFound reports whether this process may create a new ensemble, which normally takes certificates; see ErrInsecure.
 func (h *slotHost) mayFound() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
 
 // reportInsecure reports that this process must not found an ensemble.
@@ -79,8 +79,9 @@ func (h *slotHost) foundEnsemble() error {
 	return h.startMember(launchSpec{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
 
-// warnOfOtherAddress logs the folders of open ensembles with this slot's port and another host. The operator may have meant
-// to continue one of them. They are not adopted, because processes on one machine may also run separate clusters.
+// warnOfOtherAddress logs the folders of fully formed ensembles with this slot's port and another host. The operator
+// may have meant to continue one of them. Their data are not taken over, because processes on one machine may also run
+// separate clusters.
 func (h *slotHost) warnOfOtherAddress() {
 	dir := filepath.Dir(string(h.folder))
 	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid
@@ -146,7 +147,8 @@ func (h *slotHost) stopMember() {
 	h.handleMemberExit()
 }
 
-// handleMemberExit records why the member has ended, and answers in its place.
+// handleMemberExit records why the member's process has ended, and takes over the client port to report the slot's
+// state meanwhile.
 func (h *slotHost) handleMemberExit() {
 	c := h.child
 	h.child = nil
@@ -163,8 +165,8 @@ func (h *slotHost) handleMemberExit() {
 		}
 		level := slog.LevelError
 
-		// A member that exits before it has any data was interrupted by a change of the ensemble while it joined. That does
-		// not count as a failure.
+		// A member that exits before it has any data was still joining, and a change of the ensemble's membership has
+		// interrupted it. That does not count as a failure.
 		interrupted := !h.folder.hasData()
 		if !interrupted {
 			h.failures++

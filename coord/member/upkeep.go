@@ -51,13 +51,13 @@ type upkeep struct {
 	// firstIndex is the log entry from which written counts. Only run uses it and the next three fields.
 	firstIndex uint64
 
-	// lastSweep is when run last made its occasional check for old revisions.
+	// lastSweep is when run last checked for old revisions regardless of the database's growth.
 	lastSweep time.Time
 
-	// lastNotSparseAt is when the database file was last found not to be sparse.
+	// lastNotSparseAt is when the database file last had too little unused space to be worth defragmenting.
 	lastNotSparseAt time.Time
 
-	// lastCommit is when run last forced a commit.
+	// lastCommit is when run last forced etcd's backend to commit, which updates its count of the bytes in use.
 	lastCommit time.Time
 
 	// compacting is held during a compaction, and protects the next two fields.
@@ -97,8 +97,8 @@ func (u *upkeep) usage() databaseUsage {
 	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), afterCompaction: u.afterCompaction.Load()}
 }
 
-// makeRoom deletes old revisions if a write needs that, and reports whether there
-// is room for it.
+// makeRoom reports whether the quota has room for a write of the given size in bytes. It first deletes old revisions if
+// that is necessary.
 func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
 	hasRoom := func(s databaseUsage) bool { return s.accepts(write) }
 	if s := u.usage(); write > maxSmallWriteBytes && s.inUse >= s.quota/2 {
@@ -129,7 +129,8 @@ func (u *upkeep) run() {
 	}
 }
 
-// freeSpace pads the log, compacts and defragments, as far as each is due.
+// freeSpace pushes large entries out of the Raft log (see padLog), compacts old revisions and defragments the database,
+// as far as each is due.
 func (u *upkeep) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
 	if n := paddingEntries(index-u.firstIndex, u.written.Load()); n > 0 {
@@ -170,7 +171,7 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 	}
 	done, err := u.defragment(ctx)
 	if done || err != nil {
-		// Start the wait over even after a failure, so that the next attempt comes only after defragmentAfter.
+		// Reset the time even after a failure, so that the next attempt to defragment comes only after defragmentAfter.
 		u.lastNotSparseAt = now
 	}
 	return err
@@ -178,8 +179,8 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 
 func (u *upkeep) isLeader() bool { return u.server.Leader() == u.server.MemberID() }
 
-// endAlarms ends alarms about space, which refuse all writes. Earlier versions of this
-// program could raise them.
+// endAlarms disarms etcd's NOSPACE alarms, which make it refuse all writes. Earlier versions of this program could
+// raise them.
 func (u *upkeep) endAlarms(ctx context.Context) error {
 	for _, a := range u.server.Alarms() {
 		if a.Alarm != pb.AlarmType_NOSPACE {
@@ -193,7 +194,7 @@ func (u *upkeep) endAlarms(ctx context.Context) error {
 	return nil
 }
 
-// padLog adds entries to the log that change nothing.
+// padLog appends n entries that change nothing to the Raft log, so that etcd drops older, large entries sooner.
 func (u *upkeep) padLog(ctx context.Context, n int) {
 	var wg sync.WaitGroup
 	for range n {
@@ -203,8 +204,8 @@ func (u *upkeep) padLog(ctx context.Context, n int) {
 	wg.Wait()
 }
 
-// compactUnless deletes the old revisions in all members, unless enough reports true for the current usage. It then
-// waits briefly for the space to become free in this member.
+// compactUnless deletes the old revisions in all members, unless the function enough reports true for the current
+// usage. It then waits briefly for the space to become free in this member.
 //
 // If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
 // that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
@@ -225,13 +226,14 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 	_, err := u.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
 	pauses := 1
 	if errors.Is(err, rpctypes.ErrCompacted) {
-		// Another member has requested this compaction. Wait longer, because this member may still be deleting.
+		// Another member has already requested this compaction, so Compact has not waited for it. Wait longer below,
+		// because this member may still be deleting revisions.
 		pauses, err = 20, nil
 	}
 	if err != nil {
 		return err
 	}
-	// The space is free when the deletion and another transaction are complete.
+	// Deleted pages only count as free after one more transaction, so force commits until the usage shows the space.
 	for u.server.Backend().ForceCommit(); !enough(u.usage()) && pauses > 0; pauses-- {
 		time.Sleep(50 * time.Millisecond)
 		u.server.Backend().ForceCommit()
