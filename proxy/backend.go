@@ -65,19 +65,19 @@ type backend struct {
 	readOnlyUntil   atomic.Int64
 	probeValidUntil atomic.Int64
 
-	// missed counts the updates of the server's keys that have bypassed it. reported is the value of missed when the
-	// server was last told to catch up.
-	missed, reported atomic.Uint64
+	// missedUpdates counts the updates of the server's keys that have bypassed it. reportedMisses is the value of
+	// missedUpdates when the server was last told to catch up.
+	missedUpdates, reportedMisses atomic.Uint64
 
-	// reporting is set while a goroutine is trying to tell the server that it has missed updates.
-	reporting atomic.Bool
+	// reportingMisses is set while a goroutine is trying to tell the server that it has missed updates.
+	reportingMisses atomic.Bool
 
 	// withdrawn is set while the server has withdrawn from its cluster. It then counts as unreachable, whatever its
 	// condition is.
 	withdrawn atomic.Bool
 
-	// crowded is set if the server has reported that it is near its limit of waiting predictions.
-	crowded atomic.Bool
+	// nearPredictionLimit is set if the server has reported that it is near its limit of waiting predictions.
+	nearPredictionLimit atomic.Bool
 
 	condition atomic.Uint32
 
@@ -92,9 +92,10 @@ type backend struct {
 	// needsProbe is set if the server must be probed although it may still count as healthy.
 	needsProbe bool
 
-	// timeouts counts consecutive timeouts, which delay probes until noProbeBefore.
-	timeouts      int
-	noProbeBefore time.Time
+	// consecutiveTimeouts counts the timeouts since the server last answered a call. They delay probes until
+	// noProbeBefore.
+	consecutiveTimeouts int
+	noProbeBefore       time.Time
 }
 
 // state returns the server's condition for a call that may use it. If the server is not healthy, state also marks it as
@@ -112,7 +113,9 @@ func (b *backend) state() condition {
 }
 
 // hasUnreportedMisses reports whether the server has missed updates and has not been told so yet.
-func (b *backend) hasUnreportedMisses() bool { return b.missed.Load() != b.reported.Load() }
+func (b *backend) hasUnreportedMisses() bool {
+	return b.missedUpdates.Load() != b.reportedMisses.Load()
+}
 
 // readOnlyDuration is how long a server counts as read-only after it has failed to journal an update. Meanwhile,
 // updates that any server can execute go to the others.
@@ -135,9 +138,9 @@ func (b *backend) isReadOnly() bool {
 
 // backendSet tracks the health of all servers that the proxy has called or may call, and probes those that have failed.
 type backendSet struct {
-	// methods is the number of forwarded methods, each of which has its own latency estimate.
-	methods int
-	probe   func(ctx context.Context, addr string) error
+	// methodCount is the number of forwarded methods, each of which has its own latency estimate.
+	methodCount int
+	probe       func(ctx context.Context, addr string) error
 
 	// onHealthChange is called when a server fails or recovers.
 	onHealthChange func(b *backend, healthy bool)
@@ -152,7 +155,7 @@ type backendSet struct {
 }
 
 func newBackendSet(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backendSet {
-	s := &backendSet{methods: methods, probe: probe, onHealthChange: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
+	s := &backendSet{methodCount: methods, probe: probe, onHealthChange: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
@@ -169,7 +172,7 @@ func (s *backendSet) get(id coord.Identity) *backend {
 	defer s.mu.Unlock()
 	if b = s.byID[id]; b == nil {
 		b = &backend{id: id, addr: id.Addr()}
-		b.flight.latencies = make([]atomic.Int64, s.methods)
+		b.flight.latencies = make([]atomic.Int64, s.methodCount)
 		s.byID[id] = b
 	}
 	return b
@@ -231,8 +234,8 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	// Many calls often time out together. Count only one timeout for each pause in probing, or the pause would grow too
 	// fast.
 	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
-		b.timeouts++
-		b.noProbeBefore = time.Now().Add(timeoutPause(b.timeouts))
+		b.consecutiveTimeouts++
+		b.noProbeBefore = time.Now().Add(timeoutPause(b.consecutiveTimeouts))
 	}
 	b.lastNeeded.Store(monotonic.Now())
 	s.markUnhealthy(b, now)
@@ -297,7 +300,7 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	if err != nil && !isRemote(err) {
 		return
 	}
-	if err != nil && isNotLearningError(err) {
+	if err != nil && isJournalError(err) {
 		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyDuration)))
 	}
 	if err == nil && condition(b.condition.Load()) != healthy {
@@ -306,8 +309,8 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	b.flight.recordAnswer(now)
 
 	// A call that began before the server recovered includes its outage, which would distort the estimate.
-	if int64(a.began) >= b.recoveredAt.Load() {
-		b.flight.recordLatency(c.method, now-a.began)
+	if int64(a.sentAt) >= b.recoveredAt.Load() {
+		b.flight.recordLatency(c.method, now-a.sentAt)
 	}
 }
 
@@ -318,7 +321,7 @@ func (s *backendSet) markHealthy(b *backend, resetTimeouts bool) {
 	defer b.mu.Unlock()
 	b.needsProbe = false
 	if resetTimeouts {
-		b.timeouts, b.noProbeBefore = 0, time.Time{}
+		b.consecutiveTimeouts, b.noProbeBefore = 0, time.Time{}
 	}
 	if condition(b.condition.Swap(uint32(healthy))) != healthy {
 		b.recoveredAt.Store(int64(s.clock.now()))

@@ -7,11 +7,11 @@ import (
 
 // backlog describes the unanswered calls of one class on one server. Times are those of the proxy's clock.
 type backlog struct {
-	// sent counts the calls that have been sent and have not ended.
-	sent atomic.Int32
+	// sentCalls counts the calls that have been sent and have not ended.
+	sentCalls atomic.Int32
 
-	// held counts the calls that the proxy holds back until the server answers one that has been sent.
-	held atomic.Int32
+	// heldCalls counts the calls that the proxy holds back until the server answers one that has been sent.
+	heldCalls atomic.Int32
 
 	// lastProgress is when a call last ended, or was sent while none was in flight.
 	lastProgress atomic.Int64
@@ -24,22 +24,22 @@ type backlog struct {
 // begin counts a call that is sent at the time now. Like end, it stores the time first, so that age never sees the new
 // count with an old time.
 func (l *backlog) begin(now time.Duration) {
-	if l.sent.Load() == 0 {
+	if l.sentCalls.Load() == 0 {
 		l.lastProgress.Store(int64(now))
 	}
-	l.sent.Add(1)
+	l.sentCalls.Add(1)
 }
 
 // end counts the end of a call.
 func (l *backlog) end(now time.Duration) {
 	l.lastProgress.Store(int64(now))
-	l.sent.Add(-1)
+	l.sentCalls.Add(-1)
 }
 
 // age returns for how long the server has had calls without finishing any. Unlike inFlight.silentFor, it ignores
 // probes, which a server answers even if its disk hangs.
 func (l *backlog) age(now time.Duration) time.Duration {
-	if l.sent.Load() == 0 {
+	if l.sentCalls.Load() == 0 {
 		return 0
 	}
 	return max(now-time.Duration(l.lastProgress.Load()), 0)
@@ -49,7 +49,7 @@ func (l *backlog) age(now time.Duration) time.Duration {
 func (l *backlog) addWait(d time.Duration) {
 	// Cap the number of calls. Otherwise, a short burst of pipelined calls would add as much waiting time as a lasting
 	// overload.
-	calls := min(l.sent.Load()+l.held.Load(), 2*overloadUnansweredCalls)
+	calls := min(l.sentCalls.Load()+l.heldCalls.Load(), 2*overloadUnansweredCalls)
 	l.totalWait.Add(int64(d) * int64(calls))
 }
 

@@ -227,7 +227,7 @@ func TestReadStaysWithTheOwners(t *testing.T) {
 func TestReportToAnotherModel(t *testing.T) {
 	onRing(t, "one missed update", "recommender", 2, func(x *testRing) {
 		owner := x.backend(0)
-		owner.missed.Add(1)
+		owner.missedUpdates.Add(1)
 		x.fail(manifest.MissedMethod+"0", 1, outcome.Misrouted)
 
 		if err := x.p.reportMissed(x.Context(), owner); err != nil || owner.hasUnreportedMisses() {

@@ -37,11 +37,11 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 		p.start(ctx, req.Batch, r, p.clusterNamed(pair.Type, pair.Current), reply)
 		return
 	}
-	o := &originalCall{client: reply, outgoing: r, contest: p.contests.getOrStart(pair), executor: pair.Current, seed: rand.Uint64()}
+	o := &originalCall{client: reply, outgoing: r, contest: p.contests.getOrStart(pair), executingCluster: pair.Current, seed: rand.Uint64()}
 	o.params, o.key = withClusterName(r.params, pair.Challenger), bytes.Clone(key)
 	if m.Routing == service.Issuer && !p.hasIssued(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasIssued(ctx, req.Batch, pair.Type, pair.Challenger, key) {
 		// The challenger has issued this id, while it was still the current model, so it must execute the call.
-		o.executor = pair.Challenger
+		o.executingCluster = pair.Challenger
 	}
 	o.start(ctx, req.Batch)
 }
@@ -60,8 +60,8 @@ type originalCall struct {
 	client  replier
 	contest *contest
 
-	// executor is the cluster that executes the call and answers the client.
-	executor string
+	// executingCluster is the cluster that executes the call and answers the client.
+	executingCluster string
 
 	// seed makes both models pick the same examples for their comparison; see trial.Request.
 	seed uint64
@@ -74,11 +74,13 @@ type originalCall struct {
 }
 
 // otherMirror returns the mirror of the cluster that does not execute the call, and therefore gets the copy.
-func (o *originalCall) otherMirror() *mirror { return o.contest.mirrors[1-wanted.Side(o.executor)] }
+func (o *originalCall) otherMirror() *mirror {
+	return o.contest.mirrors[1-wanted.Side(o.executingCluster)]
+}
 
 func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
 	r := o.outgoing
-	r.params = withClusterName(o.params, o.executor)
+	r.params = withClusterName(o.params, o.executingCluster)
 	// Ask for a trial.Report only if it is needed: scoring the examples delays the client, and is useless if the other
 	// model will not score them too. A call of label always needs the report, which contains the datum for the other
 	// model.
@@ -87,7 +89,7 @@ func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
 		r.params = trial.Request{Seed: o.seed, Limit: trial.MaxExamples}.AddTo(r.params)
 	}
 	p := o.contest.p
-	p.start(ctx, b, r, p.clusterNamed(o.m.table.Type, o.executor), o)
+	p.start(ctx, b, r, p.clusterNamed(o.m.table.Type, o.executingCluster), o)
 }
 
 // Send implements replier.
@@ -113,7 +115,7 @@ func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 		c.params = trial.Request{ID: c.id}.AddTo(o.params)
 	case "label":
 		c.id = o.key
-		c.m, c.params = o.asTrain(c.originalReport.Datum)
+		c.m, c.params = o.labelToTrain(c.originalReport.Datum)
 	}
 
 	// Queue the copy before replying, so that the copies of a client's successive calls keep their order.
@@ -121,9 +123,9 @@ func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 	o.client.Send(b, result)
 }
 
-// asTrain converts the client's call of label into a call of train with datum, because the other model may not have the
-// prediction that the label refers to. params is nil if datum is nil.
-func (o *originalCall) asTrain(datum []byte) (m forwardedMethod, params []byte) {
+// labelToTrain converts the client's call of label into a call of train with datum, because the other model may not
+// have the prediction that the label refers to. params is nil if datum is nil.
+func (o *originalCall) labelToTrain(datum []byte) (m forwardedMethod, params []byte) {
 	methods := o.contest.p.methods
 	m = methods[slices.IndexFunc(methods, func(m forwardedMethod) bool { return m.table == o.m.table && m.Name == "train" })]
 	if datum == nil {
@@ -145,12 +147,12 @@ func (o *originalCall) Fail(b *rpc.Batch, err error) {
 	p := o.contest.p
 	switch {
 	case o.m.Routing != service.Issuer:
-	case o.labelRefusal == nil && lacksID(err):
-		o.labelRefusal, o.executor = err, o.otherMirror().cluster
+	case o.labelRefusal == nil && isUnknownIDError(err):
+		o.labelRefusal, o.executingCluster = err, o.otherMirror().cluster
 		if p.spawn(func() { o.start(p.ctx, nil) }) {
 			return
 		}
-	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && (lacksID(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect):
+	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && (isUnknownIDError(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect):
 		// Both models have refused the label. Return the first error, which says more than that of the model that was only
 		// a fallback.
 		err = o.labelRefusal

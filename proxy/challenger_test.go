@@ -30,7 +30,7 @@ func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
 		challenger := &mirror{contest: c, queue: make(chan *copiedCall, 1)}
 		c.mirrors[1] = challenger
 		call := outgoing{m: forwardedMethod{Method: train}, params: params, key: want}
-		o := originalCall{outgoing: call, client: discardedReply{}, contest: c, executor: "ads", wantsReport: true}
+		o := originalCall{outgoing: call, client: discardedReply{}, contest: c, executingCluster: "ads", wantsReport: true}
 		o.Send(nil, mpack.AppendNil(trial.Report{Scores: make([]trial.Score, scores)}.Begin(nil)))
 
 		if got, err := (<-challenger.queue).key(); err != nil || !bytes.Equal(got, want) {

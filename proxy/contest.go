@@ -31,19 +31,19 @@ type contest struct {
 	mirrors [2]*mirror
 	stop    context.CancelFunc
 
-	// recording is held while the tally is written, so that an older tally cannot overwrite a newer one.
-	recording sync.Mutex
+	// tallyWriteMu is held while the tally is written, so that an older tally cannot overwrite a newer one.
+	tallyWriteMu sync.Mutex
 
 	mu    sync.Mutex
 	tally paired.Tally
 
-	// changed is set if tally differs from the stored one.
-	changed bool
+	// tallyChanged is set if tally differs from the stored one.
+	tallyChanged bool
 }
 
 // countCopy adds the outcome of the copy c, which is result or err, to the tally.
 func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
-	side := wanted.Side(c.to.cluster)
+	side := wanted.Side(c.mirror.cluster)
 	var reports [2]trial.Report
 	if len(c.originalReport.Scores) > 0 && err == nil {
 		reports[1-side] = c.originalReport
@@ -51,7 +51,7 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.changed = true
+	t.tallyChanged = true
 	t.tally.Add(reports)
 	calls := &t.tally.Calls[side]
 	if err != nil && isModelRefusal(err) {
@@ -65,7 +65,7 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	default:
 		calls.Missed++
 		if calls.Missed == 1 {
-			t.p.log.Warn("the challenger " + c.to.cluster + " has missed an update; jubatus model compare counts them")
+			t.p.log.Warn("the challenger " + c.mirror.cluster + " has missed an update; jubatus model compare counts them")
 		}
 	}
 }
@@ -75,28 +75,28 @@ const tallyStorePeriod = 5 * time.Second
 
 // storeTally writes the tally to the coordination service if it has changed, so that it outlasts the proxy.
 func (t *contest) storeTally(ctx context.Context) {
-	t.recording.Lock()
-	defer t.recording.Unlock()
+	t.tallyWriteMu.Lock()
+	defer t.tallyWriteMu.Unlock()
 	c := t.p.opt.Coordinator
 	t.mu.Lock()
-	if !t.changed || c == nil || !c.Session().Valid {
+	if !t.tallyChanged || c == nil || !c.Session().Valid {
 		t.mu.Unlock()
 		return
 	}
 	run, text := t.tally.Run, t.tally.Text()
-	t.changed = false
+	t.tallyChanged = false
 	t.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, tallyStorePeriod)
 	defer cancel()
 	if err := paired.Record(ctx, c, t.name, run, text); err != nil {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.changed = true
+		t.tallyChanged = true
 	}
 }
 
 func (t *contest) countPending() int64 {
-	return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load()
+	return t.mirrors[0].pendingCopies.Load() + t.mirrors[1].pendingCopies.Load()
 }
 
 // contestSet holds the contests of one proxy.
@@ -105,15 +105,15 @@ type contestSet struct {
 
 	mu sync.RWMutex
 
-	// all is keyed by wanted.Pair.Trial.
-	all map[string]*contest
+	// byTrial has the contests, keyed by wanted.Pair.Trial.
+	byTrial map[string]*contest
 }
 
 // find returns the contest for trial, or nil if this proxy has not copied a call for it yet.
 func (s *contestSet) find(trial string) *contest {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.all[trial]
+	return s.byTrial[trial]
 }
 
 // getOrStart returns the contest for pair, which must have a Trial, and starts it if necessary.
@@ -123,12 +123,12 @@ func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.all[pair.Trial]; t != nil {
+	if t := s.byTrial[pair.Trial]; t != nil {
 		return t
 	}
 	s.dropEnded()
 	t := s.startContest(*pair)
-	s.all[pair.Trial] = t
+	s.byTrial[pair.Trial] = t
 	return t
 }
 
@@ -142,7 +142,7 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 		maxBytes = min(maxBytes, limit/8)
 	}
 	for side, cluster := range wanted.Clusters(pair.Name) {
-		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), window: make(chan struct{}, maxCopiesInFlight)}
+		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), inFlightSem: make(chan struct{}, maxCopiesInFlight)}
 		t.mirrors[side] = m
 		p.spawn(func() { m.run(ctx) })
 	}
@@ -171,7 +171,7 @@ func (s *contestSet) sweep() {
 // dropEnded stops and removes the contests whose trial has ended and that have no pending copies. The caller holds the
 // lock.
 func (s *contestSet) dropEnded() {
-	maps.DeleteFunc(s.all, func(trial string, t *contest) bool {
+	maps.DeleteFunc(s.byTrial, func(trial string, t *contest) bool {
 		ended := !s.isRunning(trial) && t.countPending() == 0
 		if ended {
 			t.stop()
@@ -183,10 +183,10 @@ func (s *contestSet) dropEnded() {
 // flush waits until no copy is pending and the tallies are recorded, or ctx is done.
 func (s *contestSet) flush(ctx context.Context) {
 	s.mu.RLock()
-	all := maps.Clone(s.all)
+	all := maps.Clone(s.byTrial)
 	s.mu.RUnlock()
 	for trial, t := range all {
-		for t.countPending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // the condition does the waiting
+		for t.countPending() > 0 && wait.Sleep(ctx, minRetryPause) { //nolint:revive // the condition does the waiting
 		}
 		if s.isRunning(trial) {
 			t.storeTally(ctx)

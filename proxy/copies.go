@@ -24,8 +24,8 @@ import (
 type primaryIndex struct {
 	ring *coord.Ring
 
-	// next has the same points as ring, but maps each to the server of the following point.
-	next *coord.Ring
+	// shiftedRing has the same points as ring, but maps each to the server of the following point.
+	shiftedRing *coord.Ring
 }
 
 func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
@@ -43,7 +43,7 @@ func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
 	for i, point := range points {
 		next[point] = servers[points[(i+1)%len(points)]]
 	}
-	return &primaryIndex{ring: ring, next: coord.NewRing(next)}
+	return &primaryIndex{ring: ring, shiftedRing: coord.NewRing(next)}
 }
 
 // isPrimary reports whether first, the owner of the point for key on ring, also owns the next point. The original's
@@ -56,7 +56,7 @@ func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	}
 
 	var memory [1]coord.Identity
-	return n.next.Successors(memory[:0], key, 1)[0] == first.id
+	return n.shiftedRing.Successors(memory[:0], key, 1)[0] == first.id
 }
 
 // copiesMayDiffer reports whether the two servers of the call's key can have different data, because the original's
@@ -74,13 +74,13 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 		return 0, false
 	}
 
-	if i, ok := c.findDone(c.isOfPrimary); ok {
+	if i, ok := c.findEndedAttempt(c.isOfPrimary); ok {
 		err := c.attempts[i].err
 		switch {
 		case !c.isRead():
 			// The primary's success is enough if the second server has answered too, even with an error: it may reject
 			// the update because it lacks the key.
-			_, missed := c.findDone(func(a *attempt) bool { return !wasAnswered(a.err) })
+			_, missed := c.findEndedAttempt(func(a *attempt) bool { return !wasAnswered(a.err) })
 			return i, err == nil && !missed
 		case wasAnswered(err):
 			return i, true
@@ -92,7 +92,7 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 	}
 
 	if c.isRead() {
-		return c.findDone(holdsData)
+		return c.findEndedAttempt(hasNonEmptyResult)
 	}
 	return 0, false
 }
@@ -118,9 +118,9 @@ func (c *call) awaitsBetterCopy(slowServer *backend) bool {
 	}
 }
 
-// findDone returns the index of the first finished attempt for which meets returns true.
-func (c *call) findDone(meets func(*attempt) bool) (i int, ok bool) {
-	for _, i := range c.done {
+// findEndedAttempt returns the index of the first finished attempt for which meets returns true.
+func (c *call) findEndedAttempt(meets func(*attempt) bool) (i int, ok bool) {
+	for _, i := range c.endedAttempts {
 		if meets(&c.attempts[i]) {
 			return i, true
 		}
@@ -132,12 +132,13 @@ func (c *call) isOfPrimary(a *attempt) bool { return a.server == c.primary }
 
 // hasData reports whether any attempt of the call has returned a result that is not empty.
 func (c *call) hasData() bool {
-	_, found := c.findDone(holdsData)
+	_, found := c.findEndedAttempt(hasNonEmptyResult)
 	return found
 }
 
-// holdsData reports whether the result of a contains any value. For an unknown row, servers return only empty arrays.
-func holdsData(a *attempt) bool {
+// hasNonEmptyResult reports whether the result of a contains any value. For an unknown row, servers return only empty
+// arrays.
+func hasNonEmptyResult(a *attempt) bool {
 	if a.err != nil {
 		return false
 	}
@@ -151,9 +152,9 @@ func holdsData(a *attempt) bool {
 	return false
 }
 
-// keepOnly discards the outcomes of all attempts but the i-th. The caller holds the lock.
-func (c *call) keepOnly(i int) {
-	c.done = append(c.done[:0], i)
+// keepOnlyAttempt discards the outcomes of all attempts but the i-th. The caller holds the lock.
+func (c *call) keepOnlyAttempt(i int) {
+	c.endedAttempts = append(c.endedAttempts[:0], i)
 
 	clear(c.failures)
 	c.failures = c.failures[:0]

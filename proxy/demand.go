@@ -23,11 +23,11 @@ type concurrency struct {
 // network latency alone does not explain so many.
 const overloadUnansweredCalls = 8
 
-// overloads reports whether one server would keep calls waiting at the concurrency l.
+// overloadsOneServer reports whether one server would keep calls waiting at the concurrency l.
 //
 // A client that waits for each answer never exceeds 1 in either field of l, however large its calls are. More servers
 // would not make it faster.
-func (l concurrency) overloads() bool {
+func (l concurrency) overloadsOneServer() bool {
 	const (
 		// severalCalls is the threshold above which the mean number of concurrent calls shows real concurrency: a
 		// single client that waits for each answer cannot reach it.
@@ -58,24 +58,24 @@ const (
 // demand estimates how often a cluster's calls would overload a single server, which decides whether they go to the
 // learning server or to all. The zero value describes an idle cluster that uses its learning server.
 type demand struct {
-	// at is when the servers were last asked for their load.
-	at time.Time
+	// surveyedAt is when the servers were last asked for their load.
+	surveyedAt time.Time
 
 	// alwaysSpread is set if the cluster cannot use a learning server, because a server runs one of the original's
 	// algorithms, or cannot report its load.
 	alwaysSpread bool
 
-	// learning is the recent share of the time in which updates and predictions would have overloaded one server. all is
-	// that share if queries are counted too.
-	learning, all float64
+	// learningOverloadShare is the recent share of the time in which updates and predictions would have overloaded one
+	// server. totalOverloadShare is that share if queries are counted too.
+	learningOverloadShare, totalOverloadShare float64
 }
 
 // afterSurvey returns d with its moving averages advanced to the time now. learning and querying are the mean numbers
-// of concurrent calls since d.at: of updates and predictions, and of queries.
+// of concurrent calls since d.surveyedAt: of updates and predictions, and of queries.
 func (d demand) afterSurvey(now time.Time, learning, querying concurrency) demand {
 	approach := func(share float64, l concurrency, memory time.Duration) float64 {
-		kept := math.Exp(-float64(now.Sub(d.at)) / float64(memory))
-		if l.overloads() {
+		kept := math.Exp(-float64(now.Sub(d.surveyedAt)) / float64(memory))
+		if l.overloadsOneServer() {
 			return share*kept + 1 - kept
 		}
 		return share * kept
@@ -83,18 +83,18 @@ func (d demand) afterSurvey(now time.Time, learning, querying concurrency) deman
 
 	all := concurrency{learning.executing + querying.executing, learning.unanswered + querying.unanswered}
 	return demand{
-		at:       now,
-		learning: approach(d.learning, learning, learningTimeConstant),
-		all:      approach(d.all, all, queryTimeConstant),
+		surveyedAt:            now,
+		learningOverloadShare: approach(d.learningOverloadShare, learning, learningTimeConstant),
+		totalOverloadShare:    approach(d.totalOverloadShare, all, queryTimeConstant),
 	}
 }
 
-// spreads reports whether calls of class currently go to all servers instead of the learning server.
-func (d *demand) spreads(class workload.Class) bool {
-	share := d.learning
+// shouldSpread reports whether calls of class currently go to all servers instead of the learning server.
+func (d *demand) shouldSpread(class workload.Class) bool {
+	share := d.learningOverloadShare
 	if class == workload.Query {
-		share = d.all
+		share = d.totalOverloadShare
 	}
-	overloaded := share > 0.5 && time.Since(d.at) < demandLifetime
+	overloaded := share > 0.5 && time.Since(d.surveyedAt) < demandLifetime
 	return d.alwaysSpread || overloaded
 }

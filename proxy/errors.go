@@ -27,9 +27,9 @@ func errNoRing(key []byte) error {
 	return outcome.NoRing.With(string(key))
 }
 
-// mainFailure returns the one of several failures that the client receives: the
+// failureToReport returns the one of several failures that the client receives: the
 // first refused connection or timeout, or else the first one.
-func mainFailure(failures []error) error {
+func failureToReport(failures []error) error {
 	for _, err := range failures {
 		if errors.Is(err, rpc.ErrConnect) || errors.Is(err, rpc.ErrTimeout) {
 			return err
@@ -117,8 +117,8 @@ func isMisroutedError(err error) bool { return outcome.Has(err, outcome.Misroute
 // isReplacingError reports whether a server has refused a call because a load or a rollback is replacing its model.
 func isReplacingError(err error) bool { return outcome.Has(err, outcome.Replacing) }
 
-// isNotLearningError reports whether a call has failed because its server cannot journal updates.
-func isNotLearningError(err error) bool { return outcome.Has(err, outcome.NotLearning) }
+// isJournalError reports whether a call has failed because its server cannot journal updates.
+func isJournalError(err error) bool { return outcome.Has(err, outcome.NotLearning) }
 
 // wasAnswered reports whether a call that ended with err, which may be nil, was executed and answered by its server.
 func wasAnswered(err error) bool { return err == nil || isRemote(err) && !isNotExecutedError(err) }

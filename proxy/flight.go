@@ -45,8 +45,9 @@ func (f *inFlight) end(class workload.Class, now time.Duration) {
 	f.load.Add(-1)
 }
 
-// oldestBacklog returns the longest time for which the server has had calls of one class without finishing any of them.
-func (f *inFlight) oldestBacklog(now time.Duration) (age time.Duration) {
+// longestBacklogAge returns the longest time for which the server has had calls of one class without finishing any of
+// them.
+func (f *inFlight) longestBacklogAge(now time.Duration) (age time.Duration) {
 	for i := range f.backlogs {
 		age = max(age, f.backlogs[i].age(now))
 	}
@@ -65,7 +66,7 @@ func (f *inFlight) recordAnswer(now time.Duration) {
 func (f *inFlight) recordLatency(method int, took time.Duration) {
 	u := latencyEstimate(f.latencies[method].Load())
 	if u == 0 || took > 0 || u > latencyEstimate(clockTick) {
-		f.latencies[method].Store(int64(u.after(took)))
+		f.latencies[method].Store(int64(u.withSample(took)))
 	}
 }
 

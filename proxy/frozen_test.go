@@ -69,11 +69,11 @@ func TestFrozenServers(t *testing.T) {
 			defer thaw[len(thaw)-1]()
 		}
 		slowest := classifyFor(t, addrOf(c), 8, 700*time.Millisecond)
-		t.Logf("slowest call: %v; %d of %d calls were hedged and %d repeated", slowest, p.hedged.Load(), p.requests.Load(), p.retries.Load())
+		t.Logf("slowest call: %v; %d of %d calls were hedged and %d repeated", slowest, p.hedges.Load(), p.requests.Load(), p.retries.Load())
 		if slowest > 2*hedging {
 			t.Errorf("a call took %v", slowest)
 		}
-		if hedged, calls := p.hedged.Load(), p.requests.Load(); hedged+p.retries.Load() == 0 || hedged > calls/20 {
+		if hedged, calls := p.hedges.Load(), p.requests.Load(); hedged+p.retries.Load() == 0 || hedged > calls/20 {
 			t.Errorf("%d of %d calls were hedged", hedged, calls)
 		}
 		poll.Until(t, "two servers are unreachable", func() bool { return p.backends.countConditions()[unreachable] == 2 })
@@ -181,7 +181,7 @@ func TestBothServersOfAHedgedCallFail(t *testing.T) {
 		if err != nil || string(got) != "\x07" {
 			t.Errorf("% x, %v", got, err)
 		}
-		if p.hedged.Load() == 0 {
+		if p.hedges.Load() == 0 {
 			t.Error("no call was hedged")
 		}
 	})
@@ -219,8 +219,8 @@ func TestLateResponses(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		t.Logf("%d of %d calls were hedged", p.hedged.Load(), p.requests.Load())
-		if p.hedged.Load() == 0 {
+		t.Logf("%d of %d calls were hedged", p.hedges.Load(), p.requests.Load())
+		if p.hedges.Load() == 0 {
 			t.Error("no call was hedged")
 		}
 	})

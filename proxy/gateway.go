@@ -20,12 +20,13 @@ import (
 // This file has the parts that only a gateway needs. A gateway is a proxy for all types, which finds the type of a call
 // from the name of its model.
 
-// forwardedMethod is a method that the proxy forwards. table is its service, and number its index in Proxy.methods.
+// forwardedMethod is a method that the proxy forwards. table is its service, and methodIndex its index in
+// Proxy.methods.
 type forwardedMethod struct {
 	*service.Method
-	table  *service.Service
-	number int
-	class  workload.Class
+	table       *service.Service
+	methodIndex int
+	class       workload.Class
 }
 
 // methodsOf returns the methods that a proxy for the service only forwards. If only is nil, it returns those of all
@@ -53,8 +54,8 @@ func (p *Proxy) roleOf(method string) service.Role {
 	return p.methods[0].table.RoleOf(method)
 }
 
-// openToQuery reports whether a client with the role query may call method. That is the same in all services.
-func (p *Proxy) openToQuery(method string) bool {
+// allowsQueryRole reports whether a client with the role query may call method. That is the same in all services.
+func (p *Proxy) allowsQueryRole(method string) bool {
 	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Query
 	}

@@ -35,7 +35,7 @@ func TestOpenToQuery(t *testing.T) {
 	}
 
 	for _, m := range methods {
-		if got := p.openToQuery(m.Name); got != m.Query {
+		if got := p.allowsQueryRole(m.Name); got != m.Query {
 			t.Errorf("%s: got %t, want %t", m.Name, got, m.Query)
 		}
 	}

@@ -12,9 +12,9 @@ const (
 	// for a burst.
 	hedgeShare = 0.05
 	hedgeBurst = 100
-	// announceAfter is how long a query runs on two servers before the proxy tells the client that its reply is being
-	// computed. It must be shorter than the 750 ms after which clients hedge.
-	announceAfter = 250 * time.Millisecond
+	// announceReplyAfter is how long a query runs on two servers before the proxy tells the client that its reply is
+	// being computed. It must be shorter than the 750 ms after which clients hedge.
+	announceReplyAfter = 250 * time.Millisecond
 )
 
 // shouldHedge reports whether to call a second server, because one in condition c has not answered for the duration
@@ -53,8 +53,8 @@ func conditionAfterSilence(c condition, silent, patience time.Duration) conditio
 // and is 0 before the first call.
 type latencyEstimate time.Duration
 
-// after returns the estimate after one more call, which lasted took.
-func (u latencyEstimate) after(took time.Duration) latencyEstimate {
+// withSample returns the estimate after one more call, which lasted took.
+func (u latencyEstimate) withSample(took time.Duration) latencyEstimate {
 	// A slower call raises the estimate 99 times as much as a faster call lowers it, so it settles where 1 call in 100
 	// takes longer.
 	step := max(u, latencyEstimate(time.Millisecond)) / 16

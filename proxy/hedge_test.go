@@ -81,7 +81,7 @@ func TestUsualTime(t *testing.T) {
 		want := time.Duration(4.6 * float64(mean)) // of an exponential distribution
 		sum := time.Duration(0)
 		for i := range 20000 {
-			u = u.after(time.Duration(random.ExpFloat64() * float64(mean)))
+			u = u.withSample(time.Duration(random.ExpFloat64() * float64(mean)))
 			if i >= 10000 {
 				sum += time.Duration(u)
 			}

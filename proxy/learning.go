@@ -19,11 +19,12 @@ import (
 // first one that works. They need not agree on which that is, because MIX merges what several servers have learned.
 
 const (
-	// queryPatience is how long a server may leave calls unanswered before queries and predictions go to the next one.
-	queryPatience = 50 * time.Millisecond
-	// updatePatience is how long a server may leave updates unanswered before further ones go to the next server. It is
-	// longer than queryPatience, because an update on another server makes the model worse.
-	updatePatience = 500 * time.Millisecond
+	// queryFailoverDelay is how long a server may leave calls unanswered before queries and predictions go to the next
+	// one.
+	queryFailoverDelay = 50 * time.Millisecond
+	// updateFailoverDelay is how long a server may leave updates unanswered before further ones go to the next server.
+	// It is longer than queryFailoverDelay, because an update on another server makes the model worse.
+	updateFailoverDelay = 500 * time.Millisecond
 	// heldUpdatePollPeriod is how often an update that waits in the proxy for a slow learning server checks whether it
 	// can be sent.
 	heldUpdatePollPeriod = time.Millisecond
@@ -46,7 +47,7 @@ func rankServers(name string, servers []*backend) []*backend {
 // here while an earlier update is late, until the server answers or is replaced as the learning server. Waiting here
 // also keeps the order of the connection's calls.
 func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class) *backend {
-	if class == workload.Other || c.currentDemand(ctx, b).spreads(class) {
+	if class == workload.Other || c.currentDemand(ctx, b).shouldSpread(class) {
 		return nil
 	}
 
@@ -63,9 +64,9 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 		if b != nil {
 			b.Flush()
 		}
-		updates.held.Add(1)
+		updates.heldCalls.Add(1)
 		running := wait.Sleep(c.p.ctx, heldUpdatePollPeriod)
-		updates.held.Add(-1)
+		updates.heldCalls.Add(-1)
 		if !running {
 			return nil
 		}
@@ -75,7 +76,7 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 // nextLearningServer returns the learning server on which to retry a call that the servers in tried have not executed.
 // It returns nil if the call can go to any server.
 func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *backend {
-	if d := c.survey.result.Load(); class == workload.Other || d == nil || d.spreads(class) {
+	if d := c.survey.latestDemand.Load(); class == workload.Other || d == nil || d.shouldSpread(class) {
 		return nil
 	}
 	return c.learningServer(class, tried)
@@ -101,11 +102,11 @@ func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) b
 		return false
 	}
 
-	if class.Waits() && b.crowded.Load() {
+	if class.Waits() && b.nearPredictionLimit.Load() {
 		return false
 	}
 	if class.Writes() {
-		return b.flight.backlogs[class].age(now) < updatePatience
+		return b.flight.backlogs[class].age(now) < updateFailoverDelay
 	}
-	return b.flight.oldestBacklog(now) < queryPatience
+	return b.flight.longestBacklogAge(now) < queryFailoverDelay
 }

@@ -217,11 +217,11 @@ func TestConsumersKeepTheirServers(t *testing.T) {
 func TestAChallengerHasALearningServer(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
 		train := m.proxy.methods[slices.IndexFunc(m.proxy.methods, func(m forwardedMethod) bool { return m.Name == "train" })]
-		copies := &mirror{contest: &contest{p: m.proxy}, cluster: "c", window: make(chan struct{}, 20)}
-		for i := range cap(copies.window) {
+		copies := &mirror{contest: &contest{p: m.proxy}, cluster: "c", inFlightSem: make(chan struct{}, 20)}
+		for i := range cap(copies.inFlightSem) {
 			id := fmt.Appendf(nil, "prediction %d of the model", i)
-			copies.window <- struct{}{}
-			copies.send(t.Context(), &copiedCall{m: train, params: []byte("\x92\xa1c\x90"), id: id, to: copies, deadline: time.Now().Add(time.Second)})
+			copies.inFlightSem <- struct{}{}
+			copies.send(t.Context(), &copiedCall{m: train, params: []byte("\x92\xa1c\x90"), id: id, mirror: copies, deadline: time.Now().Add(time.Second)})
 		}
 
 		time.Sleep(time.Second)
@@ -287,8 +287,8 @@ func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
 
 		// The first calls after a pause come before a new survey.
 		time.Sleep(demandLifetime)
-		d := m.proxy.cluster([]byte("c"), nil).survey.result.Load()
-		if d.spreads(workload.Query) {
+		d := m.proxy.cluster([]byte("c"), nil).survey.latestDemand.Load()
+		if d.shouldSpread(workload.Query) {
 			m.t.Error("an overload counts after a long pause")
 		}
 	})
@@ -305,7 +305,7 @@ func TestOverloads(t *testing.T) {
 		"a long queue for tiny calls":         {concurrency{executing: 0.1, unanswered: 12}, true},
 		"the clients of other proxies":        {concurrency{executing: 2, unanswered: 0.1}, true},
 	} {
-		if got := test.overloads(); got != test.want {
+		if got := test.overloadsOneServer(); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

@@ -30,7 +30,7 @@ func (p *Proxy) metrics() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return p.opt.Coordinator })
 	return func(set metrics.Set) {
 		set(forwardedCalls, float64(p.forwarded.Load()))
-		set(hedgedCalls, float64(p.hedged.Load()))
+		set(hedgedCalls, float64(p.hedges.Load()))
 		set(retriedCalls, float64(p.retries.Load()))
 		for c, n := range p.backends.countConditions() {
 			set(backendsByCondition, float64(n), condition(c).String())

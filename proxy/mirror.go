@@ -25,11 +25,11 @@ type mirror struct {
 
 	queue chan *copiedCall
 
-	// window is a semaphore with one token for each copied call that has been sent and has not ended.
-	window chan struct{}
+	// inFlightSem is a semaphore with one token for each copied call that has been sent and has not ended.
+	inFlightSem chan struct{}
 
-	// pending and bytes are the number and the total size of the copies that are queued or in flight.
-	pending, bytes atomic.Int64
+	// pendingCopies and pendingBytes are the number and the total size of the copies that are queued or in flight.
+	pendingCopies, pendingBytes atomic.Int64
 
 	// unansweredSince is when the first copy since the last successful one was queued, or 0. It is a time of package
 	// monotonic.
@@ -69,7 +69,7 @@ type copiedCall struct {
 	// cannot be parsed from params once a trial.Request is appended.
 	affinity []byte
 
-	to       *mirror
+	mirror   *mirror
 	deadline time.Time
 }
 
@@ -92,7 +92,7 @@ func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 // isBacklogged reports whether the queue is more than half full. The other half is reserved for copies of updates, as
 // opposed to reads.
 func (m *mirror) isBacklogged() bool {
-	return m.pending.Load() > maxQueuedCopies/2 || m.bytes.Load() > m.maxBytes/2
+	return m.pendingCopies.Load() > maxQueuedCopies/2 || m.pendingBytes.Load() > m.maxBytes/2
 }
 
 // mirrorStallTimeout is how long a cluster may leave copied calls unanswered before the proxy stops asking the two
@@ -103,7 +103,7 @@ const mirrorStallTimeout = time.Second
 // succeeded for mirrorStallTimeout.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
-	return m.isBacklogged() || since != 0 && m.pending.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
+	return m.isBacklogged() || since != 0 && m.pendingCopies.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
 }
 
 // enqueue queues c without blocking. If there is no room, the copy counts as missed.
@@ -112,12 +112,12 @@ func (m *mirror) enqueue(c *copiedCall) {
 		return
 	}
 	now := time.Now()
-	c.to = m
+	c.mirror = m
 	c.deadline = now.Add(m.contest.p.opt.InterconnectTimeout)
 	m.unansweredSince.CompareAndSwap(0, monotonic.Nanos(now))
-	m.pending.Add(1)
+	m.pendingCopies.Add(1)
 	size := c.size()
-	if before := m.bytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {
+	if before := m.pendingBytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {
 		select {
 		case m.queue <- c:
 			return
@@ -135,8 +135,8 @@ func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
 		m.unansweredSince.Store(0)
 	}
 	m.contest.countCopy(c, result, err)
-	m.bytes.Add(-c.size())
-	m.pending.Add(-1)
+	m.pendingBytes.Add(-c.size())
+	m.pendingCopies.Add(-1)
 }
 
 // run sends the copies in their order until ctx is done.
@@ -149,7 +149,7 @@ func (m *mirror) run(ctx context.Context) {
 			return
 		}
 		select {
-		case m.window <- struct{}{}:
+		case m.inFlightSem <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
@@ -157,8 +157,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// send sends c, for which the caller has taken a token of m.window. It waits while the cluster has no healthy server,
-// so that no copy is dropped while servers restart.
+// send sends c, for which the caller has taken a token of m.inFlightSem. It waits while the cluster has no healthy
+// server, so that no copy is dropped while servers restart.
 func (m *mirror) send(ctx context.Context, c *copiedCall) {
 	p := m.contest.p
 	key, err := c.key()
@@ -196,8 +196,8 @@ func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 }
 
 func (c *copiedCall) end(result []byte, err error) {
-	<-c.to.window
-	c.to.recordEnd(c, result, err)
+	<-c.mirror.inFlightSem
+	c.mirror.recordEnd(c, result, err)
 }
 
 // Send implements replier.
@@ -205,10 +205,10 @@ func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
 // Fail implements replier. A copy that has not reached any server is sent again, unless its order matters.
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
-	p := c.to.contest.p
+	p := c.mirror.contest.p
 	again := func() {
 		wait.Sleep(p.ctx, replacingRetryPause)
-		c.to.send(p.ctx, c)
+		c.mirror.send(p.ctx, c)
 	}
 	if !errors.Is(err, errConnect) || c.m.Routing != service.Random || !p.spawn(again) {
 		c.end(nil, err)

@@ -41,13 +41,13 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	}
 	if from == nil {
 		actives := c.actives(ctx, nil)
-		if time.Since(c.manifestAskedAt) < manifestFetchPause || len(actives) == 0 {
+		if time.Since(c.manifestPolledAt) < manifestFetchPause || len(actives) == 0 {
 			return
 		}
 		if from = chooseRandom(actives, nil); from.state() != healthy {
 			return
 		}
-		c.manifestAskedAt = time.Now()
+		c.manifestPolledAt = time.Now()
 	}
 	next, err := c.p.fetchPlacement(ctx, from)
 	switch {
@@ -76,7 +76,7 @@ func supersedes(next, known *manifest.Placement) bool {
 const manifestAheadTimeout = 10 * time.Second
 
 func (p *Proxy) fetchPlacement(ctx context.Context, server *backend) (*manifest.Placement, error) {
-	result, err := p.probes.Call(ctx, server.addr, 0, manifest.GetMethod, nil)
+	result, err := p.probePool.Call(ctx, server.addr, 0, manifest.GetMethod, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if previous == nil || previous.Cluster != next.Cluster || progress.Returned > previous.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
-			b.reported.Store(b.missed.Load())
+			b.reportedMisses.Store(b.missedUpdates.Load())
 			c.p.backends.markHealthy(b, true)
 		}
 	}

@@ -93,7 +93,7 @@ func TestRefresh(t *testing.T) {
 	}{
 		"a server has it":   {func(*testRing, *cluster) {}, true},
 		"it has none yet":   {func(_ *testRing, c *cluster) { c.placement.Store(nil) }, true},
-		"it has just asked": {func(_ *testRing, c *cluster) { c.manifestAskedAt = time.Now() }, false},
+		"it has just asked": {func(_ *testRing, c *cluster) { c.manifestPolledAt = time.Now() }, false},
 		"none is active":    {func(x *testRing, _ *cluster) { x.activate() }, false},
 		"the servers fail":  {func(x *testRing, _ *cluster) { x.failAll(manifest.GetMethod, 1, outcome.NotReady) }, false},
 		"the only active one has withdrawn": {func(x *testRing, _ *cluster) {
@@ -163,7 +163,7 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			c := x.learn()
 			x.kill(0)
 			owner := x.backend(0)
-			owner.missed.Add(1)
+			owner.missedUpdates.Add(1)
 			x.p.backends.recordFailure(owner, rpc.ErrConnect)
 			time.Sleep(time.Millisecond) // until its first probe has failed
 

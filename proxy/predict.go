@@ -19,9 +19,9 @@ type prediction struct {
 	attempts atomic.Uint32
 }
 
-// identifyPrediction gives a call of predict an attempt id, by which duplicate predictions from retries and hedges can
+// assignPredictionID gives a call of predict an attempt id, by which duplicate predictions from retries and hedges can
 // be discarded. It keeps an id that the client has sent.
-func (c *call) identifyPrediction() {
+func (c *call) assignPredictionID() {
 	// A call that is copied to a challenger needs no attempt id, which only serves to discard duplicate predictions. A
 	// challenger stores each prediction once, and learns no default label from it.
 	_, isCopy := c.reply.(*copiedCall)
@@ -105,6 +105,6 @@ func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []by
 func (p *Proxy) sendDiscard(ctx context.Context, addr string, params []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
 	defer cancel()
-	_, err := p.commits.Call(ctx, addr, 0, attemptid.Discard.Name, params)
+	_, err := p.commitPool.Call(ctx, addr, 0, attemptid.Discard.Name, params)
 	return err
 }

@@ -27,7 +27,7 @@ func TestRandomReachesAllActives(t *testing.T) {
 			t.Errorf("server %d got %d of %d calls", i, got, n)
 		}
 	}
-	again := p.hedged.Load() + p.retries.Load() // if the machine is busy
+	again := p.hedges.Load() + p.retries.Load() // if the machine is busy
 	if total < n || p.requests.Load() != n || p.forwarded.Load() != n+again {
 		t.Errorf("%d calls arrived, %d requests and %d forwards counted", total, p.requests.Load(), p.forwarded.Load())
 	}

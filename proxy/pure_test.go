@@ -322,7 +322,7 @@ func TestMainFailure(t *testing.T) {
 		{[]error{late, refused}, late},
 	}
 	for _, tt := range tests {
-		if got := mainFailure(tt.failures); got != tt.want {
+		if got := failureToReport(tt.failures); got != tt.want {
 			t.Errorf("of %v: %v, want %v", tt.failures, got, tt.want)
 		}
 	}

@@ -21,7 +21,7 @@ func TestRecordedOutcomes(t *testing.T) {
 		default:
 			treatment = "pass"
 		}
-		if isNotLearningError(err) {
+		if isJournalError(err) {
 			treatment += ",read-only"
 		}
 		if mayHaveExecuted(err) {

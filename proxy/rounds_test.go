@@ -130,7 +130,7 @@ func TestUpdateWithoutAManifest(t *testing.T) {
 // A read is answered only by a present owner that knows of all updates which it has missed.
 func TestReadComesFromACurrentOwner(t *testing.T) {
 	missed := func(x *testRing) {
-		x.backend(0).missed.Add(1)
+		x.backend(0).missedUpdates.Add(1)
 		x.fail("decode_row1", always, outcome.NotReady)
 	}
 	for name, test := range map[string]struct {
@@ -143,7 +143,7 @@ func TestReadComesFromACurrentOwner(t *testing.T) {
 		"an owner has missed updates": {missed, []byte{0}, 1},
 		"it refuses the report": {
 			func(x *testRing) {
-				x.backend(0).missed.Add(1)
+				x.backend(0).missedUpdates.Add(1)
 				x.fail(manifest.MissedMethod+"0", always, outcome.NotReady)
 				x.fail("decode_row1", 1, outcome.NotReady)
 			},

@@ -100,7 +100,7 @@ func (p *Proxy) awaitModels(ctx context.Context) {
 
 	for {
 		_, err := p.models.List()
-		if err == nil || !wait.Sleep(ctx, firstPause) {
+		if err == nil || !wait.Sleep(ctx, minRetryPause) {
 			return
 		}
 	}
@@ -134,7 +134,7 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 
 		// A gateway reports its start only once it knows the models.
 		for p.routes.Ready() != nil && ctx.Err() == nil {
-			time.Sleep(firstPause)
+			time.Sleep(minRetryPause)
 		}
 	} else if err = coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ)); err == nil {
 		err = presence.Add(ctx, path, []byte(manifest.ProxyEntry))

@@ -43,5 +43,5 @@ func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *clu
 func (p *Proxy) requestMix(ctx context.Context, server *backend) {
 	ctx, cancel := context.WithTimeout(ctx, optional.ShareLimit)
 	defer cancel()
-	_, _ = p.commits.Call(ctx, server.addr, p.commitCounter.Add(1), optional.MethodShare, mpack.AppendArrayHeader(nil, 0))
+	_, _ = p.commitPool.Call(ctx, server.addr, p.commitCounter.Add(1), optional.MethodShare, mpack.AppendArrayHeader(nil, 0))
 }

@@ -40,7 +40,7 @@ func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cl
 		return false
 	}
 
-	g := &skewMerger{client: reply, pending: len(servers), skew: map[string]string{}}
+	g := &skewMerger{client: reply, pendingServers: len(servers), skew: map[string]string{}}
 	for _, r.server = range servers {
 		p.start(ctx, b, r, to, g)
 	}
@@ -52,12 +52,12 @@ type skewMerger struct {
 	mu sync.Mutex
 
 	// client is nil once it has its reply.
-	client  replier
-	pending int
+	client         replier
+	pendingServers int
 
-	// fullest is the result of the server that has counted the most values, and values is that count.
-	fullest []byte
-	values  uint64
+	// fullestResult is the result of the server that has counted the most values, and fullestValueCount is that count.
+	fullestResult     []byte
+	fullestValueCount uint64
 
 	// timer ends the wait for further answers. It starts with the first valid result.
 	timer *time.Timer
@@ -80,16 +80,16 @@ func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	maps.Copy(g.skew, skew)
-	first := g.fullest == nil
+	first := g.fullestResult == nil
 	if first {
 		g.timer = time.AfterFunc(skewGatherTimeout, g.expire)
 	}
-	if first || values > g.values {
-		g.fullest, g.values = bytes.Clone(result), values
+	if first || values > g.fullestValueCount {
+		g.fullestResult, g.fullestValueCount = bytes.Clone(result), values
 	}
 
-	g.pending--
-	if g.pending == 0 {
+	g.pendingServers--
+	if g.pendingServers == 0 {
 		g.reply(b)
 	}
 }
@@ -99,10 +99,10 @@ func (g *skewMerger) Fail(b *rpc.Batch, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.pending--
+	g.pendingServers--
 	switch {
-	case g.pending > 0:
-	case g.fullest == nil:
+	case g.pendingServers > 0:
+	case g.fullestResult == nil:
 		g.client.Fail(b, err)
 	default:
 		g.reply(b)
@@ -115,8 +115,8 @@ func (g *skewMerger) expire() {
 	g.reply(nil)
 }
 
-// reply sends the client g.fullest, with the skew that all servers have reported merged in. It does nothing if the
-// client already has its reply. The caller holds the lock.
+// reply sends the client g.fullestResult, with the skew that all servers have reported merged in. It does nothing if
+// the client already has its reply. The caller holds the lock.
 func (g *skewMerger) reply(b *rpc.Batch) {
 	if g.client == nil {
 		return
@@ -124,8 +124,8 @@ func (g *skewMerger) reply(b *rpc.Batch) {
 
 	g.timer.Stop()
 
-	// This cannot fail, because Send has already parsed g.fullest.
-	merged, _ := optional.AppendWithSkew(nil, g.fullest, g.skew)
+	// This cannot fail, because Send has already parsed g.fullestResult.
+	merged, _ := optional.AppendWithSkew(nil, g.fullestResult, g.skew)
 	g.client.Send(b, merged)
 	g.client = nil
 }

@@ -12,25 +12,25 @@ import (
 )
 
 const (
-	// quorumInterval is the minimum time between the starts of two reads from the coordination service.
-	quorumInterval = 250 * time.Millisecond
+	// minQuorumReadInterval is the minimum time between the starts of two reads from the coordination service.
+	minQuorumReadInterval = 250 * time.Millisecond
 	// slowQuorumReadThreshold is how long a read from the coordination service may take before the proxy counts as
 	// isolated.
 	slowQuorumReadThreshold = 300 * time.Millisecond
 	// quorumTimeout is the timeout of a read from the coordination service. It leaves the coordinator time to try other
 	// members.
 	quorumTimeout = 5 * time.Second
-	// quorumWait is how long a ping waits for a read from the coordination service if there is no recent result. It
+	// pingQuorumWait is how long a ping waits for a read from the coordination service if there is no recent result. It
 	// must be shorter than the 250 ms for which clients wait for the ping's answer.
-	quorumWait = 100 * time.Millisecond
+	pingQuorumWait = 100 * time.Millisecond
 	// catchUpTime is how long the proxy reports that it is not ready after it was isolated, so that the servers on its
 	// machine can catch up.
 	catchUpTime = 3 * time.Second
 )
 
-// handleStanding registers the method with which clients ping the proxy. Its answer is the proxy's standing: whether it
-// is ready, unready, or isolated from the rest of the cluster.
-func (p *Proxy) handleStanding() {
+// registerPingMethod registers the method with which clients ping the proxy. Its answer is the proxy's standing:
+// whether it is ready, unready, or isolated from the rest of the cluster.
+func (p *Proxy) registerPingMethod() {
 	var q *quorumChecker
 	if p.opt.Coordinator != nil {
 		q = newQuorumChecker(p.opt.Coordinator)
@@ -65,29 +65,29 @@ type quorumChecker struct {
 
 	mu sync.Mutex
 
-	// askedAt is when a ping first asked for the standing since the last read from the coordination service ended, or
+	// pingedAt is when a ping first asked for the standing since the last read from the coordination service ended, or
 	// zero.
-	askedAt time.Time
+	pingedAt time.Time
 
 	// confirmedAt is when the last read from the coordination service ended, or zero if that read failed.
 	confirmedAt time.Time
 
-	// troubledAt is the end of the most recent read from the coordination service that failed or was slow.
-	troubledAt time.Time
+	// lastBadReadAt is the end of the most recent read from the coordination service that failed or was slow.
+	lastBadReadAt time.Time
 
-	// ended is closed and replaced whenever a read from the coordination service ends.
-	ended chan struct{}
+	// readEnded is closed and replaced whenever a read from the coordination service ends.
+	readEnded chan struct{}
 }
 
 func newQuorumChecker(c coord.Coordinator) *quorumChecker {
-	return &quorumChecker{coordinator: c, wake: make(chan struct{}, 1), ended: make(chan struct{})}
+	return &quorumChecker{coordinator: c, wake: make(chan struct{}, 1), readEnded: make(chan struct{})}
 }
 
-// run reads from the coordination service whenever check requests it, at most once per quorumInterval, until ctx is
-// done.
+// run reads from the coordination service whenever check requests it, at most once per minQuorumReadInterval, until ctx
+// is done.
 func (q *quorumChecker) run(ctx context.Context) {
 	wait.Each(ctx, q.wake, func() {
-		next := time.Now().Add(quorumInterval)
+		next := time.Now().Add(minQuorumReadInterval)
 		q.read(ctx)
 		wait.Sleep(ctx, time.Until(next))
 	})
@@ -110,47 +110,47 @@ func (q *quorumChecker) read(ctx context.Context) {
 		q.confirmedAt = time.Time{}
 	}
 	if failed || now.Sub(began) >= slowQuorumReadThreshold {
-		q.troubledAt = now
+		q.lastBadReadAt = now
 	}
 
-	q.askedAt = time.Time{}
-	close(q.ended)
-	q.ended = make(chan struct{})
+	q.pingedAt = time.Time{}
+	close(q.readEnded)
+	q.readEnded = make(chan struct{})
 }
 
 // check returns the proxy's standing, judged by recent reads from the coordination service, and requests another read.
-// It waits for that read, for at most quorumWait, only if there is no recent result.
+// It waits for that read, for at most pingQuorumWait, only if there is no recent result.
 func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	q.mu.Lock()
-	if q.askedAt.IsZero() {
-		q.askedAt = time.Now()
+	if q.pingedAt.IsZero() {
+		q.pingedAt = time.Now()
 	}
-	deadline := q.askedAt.Add(quorumWait)
-	ended := q.ended
-	justFailed := q.confirmedAt.IsZero() && time.Since(q.troubledAt) < catchUpTime
+	deadline := q.pingedAt.Add(pingQuorumWait)
+	ended := q.readEnded
+	justFailed := q.confirmedAt.IsZero() && time.Since(q.lastBadReadAt) < catchUpTime
 	q.mu.Unlock()
 
 	wait.Wake(q.wake)
 	if justFailed || !q.coordinator.Session().Valid {
 		return standing.Isolated
 	}
-	if level := q.level(); level != standing.Isolated {
+	if level := q.currentStanding(); level != standing.Isolated {
 		return level
 	}
 
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	wait.For(ctx, ended)
-	return q.level()
+	return q.currentStanding()
 }
 
-func (q *quorumChecker) level() standing.Level {
+func (q *quorumChecker) currentStanding() standing.Level {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
-	case time.Since(q.confirmedAt) >= quorumInterval+slowQuorumReadThreshold:
+	case time.Since(q.confirmedAt) >= minQuorumReadInterval+slowQuorumReadThreshold:
 		return standing.Isolated
-	case time.Since(q.troubledAt) < catchUpTime:
+	case time.Since(q.lastBadReadAt) < catchUpTime:
 		return standing.Unready
 	}
 	return standing.Good

@@ -43,9 +43,9 @@ func TestStanding(t *testing.T) {
 		}
 
 		coordinator.Cut()
-		expect(0, standing.Isolated, quorumWait)
+		expect(0, standing.Isolated, pingQuorumWait)
 		for range 30 {
-			expect(quorumInterval, standing.Isolated, 0)
+			expect(minQuorumReadInterval, standing.Isolated, 0)
 		}
 		coordinator.Heal()
 		expect(time.Second, standing.Unready, 0)
@@ -54,7 +54,7 @@ func TestStanding(t *testing.T) {
 		p.leaving.Store(true)
 		expect(time.Second, standing.Unready, 0)
 		coordinator.Cut()
-		expect(quorumInterval, standing.Unready, 0)
+		expect(minQuorumReadInterval, standing.Unready, 0)
 		expect(slowQuorumReadThreshold, standing.Isolated, 0)
 
 		fail := func(host string, port int) {

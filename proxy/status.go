@@ -22,7 +22,7 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 	}
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	seconds := func(d time.Duration) string { return number(int64(d / time.Second)) }
-	status := procinfo.Status(o.Program, o.Version, time.Unix(p.started.Load(), 0), time.Now())
+	status := procinfo.Status(o.Program, o.Version, time.Unix(p.startedAt.Load(), 0), time.Now())
 	maps.Copy(status, map[string]string{
 		"threadnum":            number(int64(o.Threads)),
 		"timeout":              seconds(o.Timeout),

@@ -29,13 +29,13 @@ const (
 
 // survey is the state with which the proxy periodically asks one cluster's servers for their load.
 type survey struct {
-	// result is the latest estimate of the cluster's load. It is nil until the first survey has ended, or a call has
-	// given up waiting for that.
-	result atomic.Pointer[demand]
+	// latestDemand is the latest estimate of the cluster's load. It is nil until the first survey has ended, or a call
+	// has given up waiting for that.
+	latestDemand atomic.Pointer[demand]
 
-	// first is closed when the first survey has ended.
-	first   chan struct{}
-	running atomic.Bool
+	// firstDone is closed when the first survey has ended.
+	firstDone chan struct{}
+	running   atomic.Bool
 
 	// reports has each server's load report from the previous survey. Only the goroutine of the running survey uses it.
 	reports map[*backend]workload.Report
@@ -45,7 +45,7 @@ type survey struct {
 // due. The cluster must have active servers.
 func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 	s := &c.survey
-	d := s.result.Load()
+	d := s.latestDemand.Load()
 	if d.isOutdated() && !s.running.Load() && !s.running.Swap(true) {
 		c.p.spawn(c.surveyServers)
 	}
@@ -56,11 +56,11 @@ func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 	if b != nil {
 		b.Flush()
 	}
-	wait.Within(ctx, s.first, firstSurveyWait)
+	wait.Within(ctx, s.firstDone, firstSurveyWait)
 	// If the survey has not ended yet, assume an idle cluster, whose calls go to the learning server. A wrong guess
 	// does no harm, because the survey soon corrects it.
-	s.result.CompareAndSwap(nil, new(demand))
-	return s.result.Load()
+	s.latestDemand.CompareAndSwap(nil, new(demand))
+	return s.latestDemand.Load()
 }
 
 // isOutdated reports whether d is so old that the servers should be asked for their load again. d may be nil.
@@ -69,54 +69,54 @@ func (d *demand) isOutdated() bool {
 	case d == nil:
 		return true
 	case d.alwaysSpread:
-		return time.Since(d.at) >= alwaysSpreadSurveyInterval
+		return time.Since(d.surveyedAt) >= alwaysSpreadSurveyInterval
 	}
-	return time.Since(d.at) >= surveyInterval
+	return time.Since(d.surveyedAt) >= surveyInterval
 }
 
 // surveyServers asks the cluster's active servers for their load, and estimates how often one server alone would be
-// overloaded. It stores that estimate in c.survey.result.
+// overloaded. It stores that estimate in c.survey.latestDemand.
 func (c *cluster) surveyServers() {
 	s := &c.survey
 	defer s.running.Store(false)
 	reports := c.p.askWorkloads(c.lastActives.Load().backends)
 
 	var previous demand
-	if d := s.result.Load(); d != nil {
+	if d := s.latestDemand.Load(); d != nil {
 		previous = *d
 	}
 	now := time.Now()
-	elapsed := now.Sub(previous.at)
+	elapsed := now.Sub(previous.surveyedAt)
 
 	var learning, querying concurrency
 	alwaysSpread := false
 	for server, report := range reports {
 		alwaysSpread = alwaysSpread || report.AlwaysSpread
-		server.crowded.Store(report.Crowded)
+		server.nearPredictionLimit.Store(report.Crowded)
 
 		backlogs := &server.flight.backlogs
 		for _, class := range []workload.Class{workload.Prediction, workload.Choice, workload.Update} {
-			learning.unanswered += meanCalls(backlogs[class].takeTotalWait(), elapsed)
+			learning.unanswered += meanConcurrency(backlogs[class].takeTotalWait(), elapsed)
 		}
-		querying.unanswered += meanCalls(backlogs[workload.Query].takeTotalWait(), elapsed)
+		querying.unanswered += meanConcurrency(backlogs[workload.Query].takeTotalWait(), elapsed)
 		if before, ok := s.reports[server]; ok {
-			learning.executing += meanCalls(report.Learning-before.Learning, elapsed)
-			querying.executing += meanCalls(report.Querying-before.Querying, elapsed)
+			learning.executing += meanConcurrency(report.Learning-before.Learning, elapsed)
+			querying.executing += meanConcurrency(report.Querying-before.Querying, elapsed)
 		}
 	}
 
 	next := previous.afterSurvey(now, learning, querying)
 	next.alwaysSpread = alwaysSpread
-	s.result.Store(&next)
+	s.latestDemand.Store(&next)
 	if s.reports == nil {
-		close(s.first)
+		close(s.firstDone)
 	}
 	s.reports = reports
 }
 
-// meanCalls returns how many calls ran concurrently, on average, in a period of length elapsed, if their durations add
-// up to total. A negative total means that the server has restarted.
-func meanCalls(total, elapsed time.Duration) float64 {
+// meanConcurrency returns how many calls ran concurrently, on average, in a period of length elapsed, if their
+// durations add up to total. A negative total means that the server has restarted.
+func meanConcurrency(total, elapsed time.Duration) float64 {
 	return float64(max(total, 0)) / float64(elapsed)
 }
 
@@ -145,7 +145,7 @@ func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
 func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 	ctx, cancel := context.WithTimeout(p.ctx, workloadReportTimeout)
 	defer cancel()
-	result, err := p.probes.Call(ctx, server.addr, 0, workload.Method, nil)
+	result, err := p.probePool.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {
 	case isRemote(err):
 		// The server does not know the method, so it runs the original or an earlier release.

@@ -20,12 +20,12 @@ type clock struct {
 	time    atomic.Int64
 	stopped atomic.Bool
 
-	// start wakes watchCalls after the clock has stopped.
-	start chan struct{}
+	// wake makes watchCalls resume after the clock has stopped.
+	wake chan struct{}
 }
 
 func newClock() *clock {
-	c := &clock{start: make(chan struct{}, 1)}
+	c := &clock{wake: make(chan struct{}, 1)}
 	c.time.Store(int64(clockTick))
 	return c
 }
@@ -37,7 +37,7 @@ func (c *clock) now() time.Duration { return time.Duration(c.time.Load()) }
 // miss it and stop the clock again.
 func (c *clock) ensureRunning() {
 	if c.stopped.Load() {
-		wait.Wake(c.start)
+		wait.Wake(c.wake)
 	}
 }
 
@@ -68,7 +68,7 @@ func (p *Proxy) watchCalls() {
 		// Check for calls in flight again after setting stopped, because a call that began just before has not woken
 		// the clock.
 		if len(p.backends.appendBusy(nil)) == 0 {
-			if !wait.For(p.ctx, clock.start) {
+			if !wait.For(p.ctx, clock.wake) {
 				return
 			}
 		}
@@ -83,22 +83,24 @@ type callWatcher struct {
 	p     *Proxy
 	batch rpc.Batch
 
-	// hedgeBudget is the number of hedges that are allowed now, and requests the count of calls at its last refill.
-	hedgeBudget float64
-	requests    uint64
-	servers     []*backend
-	late        []lateCall
+	// hedgeBudget is the number of hedges that are allowed now, and requestsAtRefill is the count of calls at its last
+	// refill.
+	hedgeBudget      float64
+	requestsAtRefill uint64
+	servers          []*backend
+	lateCalls        []lateCall
 
-	// hasUnwanted is set if a server works on a query whose answer is no longer needed, and has not been told yet.
-	hasUnwanted bool
+	// hasAttemptsToCancel is set if a server works on a query whose answer is no longer needed, and has not been told
+	// yet.
+	hasAttemptsToCancel bool
 }
 
 // lateCall is a call that a server has not answered in time.
 type lateCall struct {
 	c *call
 
-	// next is the index of the attempt to send, or hedgeSettled if the call can be answered without one.
-	next int
+	// hedgeIndex is the index of the attempt to send, or hedgeRespondNow if the call can be answered without one.
+	hedgeIndex int
 }
 
 // examine hedges the calls in flight that are late, cancels those that are no longer needed, and checks their servers'
@@ -117,8 +119,8 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 		}
 	}
 	requests := w.p.requests.Load()
-	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requests)
-	w.requests = requests
+	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requestsAtRefill)
+	w.requestsAtRefill = requests
 	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) {
 		// Skip response handlers that are not a *call. A search for a prediction's server, for example, waits for its
 		// own requests and is not hedged.
@@ -126,52 +128,52 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 			w.examineCall(c, i, now)
 		}
 	})
-	for i, l := range w.late {
-		if l.next == hedgeSettled {
+	for i, l := range w.lateCalls {
+		if l.hedgeIndex == hedgeRespondNow {
 			l.c.respondNow(&w.batch)
 		} else {
-			l.c.send(l.next, &w.batch)
+			l.c.send(l.hedgeIndex, &w.batch)
 		}
-		w.late[i] = lateCall{}
+		w.lateCalls[i] = lateCall{}
 	}
-	w.late = w.late[:0]
+	w.lateCalls = w.lateCalls[:0]
 	w.batch.Flush()
 
-	if w.hasUnwanted {
-		w.p.pool.Cancel(w.p.probes, func(h rpc.ResponseHandler, i int) bool {
+	if w.hasAttemptsToCancel {
+		w.p.pool.Cancel(w.p.probePool, func(h rpc.ResponseHandler, i int) bool {
 			c, ok := h.(*call)
-			return ok && c.attempts[i].unwanted
+			return ok && c.attempts[i].cancelRequested
 		})
-		w.hasUnwanted = false
+		w.hasAttemptsToCancel = false
 	}
 	return true
 }
 
 // examineCall checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge and appends
-// c to w.late. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps the
-// call from ending meanwhile.
+// c to w.lateCalls. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps
+// the call from ending meanwhile.
 func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
 
 	// Subtract one tick to get a lower bound, because the clock advances only in ticks.
-	waited := now - a.began - clockTick
-	if waited < minHedgeDelay || a.unwanted || !c.isRead() {
+	waited := now - a.sentAt - clockTick
+	if waited < minHedgeDelay || a.cancelRequested || !c.isRead() {
 		return
 	}
-	if c.isUnwanted() {
-		a.unwanted = true
-		w.hasUnwanted = true
+	if c.isResultUnneeded() {
+		a.cancelRequested = true
+		w.hasAttemptsToCancel = true
 		return
 	}
-	if a.late {
+	if a.wasHedged {
 		return
 	}
 
 	health := condition(a.server.condition.Load())
 	if rival := c.findConcurrentServer(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
-		bothAnswer := a.server.heardAfter(a.began) && rival.heardAfter(a.began)
-		if bothAnswer && waited >= announceAfter {
+		bothAnswer := a.server.answeredAfter(a.sentAt) && rival.answeredAfter(a.sentAt)
+		if bothAnswer && waited >= announceReplyAfter {
 			c.announceReply(&w.batch)
 		}
 		return
@@ -188,15 +190,15 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	if next == hedgeImpossible {
 		return
 	}
-	a.late = true
-	if next == hedgeSettled || next >= 0 {
-		w.late = append(w.late, lateCall{c, next})
+	a.wasHedged = true
+	if next == hedgeRespondNow || next >= 0 {
+		w.lateCalls = append(w.lateCalls, lateCall{c, next})
 	}
 	switch {
 	case next < 0:
 	case limited:
 		w.hedgeBudget--
-		w.p.hedged.Add(1)
+		w.p.hedges.Add(1)
 	default:
 		w.p.retries.Add(1)
 	}
@@ -216,7 +218,7 @@ func (c *call) findConcurrentServer(i int) *backend {
 	}
 	for other := range c.attemptsMade {
 		server := c.attempts[other].server
-		running := other != i && !slices.Contains(c.done, other)
+		running := other != i && !slices.Contains(c.endedAttempts, other)
 		if running && condition(server.condition.Load()) == healthy {
 			return server
 		}
@@ -226,11 +228,11 @@ func (c *call) findConcurrentServer(i int) *backend {
 
 // hasAnswer reports whether any server has answered. The caller holds the lock.
 func (c *call) hasAnswer() bool {
-	return slices.ContainsFunc(c.done, func(i int) bool { return wasAnswered(c.attempts[i].err) })
+	return slices.ContainsFunc(c.endedAttempts, func(i int) bool { return wasAnswered(c.attempts[i].err) })
 }
 
-// heardAfter reports whether the server has answered a call or a probe after t, a time of the proxy's clock.
-func (b *backend) heardAfter(t time.Duration) bool {
+// answeredAfter reports whether the server has answered a call or a probe after t, a time of the proxy's clock.
+func (b *backend) answeredAfter(t time.Duration) bool {
 	return time.Duration(b.flight.lastAnswer.Load()) > t
 }
 
@@ -239,50 +241,50 @@ func (b *backend) heardAfter(t time.Duration) bool {
 func (c *call) announceReply(b *rpc.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if reply, ok := c.reply.(*rpc.Reply); ok && !c.answered {
+	if reply, ok := c.reply.(*rpc.Reply); ok && !c.clientAnswered {
 		reply.Announce(b)
 	}
 }
 
-// isUnwanted reports whether the client has its response from another server, or has disconnected.
-func (c *call) isUnwanted() bool {
+// isResultUnneeded reports whether the client has its response from another server, or has disconnected.
+func (c *call) isResultUnneeded() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.answered || c.isAbandoned()
+	return c.clientAnswered || c.isClientGone()
 }
 
-// isAbandoned reports whether the client has disconnected. It must only be called before the client has its response.
-func (c *call) isAbandoned() bool {
+// isClientGone reports whether the client has disconnected. It must only be called before the client has its response.
+func (c *call) isClientGone() bool {
 	reply, ok := c.reply.(*rpc.Reply)
 	return ok && reply.Abandoned()
 }
 
 // These are the results of prepareHedge other than the index of an attempt.
 const (
-	hedgeSettled    = -1 - iota // the results of other servers are enough
+	hedgeRespondNow = -1 - iota // the results of other servers are enough
 	hedgeUnneeded               // the client has its response
 	hedgeImpossible             // no other server can answer the call
 )
 
 // prepareHedge adds an attempt on another server, because slowServer has not answered in time. It returns the index of
-// that attempt, or else hedgeSettled, hedgeUnneeded or hedgeImpossible. The call cannot end until the caller has sent
-// the attempt or, for hedgeSettled, has called respondNow.
+// that attempt, or else hedgeRespondNow, hedgeUnneeded or hedgeImpossible. The call cannot end until the caller has
+// sent the attempt or, for hedgeRespondNow, has called respondNow.
 func (c *call) prepareHedge(slowServer *backend) (next int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.answered {
+	if c.clientAnswered {
 		return hedgeUnneeded
 	}
 	if c.m.Routing == service.Hashed && c.hasAnswer() {
 		if c.awaitsBetterCopy(slowServer) {
 			return hedgeImpossible
 		}
-		c.pending++
-		return hedgeSettled
+		c.pendingAttempts++
+		return hedgeRespondNow
 	}
-	if c.prefersRefuser(slowServer) {
-		c.pending++
-		return hedgeSettled
+	if c.shouldRetryOtherOwner(slowServer) {
+		c.pendingAttempts++
+		return hedgeRespondNow
 	}
 	server := c.hedgeServer()
 	if server == nil {
@@ -292,13 +294,14 @@ func (c *call) prepareHedge(slowServer *backend) (next int) {
 	c.attempts[next].server = server
 	c.tried = append(c.tried, server)
 	c.attemptsMade++
-	c.pending++
-	c.racing++
-	c.firstWins = true
+	c.pendingAttempts++
+	c.racingAttempts++
+	c.firstAnswerWins = true
 
-	// Write fanOut only if it changes, because other attempts may be reading it without the lock once it is set.
-	if !c.fanOut {
-		c.fanOut = true
+	// Write hasSeveralAttempts only if it changes, because other attempts may be reading it without the lock once it is
+	// set.
+	if !c.hasSeveralAttempts {
+		c.hasSeveralAttempts = true
 	}
 	return next
 }
@@ -310,7 +313,7 @@ func (c *call) hedgeServer() *backend {
 	}
 	switch c.m.Routing {
 	case service.Random:
-		c.noteTried()
+		c.recordTriedServers()
 		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.state() == healthy {
 			return b
 		}
@@ -322,7 +325,7 @@ func (c *call) hedgeServer() *backend {
 				return nil
 			}
 		}
-		c.noteTried()
+		c.recordTriedServers()
 		return c.nextSuccessor()
 	}
 	return nil
@@ -331,7 +334,7 @@ func (c *call) hedgeServer() *backend {
 // respondNow replies with the results so far, without waiting for the remaining attempts.
 func (c *call) respondNow(b *rpc.Batch) {
 	c.mu.Lock()
-	if !c.answered {
+	if !c.clientAnswered {
 		c.respond(b)
 	}
 	c.endAttempt()

@@ -55,7 +55,7 @@ func (p *Proxy) followWithdrawals() {
 // setWithdrawn marks the servers that have an entry in reports as withdrawn from their clusters, and clears that mark
 // on all others.
 func (p *Proxy) setWithdrawn(reports health.Reports) {
-	for _, r := range *p.withdrawn.Swap(&reports) {
+	for _, r := range *p.withdrawalReports.Swap(&reports) {
 		if !reports.Has(r.Server) {
 			p.backends.get(r.Server).withdrawn.Store(false)
 		}
@@ -102,7 +102,7 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 		return chosen
 	}
 
-	for _, r := range c.p.withdrawn.Load().Of(c.typ, c.name) {
+	for _, r := range c.p.withdrawalReports.Load().Of(c.typ, c.name) {
 		if b := c.p.backends.get(r.Server); c.p.isLastResort(r) && !slices.Contains(tried, b) {
 			return b
 		}
@@ -113,7 +113,7 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 // isDegraded reports whether a server on the proxy's own host has withdrawn from its cluster because of a fault. The
 // proxy probably has the same fault.
 func (p *Proxy) isDegraded() bool {
-	return slices.ContainsFunc(*p.withdrawn.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
+	return slices.ContainsFunc(*p.withdrawalReports.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
 // isCutOff reports whether this machine seems to be cut off from the others: a local server has withdrawn from its
