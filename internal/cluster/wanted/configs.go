@@ -39,14 +39,15 @@ const (
 // errTooLarge is the error for a change that was not sent, because it cannot be stored.
 var errTooLarge = errors.New("too large for the coordination service")
 
-// isReference reports whether config, a configuration in the record, is the path of a node rather than the text itself.
-func isReference(config string) bool { return strings.HasPrefix(config, configsPath+"/") }
+// isConfigReference reports whether config, a configuration in the record, is the path of a node rather than the text
+// itself.
+func isConfigReference(config string) bool { return strings.HasPrefix(config, configsPath+"/") }
 
 func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
 
 // SameConfig reports whether recorded, a configuration in the record, equals text or refers to a node with that text.
 func SameConfig(recorded, text string) bool {
-	if isReference(recorded) {
+	if isConfigReference(recorded) {
 		return strings.HasSuffix(recorded, "-"+checksum(text))
 	}
 	return recorded == text
@@ -54,7 +55,7 @@ func SameConfig(recorded, text string) bool {
 
 // ConfigText returns the text of recorded, a configuration in the record. If that is a reference, it reads the node.
 func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (string, error) {
-	if !isReference(recorded) {
+	if !isConfigReference(recorded) {
 		return recorded, nil
 	}
 	node, err := c.Get(ctx, recorded)
@@ -81,7 +82,7 @@ func (r Record) configReferences() map[string]bool {
 	paths := map[string]bool{}
 	for _, m := range r.Models {
 		for _, config := range m.configFields() {
-			if isReference(*config) {
+			if isConfigReference(*config) {
 				paths[*config] = true
 			}
 		}
@@ -118,7 +119,7 @@ func (r Record) externalizeConfigs(recordVersion int64) (map[string][]byte, erro
 	nodes := map[string][]byte{}
 	for name, m := range r.Models {
 		for _, config := range m.configFields() {
-			if *config == "" || isReference(*config) {
+			if *config == "" || isConfigReference(*config) {
 				continue
 			}
 

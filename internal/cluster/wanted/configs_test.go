@@ -60,7 +60,7 @@ func TestEncodeKeepsTheEarlierFormWhileItFits(t *testing.T) {
 	if r, _ := Parse(text); len(nodes) != 1 || r.Version != configRefsFormatVersion {
 		t.Errorf("a record that is too large has %d references, and version %d", len(nodes), r.Version)
 	}
-	if isReference(large.Models["m"].NextConfig) {
+	if isConfigReference(large.Models["m"].NextConfig) {
 		t.Error("Encode has changed its record")
 	}
 }

@@ -54,9 +54,9 @@ func TestStepsBesideOtherServers(t *testing.T) {
 // A machine keeps its place in a model until others have taken over, and new servers avoid degraded machines.
 func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 	away := map[string]time.Duration{"id": 0}
-	absent := fleet{load: counts{"a": 1}, absentFor: map[string]time.Duration{"c": absentForever}}
+	absent := fleet{serverCount: counts{"a": 1}, absentFor: map[string]time.Duration{"c": absentForever}}
 	gone := absent
-	gone.gone = map[string]bool{"c": true}
+	gone.givenUp = map[string]bool{"c": true}
 	besideUnrelated := gone
 	besideUnrelated.absentFor = map[string]time.Duration{"c": absentForever, "d": 0}
 	replaced := Model{Servers: 1, Machines: placedOn("ac")}
@@ -71,17 +71,17 @@ func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 		"its successor is not active":    {replaced, absent, census{1, 0, nil}, "ac"},
 		"it is gone and replaced":        {replaced, gone, census{1, 1, away}, "a"},
 		"an unrelated machine is absent": {replaced, besideUnrelated, census{1, 0, away}, "ac"},
-		"a load needs all servers":       {withSource(Model{Servers: 1, Machines: placedOn("ab")}), fleet{load: placedOn("ab")}, census{2, 2, nil}, "ab"},
-		"one of two servers leaves":      {Model{Servers: 1, Machines: placedOn("aa")}, fleet{load: placedOn("aa")}, census{2, 2, nil}, "a"},
-		"the emptiest one is degraded":   {Model{Servers: 1}, fleet{load: counts{"a": 0, "b": 5}, degraded: map[string]bool{"a": true}}, census{}, "b"},
+		"a load needs all servers":       {withSource(Model{Servers: 1, Machines: placedOn("ab")}), fleet{serverCount: placedOn("ab")}, census{2, 2, nil}, "ab"},
+		"one of two servers leaves":      {Model{Servers: 1, Machines: placedOn("aa")}, fleet{serverCount: placedOn("aa")}, census{2, 2, nil}, "a"},
+		"the emptiest one is degraded":   {Model{Servers: 1}, fleet{serverCount: counts{"a": 0, "b": 5}, degraded: map[string]bool{"a": true}}, census{}, "b"},
 		"an absent one has a server": {
 			Model{Servers: 2, Machines: placedOn("aac")},
-			fleet{load: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
+			fleet{serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
 			census{2, 2, nil}, "aac",
 		},
 		"a withdrawn one does not stay": {
 			Model{Servers: 2, Machines: placedOn("abcd")},
-			fleet{load: placedOn("abcd"), leaving: map[string]bool{"c": true, "d": true}, excused: counts{"b": 1}},
+			fleet{serverCount: placedOn("abcd"), leaving: map[string]bool{"c": true, "d": true}, excused: counts{"b": 1}},
 			census{3, 3, nil}, "abcd",
 		},
 	} {
@@ -156,7 +156,7 @@ func TestWhichServersAreGivenUp(t *testing.T) {
 		"no member is away":            {true, "ab", census{2, 2, nil}, false},
 	} {
 		h := holdings(2, test.members, "ab")
-		f := fleet{load: placedOn("ab"), ownsRows: test.ring, absentFor: away}
+		f := fleet{serverCount: placedOn("ab"), modelOwnsRows: test.ring, absentFor: away}
 		if got := shouldForgetAbsent(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: an absent machine is given up: %t", name, got)
 		}
@@ -215,7 +215,7 @@ func TestForgetDeletedKeepsWhatExists(t *testing.T) {
 // Within one session, a reconciler follows the configurations of new models and of restored snapshots without stopping servers.
 func TestGenerationsWithinASession(t *testing.T) {
 	onSite(t, "one model", "a", situation{}, func(x *site) {
-		r := &reconcileLoop{c: x.c, generations: map[string]generation{}, readSession: x.c.Session().ID}
+		r := &reconcileLoop{c: x.c, generations: map[string]generation{}, lastReadSession: x.c.Session().ID}
 		record := x.record()
 		record.Models["unconfigured"] = Model{ID: "new", Type: "classifier"}
 		expect := func(version int64, config string) {

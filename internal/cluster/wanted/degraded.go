@@ -53,19 +53,19 @@ func ByHealth(all []Machine, reports health.Reports) []Machine {
 }
 
 // Sent reports whether the health report r comes from a process on m.
-func (m Machine) Sent(r health.Report) bool { return m.isNamed(r.Machine) }
+func (m Machine) Sent(r health.Report) bool { return m.hasNameOrHost(r.Machine) }
 
 // Runs reports whether the registered server s runs on m.
-func (m Machine) Runs(s manifest.Server) bool { return m.isNamed(s.Machine) }
+func (m Machine) Runs(s manifest.Server) bool { return m.hasNameOrHost(s.Machine) }
 
 // Hosts reports whether addr, a host:port, is on the host of m.
 func (m Machine) Hosts(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
-	return err == nil && m.isNamed(host)
+	return err == nil && m.hasNameOrHost(host)
 }
 
-// isNamed reports whether name is the name or the host of m. A server without a certificate knows only its host.
-func (m Machine) isNamed(name string) bool {
+// hasNameOrHost reports whether name is the name or the host of m. A server without a certificate knows only its host.
+func (m Machine) hasNameOrHost(name string) bool {
 	host, _, err := net.SplitHostPort(m.Agent)
 	return name == m.Name || err == nil && name == host
 }

@@ -116,14 +116,14 @@ func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 // mustMoveRows reports whether m has a surplus server that must hand its rows to the others.
 func (f fleet) mustMoveRows(m Model) bool {
 	working, _ := f.countWorking(m)
-	return f.ownsRows && working > m.Servers
+	return f.modelOwnsRows && working > m.Servers
 }
 
 // advanceEviction takes the next step to drop the servers of m on degraded or absent machines, if they block a change
 // and other servers have their data. If the result done is true, the planner must make no other change to m in this
 // round.
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
-	known := p.rosters.known[m.ID]
+	known := p.rosters.byModelID[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
 	since := p.evictionBeganAt[m.ID]
 	delete(p.evictionBeganAt, m.ID)

@@ -63,7 +63,7 @@ func TestOutwaited(t *testing.T) {
 		"it may have the only copy":  {1, reconnectGrace, ring.Begin(manifest.Epoch{Marker: 1}, true, servers, time.Now()), false},
 	} {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
-		f := fleet{load: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, ownsRows: true}
+		f := fleet{serverCount: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, modelOwnsRows: true}
 		c := census{2, 2, map[string]time.Duration{"C": test.absent}}
 		if got := shouldForgetAbsent(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
@@ -94,8 +94,8 @@ func TestSpared(t *testing.T) {
 	} {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
 		f := fleet{
-			connected: []Machine{{Name: "a"}, {Name: "b"}, {Name: "c", Degraded: !test.healthy}},
-			load:      m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, ownsRows: true,
+			connected:   []Machine{{Name: "a"}, {Name: "b"}, {Name: "c", Degraded: !test.healthy}},
+			serverCount: m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, modelOwnsRows: true,
 		}
 		h := Holdings{Manifest: members.Found(test.copies), Registered: servers[:2]}
 

@@ -57,11 +57,11 @@ func (g generation) withConfig(config string, now time.Time) generation {
 // snapshot's configuration would lose their models.
 func (r *reconcileLoop) updateGenerations(ctx context.Context, record Record, version int64) error {
 	session := r.c.Session().ID
-	advanced := version > r.readVersion
+	advanced := version > r.lastRecordVersion
 	for name, m := range record.Models {
 		g := r.generations[name].withModel(m, time.Now())
 		r.generations[name] = g
-		known := g.config != "" && session == r.readSession && version >= r.readVersion
+		known := g.config != "" && session == r.lastReadSession && version >= r.lastRecordVersion
 		if known || m.Paused() {
 			continue
 		}
@@ -79,7 +79,7 @@ func (r *reconcileLoop) updateGenerations(ctx context.Context, record Record, ve
 		r.generations[name] = g.withConfig(string(config), time.Now())
 	}
 
-	r.readSession = session
-	r.readVersion = version
+	r.lastReadSession = session
+	r.lastRecordVersion = version
 	return nil
 }

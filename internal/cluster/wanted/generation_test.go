@@ -44,7 +44,7 @@ func TestAMissedUpdateOutdatesServers(t *testing.T) {
 		version  int64
 		outdated bool
 	}{{"first", 5, false}, {"first", 6, false}, {"of a snapshot", 2, false}, {"of a snapshot", 3, false}, {"second", 4, true}} {
-		r.readSession = "an earlier one"
+		r.lastReadSession = "an earlier one"
 		err := errors.Join(
 			coord.Prepare(t.Context(), c, "classifier", "mail"),
 			coord.WriteConfig(t.Context(), c, "classifier", "mail", []byte(step.config)),

@@ -29,7 +29,7 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 		r.Cause = versions.Clear
 	case e.Cause == manifest.Configuration:
 		r.Cause = versions.Update
-	case e.Cause == manifest.Backup && m.Loaded != nil && m.Loaded.rollsBack() && m.Loaded.Epoch == e.Number:
+	case e.Cause == manifest.Backup && m.Loaded != nil && m.Loaded.isRollback() && m.Loaded.Epoch == e.Number:
 		r.Cause, r.From = versions.Rollback, m.Loaded.Version
 	default:
 		r.Cause = versions.Load

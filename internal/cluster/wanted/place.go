@@ -22,8 +22,8 @@ type fleet struct {
 	// connected lists the machines that have a session.
 	connected []Machine
 
-	// load counts the servers of all models on each connected machine.
-	load map[string]int
+	// serverCount counts the servers of all models on each connected machine.
+	serverCount map[string]int
 
 	// maxServers is Machine.MaxServers of each connected machine.
 	maxServers map[string]int
@@ -36,8 +36,8 @@ type fleet struct {
 	// absentFor says for how long each machine that has servers has been without a session.
 	absentFor map[string]time.Duration
 
-	// gone is the set of the absent machines that the operator has given up.
-	gone map[string]bool
+	// givenUp is the set of the absent machines that the operator has given up.
+	givenUp map[string]bool
 
 	// replaceAfter is how long a machine may be absent before others take over its servers.
 	replaceAfter time.Duration
@@ -45,12 +45,12 @@ type fleet struct {
 	// The remaining fields describe the model that is being placed. excused counts, for each machine, that model's
 	// servers that cannot register because of a fault.
 	excused map[string]int
-	// withdrawn counts the servers in the roster that have no session and are on degraded machines, even if the
+	// withdrawnServers counts the servers in the roster that have no session and are on degraded machines, even if the
 	// placement no longer has them there.
-	withdrawn int
+	withdrawnServers int
 
-	// ownsRows is set if the model's servers own rows, which they hand to all other members when they leave.
-	ownsRows bool
+	// modelOwnsRows is set if the model's servers own rows, which they hand to all other members when they leave.
+	modelOwnsRows bool
 }
 
 // census counts the servers of one model.
@@ -70,7 +70,7 @@ func (c census) isSteady(n int) bool {
 // countPlaced returns how many servers of m are placed on connected machines, and how many of these are on machines
 // that are not leaving.
 func (f fleet) countPlaced(m Model) (connected, staying int) {
-	for name := range f.load {
+	for name := range f.serverCount {
 		connected += m.Machines[name]
 		if !f.leaving[name] {
 			staying += m.Machines[name]
@@ -104,8 +104,8 @@ func (f fleet) hasEnoughServers(m Model, c census) bool {
 // absent machines that may still return. The handover waits neither for those servers nor for servers on degraded
 // machines, unless the model's servers own rows.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
-	tolerated := expected + max(totalServers(f.excused), f.withdrawn)
-	if f.ownsRows {
+	tolerated := expected + max(totalServers(f.excused), f.withdrawnServers)
+	if f.modelOwnsRows {
 		tolerated = 0
 	}
 	return f.hasEnoughServers(m, c) && len(c.awayFor) <= tolerated
@@ -137,7 +137,7 @@ func chooseExporter(m Model, f fleet, c census) (machine string) {
 	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isSteady(connected) {
 		return ""
 	}
-	for name := range f.load {
+	for name := range f.serverCount {
 		if m.Machines[name] > 0 && !f.leaving[name] {
 			machine = max(machine, name)
 		}
@@ -183,19 +183,19 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 			expected += n
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
-		case f.gone[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
+		case f.givenUp[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
 			// The operator has given up this machine, so drop it even while servers on other machines are away. Its removal
 			// still waits, in planner.rostersHaveForgotten, until the roster has dropped its own servers.
 			delete(next, name)
 		}
 	}
 
-	load := func(name string) int { return f.load[name] + next[name] - m.Machines[name] }
+	load := func(name string) int { return f.serverCount[name] + next[name] - m.Machines[name] }
 
 	// ranked returns the connected machines that are not leaving, emptiest first: sorted by their number of servers of
 	// m, and then by their number of servers of all models.
 	ranked := func() []string {
-		all := slices.SortedFunc(maps.Keys(f.load), func(a, b string) int {
+		all := slices.SortedFunc(maps.Keys(f.serverCount), func(a, b string) int {
 			return cmp.Or(cmp.Compare(next[a], next[b]), cmp.Compare(load(a), load(b)), cmp.Compare(a, b))
 		})
 		return slices.DeleteFunc(all, func(name string) bool { return f.leaving[name] })
@@ -239,7 +239,7 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 // awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not given up.
 func (f fleet) awaitsAbsentMachine(m Model) bool {
 	for name := range f.absentFor {
-		if m.Machines[name] > 0 && !f.gone[name] {
+		if m.Machines[name] > 0 && !f.givenUp[name] {
 			return true
 		}
 	}

@@ -59,7 +59,7 @@ func TestPlace(t *testing.T) {
 		{name: "stat waits for its machine", model: Model{Type: "stat", Servers: 1, Machines: counts{"c": 1}}, load: counts{"a": 0}, absent: time.Hour,
 			servers: census{0, 0, away}, want: counts{"c": 1}},
 	} {
-		f := fleet{load: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
+		f := fleet{serverCount: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
 		if test.absent > 0 {
 			f.absentFor = map[string]time.Duration{"c": test.absent}
 		}
@@ -76,9 +76,9 @@ func TestPlace(t *testing.T) {
 func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
 	m := Model{Servers: 3, Machines: counts{"a": 1, "b": 1, "c": 1}}
 	f := fleet{
-		load:         counts{"a": 1, "d": 0},
+		serverCount:  counts{"a": 1, "d": 0},
 		absentFor:    map[string]time.Duration{"b": absentForever, "c": time.Minute},
-		gone:         map[string]bool{"b": true},
+		givenUp:      map[string]bool{"b": true},
 		replaceAfter: defaultReplaceAfter,
 	}
 	servers := census{registered: 1, active: 1, awayFor: map[string]time.Duration{"on c": time.Minute}}
@@ -86,7 +86,7 @@ func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 
-	f.gone["c"] = true
+	f.givenUp["c"] = true
 	f.absentFor["c"] = absentForever
 	if got := placeServers(m, f, servers); got["b"] == 0 {
 		t.Errorf("the removal does not wait for the new servers: %v", got)
@@ -102,7 +102,7 @@ func TestPlacementsConverge(t *testing.T) {
 		for range 30 {
 			running := total(m.Machines)
 			load := counts{"a": m.Machines["a"] + 5, "b": m.Machines["b"], "c": m.Machines["c"] + 1}
-			if m.Machines = placeServers(m, fleet{load: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
+			if m.Machines = placeServers(m, fleet{serverCount: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
 				t.Fatalf("case %d: %d servers become %v", n, running, m.Machines)
 			}
 		}
@@ -184,7 +184,7 @@ func TestSteps(t *testing.T) {
 // A server of stat stays until its values are in a file, and that is written when its successor is active.
 func TestFixedModelsMoveByExport(t *testing.T) {
 	m := Model{Type: "stat", Servers: 1, Machines: counts{"a": 1}}
-	f := fleet{load: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
+	f := fleet{serverCount: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
 	if m.Machines = placeServers(m, f, census{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
 		t.Fatal(m.Machines)
 	}
@@ -192,7 +192,7 @@ func TestFixedModelsMoveByExport(t *testing.T) {
 		t.Errorf("the exporters are %q and %q", early, then)
 	}
 	cancelled := Model{Type: "stat", Servers: 2, Machines: counts{"a": 1, "b": 2}}
-	if machine := chooseExporter(cancelled, fleet{load: f.load}, census{3, 3, nil}); machine != "b" {
+	if machine := chooseExporter(cancelled, fleet{serverCount: f.serverCount}, census{3, 3, nil}); machine != "b" {
 		t.Errorf("after a cancelled removal, the exporter is %q", machine)
 	}
 	cancelled.dropSurplus(nil)
@@ -252,12 +252,12 @@ func TestShrinkingBesideAFault(t *testing.T) {
 		"not while another one joins":   {1, "withdrawn", false, census{2, 1, oneAway}, three},
 		"a degraded machine goes first": {2, "degraded", false, census{3, 3, nil}, counts{"b": 1, "c": 1}},
 	} {
-		f := fleet{load: maps.Clone(three), degraded: map[string]bool{"a": true}, ownsRows: test.ring, replaceAfter: defaultReplaceAfter}
+		f := fleet{serverCount: maps.Clone(three), degraded: map[string]bool{"a": true}, modelOwnsRows: test.ring, replaceAfter: defaultReplaceAfter}
 		switch test.fault {
 		case "withdrawn":
 			f.excused = counts{"a": 1}
 		case "absent":
-			delete(f.load, "a")
+			delete(f.serverCount, "a")
 			f.absentFor = map[string]time.Duration{"a": time.Minute}
 		}
 
@@ -273,7 +273,7 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
 	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
 		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
-		f := fleet{load: counts{"a": 0, "b": 1, "c": 1}, withdrawn: h.countWithdrawnMembers([]Machine{degraded, healthy})}
+		f := fleet{serverCount: counts{"a": 0, "b": 1, "c": 1}, withdrawnServers: h.countWithdrawnMembers([]Machine{degraded, healthy})}
 
 		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
 		if got := placeServers(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
@@ -287,8 +287,8 @@ func TestNoRebalancingBesideAFault(t *testing.T) {
 	m := Model{Servers: 2, Machines: counts{"a": 2, "c": 1}}
 	servers := census{2, 2, map[string]time.Duration{"on c": 0}}
 	for name, f := range map[string]fleet{
-		"absent":    {load: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
-		"withdrawn": {load: counts{"a": 2, "b": 0, "c": 1}, excused: counts{"c": 1}},
+		"absent":    {serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
+		"withdrawn": {serverCount: counts{"a": 2, "b": 0, "c": 1}, excused: counts{"c": 1}},
 	} {
 		if got := placeServers(m, f, servers); !maps.Equal(got, m.Machines) {
 			t.Errorf("while a server is %s, the model moves to %v", name, got)

@@ -89,14 +89,14 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	return errors.Join(err, p.advanceDepartures(ctx, r, machines))
 }
 
-// reserveCapacity adds to f.load the servers that next, the planned state of m, has in addition to those of m. Servers
-// that next removes still count, because the change may not be stored.
+// reserveCapacity adds to f.serverCount the servers that next, the planned state of m, has in addition to those of m.
+// Servers that next removes still count, because the change may not be stored.
 func (f fleet) reserveCapacity(m Model, next *Model) {
 	if next == nil {
 		return
 	}
-	for machine := range f.load {
-		f.load[machine] += max(next.Machines[machine]-m.Machines[machine], 0)
+	for machine := range f.serverCount {
+		f.serverCount[machine] += max(next.Machines[machine]-m.Machines[machine], 0)
 	}
 }
 
@@ -111,17 +111,17 @@ func (m Model) equal(other Model) bool {
 func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		connected:    machines,
-		load:         map[string]int{},
+		serverCount:  map[string]int{},
 		maxServers:   map[string]int{},
 		leaving:      map[string]bool{},
 		degraded:     map[string]bool{},
 		newlyJoined:  map[string]bool{},
 		absentFor:    map[string]time.Duration{},
-		gone:         map[string]bool{},
+		givenUp:      map[string]bool{},
 		replaceAfter: cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
 	}
 	for _, m := range machines {
-		f.load[m.Name] = 0
+		f.serverCount[m.Name] = 0
 
 		// The time can be in the future if the machine has joined with a clock that was ahead.
 		if now.Sub(m.Joined).Abs() < newMachineAge {
@@ -136,14 +136,14 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 	absent := map[string]time.Time{}
 	for _, m := range r.Models {
 		for name, n := range m.Machines {
-			if _, connected := f.load[name]; connected {
-				f.load[name] += n
+			if _, connected := f.serverCount[name]; connected {
+				f.serverCount[name] += n
 				continue
 			}
-			f.gone[name] = r.Leaving[name].Gone
+			f.givenUp[name] = r.Leaving[name].Gone
 			absent[name] = cmp.Or(p.absentSince[name], now)
 			f.absentFor[name] = now.Sub(absent[name])
-			if r.Authority != p.Authority || p.Removed(name) || f.gone[name] {
+			if r.Authority != p.Authority || p.Removed(name) || f.givenUp[name] {
 				f.absentFor[name] = absentForever
 			}
 		}
@@ -175,11 +175,11 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	case m.Deleted && slices.ContainsFunc(f.connected, erases):
 		return &m, nil
 	case m.Deleted:
-		return nil, p.ifUnchanged(ctx, name, m, func() error {
+		return nil, p.doIfUnchanged(ctx, name, m, func() error {
 			return errors.Join(deleteTree(ctx, p.c, TalliesPath(name)), deleteCluster(ctx, p.c, m.Type, name))
 		})
 	case m.NextConfig != "":
-		err := p.ifUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
+		err := p.doIfUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
 		m.NextConfig = ""
 
 		// The model starts from a file, so no server has data that would be worth waiting for.
@@ -200,10 +200,10 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	if err != nil {
 		return nil, err
 	}
-	known, reports := p.rosters.known[m.ID], p.reports.Of(m.Type, name)
+	known, reports := p.rosters.byModelID[m.ID], p.reports.Of(m.Type, name)
 	f.excused = m.Excused(f.connected, known.servers, reports)
-	f.withdrawn = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawnMembers(f.connected)
-	f.ownsRows = known.manifest.Ring.Copies > 0
+	f.withdrawnServers = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawnMembers(f.connected)
+	f.modelOwnsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
@@ -254,7 +254,7 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 		return false, err
 	}
 
-	err = p.ifUnchanged(ctx, store.Name, m, func() (err error) {
+	err = p.doIfUnchanged(ctx, store.Name, m, func() (err error) {
 		for _, s := range registered {
 			err = errors.Join(err, p.c.Delete(ctx, coord.NodePath(store.Type, store.Name, s.Identity)))
 		}
@@ -289,9 +289,9 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 // errModelChanged means that a step was skipped, because it was planned from an outdated entry of the record.
 var errModelChanged = errors.New("the model has just changed")
 
-// ifUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged otherwise. It
-// guards destructive steps against an outdated cache.
-func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func() error) error {
+// doIfUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged otherwise.
+// It guards destructive steps against an outdated cache.
+func (p *planner) doIfUnchanged(ctx context.Context, name string, m Model, do func() error) error {
 	r, err := Read(ctx, p.c)
 	if err != nil {
 		return err

@@ -232,9 +232,10 @@ type reconcileLoop struct {
 	// generations has the generation of each model, by cluster.
 	generations map[string]generation
 
-	// readSession and readVersion are the coordination session and the version of the record's node at the last read.
-	readSession string
-	readVersion int64
+	// lastReadSession and lastRecordVersion are the coordination session and the version of the record's node at the
+	// last read.
+	lastReadSession   string
+	lastRecordVersion int64
 
 	// lateStarts tracks the models that this machine lets other machines start first.
 	lateStarts lateStarts
@@ -251,13 +252,13 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 	// they would be replaced as soon as this machine reconnects.
 	if !r.c.Session().Valid {
 		r.cacheIsFresh = false
-		r.planner.absentSince, r.planner.rosters.known = nil, nil
+		r.planner.absentSince, r.planner.rosters.byModelID = nil, nil
 		clear(r.planner.evictionBeganAt)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
-	if !r.cacheIsFresh || r.readSession != r.c.Session().ID {
+	if !r.cacheIsFresh || r.lastReadSession != r.c.Session().ID {
 		node, err := readNode(ctx, r.c)
 		if err != nil {
 			return err
@@ -335,7 +336,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	}
 	stranded, err := r.findStrandedModels(ctx, record, own)
 	for i, s := range own {
-		own[i].Forgotten = r.isForgotten(s, record.Models[s.Name])
+		own[i].Forgotten = r.isDroppedFromRoster(s, record.Models[s.Name])
 	}
 	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, own))
 	if len(own) == 0 {
@@ -382,7 +383,7 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 // isRowOwnerAway reports whether a server on another machine that owns rows of m has no session. Until that server is
 // back, no other can hand over its rows and leave.
 func (r *reconcileLoop) isRowOwnerAway(name string, m Model) bool {
-	known := r.planner.rosters.known[m.ID]
+	known := r.planner.rosters.byModelID[m.ID]
 	disks := r.Disks(m.Type, name)
 	elsewhere := func(id string) bool { return !slices.Contains(disks, id) }
 	return known.manifest.Ring.Copies > 0 && slices.ContainsFunc(slices.Collect(maps.Keys(known.awaySince)), elsewhere)
@@ -449,10 +450,10 @@ func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
 	return err
 }
 
-// isForgotten reports whether the server s has withdrawn from its cluster because of a fault, and the cached roster of
-// m no longer lists it.
-func (r *reconcileLoop) isForgotten(s Server, m Model) bool {
-	known, counted := r.planner.rosters.known[m.ID]
+// isDroppedFromRoster reports whether the server s has withdrawn from its cluster because of a fault, and the cached
+// roster of m no longer lists it.
+func (r *reconcileLoop) isDroppedFromRoster(s Server, m Model) bool {
+	known, counted := r.planner.rosters.byModelID[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
 		return report.Server.String() == s.ID && !known.manifest.Has(report.ID)
 	})

@@ -199,8 +199,8 @@ type Source struct {
 	Error string `json:"error,omitempty"`
 }
 
-// rollsBack reports whether the source is loaded for a rollback, or as the first version of a new model.
-func (s Source) rollsBack() bool { return s.Rollback || s.Version != 0 }
+// isRollback reports whether the source is loaded for a rollback, or as the first version of a new model.
+func (s Source) isRollback() bool { return s.Rollback || s.Version != 0 }
 
 // Paused reports whether no server of the model may run now.
 func (m Model) Paused() bool { return m.Deleted || m.NextConfig != "" }

@@ -25,8 +25,8 @@ type rosterCache struct {
 	c    coord.Coordinator
 	view *coord.View
 
-	// known is keyed by Model.ID.
-	known map[string]roster
+	// byModelID has the roster that was last read for each model.
+	byModelID map[string]roster
 }
 
 // roster is what was last read about the members of a model.
@@ -50,12 +50,12 @@ func (rs *rosterCache) retainModels(r Record) {
 	for _, m := range r.Models {
 		exists[m.ID] = true
 	}
-	maps.DeleteFunc(rs.known, func(id string, _ roster) bool { return !exists[id] })
+	maps.DeleteFunc(rs.byModelID, func(id string, _ roster) bool { return !exists[id] })
 }
 
 // maxAge returns how long a cached roster stays valid while a server in it has no session.
 func (rs *rosterCache) maxAge() time.Duration {
-	return rosterPollPeriod * time.Duration(max(len(rs.known)/modelsPerRosterPoll, 1))
+	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
 // takeCensus counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
@@ -68,7 +68,7 @@ func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now
 	if err != nil {
 		return census{}, err
 	}
-	r, known := rs.known[m.ID]
+	r, known := rs.byModelID[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
 	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.maxAge()
 	if !known || !sameServers || expired {
@@ -81,10 +81,10 @@ func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now
 			next.awaySince[id] = cmp.Or(r.awaySince[id], now)
 		}
 		r = next
-		if rs.known == nil {
-			rs.known = map[string]roster{}
+		if rs.byModelID == nil {
+			rs.byModelID = map[string]roster{}
 		}
-		rs.known[m.ID] = r
+		rs.byModelID[m.ID] = r
 	}
 	c := census{len(registered), len(active), map[string]time.Duration{}}
 	for id, since := range r.awaySince {

@@ -90,7 +90,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 			}
 
 			store := manifest.Store{Coordinator: c, Type: m.Type, Name: name}
-			if waiting[m.ID].equal(m) && rec.lacksServers(ctx, view, store, m) {
+			if waiting[m.ID].equal(m) && rec.sourceAwaitsServers(ctx, view, store, m) {
 				continue
 			}
 			delete(waiting, m.ID)
@@ -125,9 +125,9 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 // registered.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// lacksServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
+// sourceAwaitsServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
 // registered. It uses the cached view, so that waiting for servers to start costs no requests.
-func (rec *Reconciler) lacksServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
+func (rec *Reconciler) sourceAwaitsServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
 	expected := 0
 	for _, machine := range machines {
@@ -332,7 +332,7 @@ func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Stor
 		return versions.Undo{Lacking: "the model keeps none. " + setAsideHint}
 	}
 	r.Cause, r.Number = versions.Load, m.Source.Version
-	if m.Source.rollsBack() {
+	if m.Source.isRollback() {
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
