@@ -34,28 +34,28 @@ type Agent struct {
 	// bootID identifies the machine's current boot. Process ids from another boot are meaningless.
 	bootID string
 
-	// leavesChildren is set by LeaveChildren. The children then keep running when the agent stops.
-	leavesChildren atomic.Bool
+	// keepChildrenRunning is set by LeaveChildren. The children then keep running when the agent stops.
+	keepChildrenRunning atomic.Bool
 
 	// crashes counts the children's processes that have ended unexpectedly.
 	crashes atomic.Uint64
 
 	// overview reports the agent's activity to other processes.
-	overview *overview.Node
-	created  time.Time
+	overview  *overview.Node
+	createdAt time.Time
 
-	// resumed is set once the agent is connected, and each server that it has taken over from the previous agent has
-	// been ready. Later failures of servers do not clear it.
-	resumed atomic.Bool
+	// resumedServersReady is set once the agent is connected, and each server that it has taken over from the previous
+	// agent has been ready. Later failures of servers do not clear it.
+	resumedServersReady atomic.Bool
 
 	// readyPorts has a key for the port of each server that has reported that it is ready.
 	readyPorts sync.Map
 
 	// Only Run's goroutine uses these fields. It also calls all unexported methods, unless their comment states
 	// otherwise.
-	plan    plan
-	state   stateFile
-	running map[*child]*process
+	plan           plan
+	state          stateFile
+	processByChild map[*child]*process
 
 	// waiters has the channels of calls that wait for a child's process to end or to be restarted.
 	waiters map[*child][]chan struct{}
@@ -66,8 +66,8 @@ type Agent struct {
 	// closing is set once Run's context is done.
 	closing bool
 
-	// calls passes functions from other goroutines to Run's goroutine, which executes them.
-	calls chan func()
+	// loopCalls passes functions from other goroutines to Run's goroutine, which executes them.
+	loopCalls chan func()
 
 	// loopEnded is closed when Run no longer receives from calls.
 	loopEnded chan struct{}
@@ -95,14 +95,14 @@ func New(o Options) *Agent {
 	}
 	o.Log = o.Overview.Logger(o.Log)
 	a := &Agent{
-		Options:   o,
-		bootID:    bootID(),
-		created:   time.Now(),
-		plan:      plan{ports: newPorts(o.Port, o.maxChildren()), grace: o.Grace, backoff: defaultBackoff},
-		running:   make(map[*child]*process),
-		waiters:   make(map[*child][]chan struct{}),
-		calls:     make(chan func()),
-		loopEnded: make(chan struct{}),
+		Options:        o,
+		bootID:         bootID(),
+		createdAt:      time.Now(),
+		plan:           plan{ports: newPorts(o.Port, o.maxChildren()), stopGrace: o.Grace, backoff: defaultBackoff},
+		processByChild: make(map[*child]*process),
+		waiters:        make(map[*child][]chan struct{}),
+		loopCalls:      make(chan func()),
+		loopEnded:      make(chan struct{}),
 	}
 	a.plan.pace = newRestartPacer(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
@@ -132,7 +132,7 @@ func (a *Agent) identity() coord.Identity { return coord.Identity{Host: a.Host, 
 // LeaveChildren lets children continue when the agent stops. The next agent
 // with the same address and port adopts them. LeaveChildren may be called by
 // any goroutine.
-func (a *Agent) LeaveChildren() { a.leavesChildren.Store(true) }
+func (a *Agent) LeaveChildren() { a.keepChildrenRunning.Store(true) }
 
 // exitFailure is the exit code of an agent that fails.
 const exitFailure = 255
@@ -170,7 +170,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}()
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
-	adopted := len(a.running) > 0
+	adopted := len(a.processByChild) > 0
 	go func() { joined <- a.stayRegistered(ctx, adopted) }()
 
 	err = a.loop(ctx, joined)
@@ -178,7 +178,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	close(a.loopEnded)
 	a.stopWatching()
 	a.watchers.Wait()
-	for _, p := range a.running {
+	for _, p := range a.processByChild {
 		p.release()
 	}
 	// Wait until the agent has unregistered before the RPC server stops, so that others see a clean stop and not a
@@ -213,7 +213,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		a.executeActions(a.plan.tick(time.Now()))
 		a.saveState()
 		a.releaseWaiters()
-		if a.closing && (a.leavesChildren.Load() || len(a.plan.children) == 0) {
+		if a.closing && (a.keepChildrenRunning.Load() || len(a.plan.children) == 0) {
 			return nil
 		}
 		var due <-chan time.Time
@@ -224,7 +224,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		case <-due:
 		case <-reachable:
 			reachable, a.plan.restartsSuspended = nil, ctx.Err() != nil
-		case call := <-a.calls:
+		case call := <-a.loopCalls:
 			call()
 		case err := <-joined:
 			// Put a value back, because Run receives from joined once more and would otherwise block.
@@ -236,7 +236,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		case <-done:
 			done = nil
 			a.closing = true
-			if !a.leavesChildren.Load() {
+			if !a.keepChildrenRunning.Load() {
 				a.Log.Info("stopping all processes")
 				a.executeActions(a.plan.stop(func(*child) bool { return true }, time.Now()))
 			}
@@ -249,7 +249,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	done := make(chan struct{})
 	select {
-	case a.calls <- func() { defer close(done); call() }:
+	case a.loopCalls <- func() { defer close(done); call() }:
 		<-done
 		return true
 	case <-ctx.Done():
@@ -266,7 +266,7 @@ var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retir
 func (a *Agent) executeActions(actions []action) (failures int) {
 	for _, next := range actions {
 		c := next.child
-		switch next.verb {
+		switch next.kind {
 		case spawn:
 			if err := a.spawn(c); err != nil {
 				a.Log.Error(err.Error())
@@ -275,13 +275,13 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 				a.markWaitersDue(c)
 			}
 		case terminate, retire:
-			if err := a.running[c].signal(stopSignals[next.verb]); err != nil {
+			if err := a.processByChild[c].signal(stopSignals[next.kind]); err != nil {
 				a.Log.Error(fmt.Sprintf("cannot stop %s: %v", c.label(), err), "pid", c.PID)
 				failures++
 			}
 		case kill:
 			a.Log.Warn(fmt.Sprintf("%s does not stop and is killed", c.label()), "pid", c.PID)
-			if err := a.running[c].signal(syscall.SIGKILL); err != nil {
+			if err := a.processByChild[c].signal(syscall.SIGKILL); err != nil {
 				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.label(), err), "pid", c.PID)
 			}
 		case cleanNodes:
@@ -316,7 +316,7 @@ func (a *Agent) releaseWaiters() {
 // spawn starts a child's process.
 func (a *Agent) spawn(c *child) error {
 	if c.Port == a.Gateway {
-		if err := a.plan.relocate(c, func(port int) bool { return port != a.Gateway && isPortFree(a.Bind, port) }); err != nil {
+		if err := a.plan.assignOtherPort(c, func(port int) bool { return port != a.Gateway && isPortFree(a.Bind, port) }); err != nil {
 			return err
 		}
 	}
@@ -324,7 +324,7 @@ func (a *Agent) spawn(c *child) error {
 
 	// Rebuild the command line only if the child uses the agent's coordination service. An adopted child may use
 	// another one, and keeps its command line so that it stays there.
-	if a.belongsTo(c.Cluster) {
+	if a.usesCoordinationService(c.Cluster) {
 		if c.Options.BindInterface == "" {
 			// Use the agent's present address, because the machine may have a new one since the child was recorded.
 			c.Host = a.Host
@@ -374,7 +374,7 @@ func (a *Agent) outputMode() os.FileMode {
 
 // watchProcess starts goroutines that log the output of p, and that update the plan for c when p has ended.
 func (a *Agent) watchProcess(c *child, p *process) {
-	a.running[c] = p
+	a.processByChild[c] = p
 	var output *outputFollower
 
 	// last has the most recent lines of output. The goroutine that follows the output owns it until followed is closed.
@@ -427,9 +427,9 @@ func (a *Agent) watchProcess(c *child, p *process) {
 // handleExit updates the plan after p, the process of c, has ended.
 func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 	p.release()
-	delete(a.running, c)
+	delete(a.processByChild, c)
 	asked := c.State == Stopping
-	if !asked && !how.clean {
+	if !asked && !how.exitedZero {
 		a.crashes.Add(1)
 	}
 	a.Log.Info(fmt.Sprintf("%s with port %d exited pid: %d", c.Program, c.Port, p.pid), "status", how.text)
@@ -486,7 +486,7 @@ func (a *Agent) saveState() {
 		// Do not record that the children stop with the agent, or the next agent would not start them again.
 		return
 	}
-	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.former})
+	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.formerPorts})
 	if err != nil {
 		a.Log.Error(err.Error())
 	}
@@ -507,8 +507,8 @@ func (a *Agent) adoptChildren() error {
 		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.setAside())
 	}
 	kept := ""
-	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.belongsTo(c.Cluster) }) {
-		if kept, err = a.state.keepCopy(); err != nil {
+	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.usesCoordinationService(c.Cluster) }) {
+		if kept, err = a.state.backUp(); err != nil {
 			return err
 		}
 	}
@@ -535,7 +535,7 @@ func (a *Agent) adoptChildren() error {
 				a.Log.Info(c.label() + " is restarted, because the options for servers have changed")
 				a.executeActions(a.plan.restart(c, time.Now()))
 			}
-		case !a.belongsTo(c.Cluster):
+		case !a.usesCoordinationService(c.Cluster):
 			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
 				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:

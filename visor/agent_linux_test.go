@@ -186,7 +186,7 @@ func TestRestartServer(t *testing.T) {
 }
 
 func TestDeafServerIsKilled(t *testing.T) {
-	m := newMachine(t, settings{}, func(a *Agent) { a.plan.grace = 100 * time.Millisecond })
+	m := newMachine(t, settings{}, func(a *Agent) { a.plan.stopGrace = 100 * time.Millisecond })
 	m.start("deaf", 1)
 	c := m.child()
 	served(t, c.Port)

@@ -81,7 +81,7 @@ func (s *server) hasJournal() bool { return s.Options.Mixer == DefaultStartOptio
 // isOutdated reports whether s, an adopted server of "jubatus up", runs with other options than it would get now, and
 // can be restarted without losing data.
 func (o *Options) isOutdated(s *server) bool {
-	if o.Wanted == nil || !s.hasJournal() || !o.belongsTo(s.Cluster) {
+	if o.Wanted == nil || !s.hasJournal() || !o.usesCoordinationService(s.Cluster) {
 		return false
 	}
 	value := func(args []string, option string) string {
@@ -150,10 +150,10 @@ func parseCoordinationAddress(where []string) coordinationAddress {
 	return coordinationAddress{}
 }
 
-// belongsTo reports whether the agent uses the coordination service at l. Two lists of hosts name the same service if
-// they have a host in common. With Resume, any embedded service matches, because the ensemble's addresses may change,
-// and the agent's state file is stored with the data of that very ensemble.
-func (o *Options) belongsTo(l coordinationAddress) bool {
+// usesCoordinationService reports whether the agent uses the coordination service at l. Two lists of hosts name the
+// same service if they have a host in common. With Resume, any embedded service matches, because the ensemble's
+// addresses may change, and the agent's state file is stored with the data of that very ensemble.
+func (o *Options) usesCoordinationService(l coordinationAddress) bool {
 	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
 	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)

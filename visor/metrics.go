@@ -24,7 +24,7 @@ const metricsTimeout = time.Second
 
 // newCollector returns a collector for the agent's metrics.
 func (a *Agent) newCollector() metrics.Collector {
-	session := coord.Metrics(a.session)
+	session := coord.Metrics(a.currentCoordinator)
 	return func(set metrics.Set) {
 		ctx, cancel := context.WithTimeout(context.Background(), metricsTimeout)
 		defer cancel()
@@ -44,8 +44,8 @@ func (a *Agent) newCollector() metrics.Collector {
 	}
 }
 
-// session returns the connection to the coordination service, or nil.
-func (a *Agent) session() coord.Coordinator {
+// currentCoordinator returns the connection to the coordination service, or nil.
+func (a *Agent) currentCoordinator() coord.Coordinator {
 	if c := a.coordinator.Load(); c != nil {
 		return *c
 	}
@@ -54,7 +54,7 @@ func (a *Agent) session() coord.Coordinator {
 
 // processes returns the processes of all clusters.
 func (a *Agent) processes(ctx context.Context) ([]activity.Process, error) {
-	if c := a.session(); c != nil {
+	if c := a.currentCoordinator(); c != nil {
 		return wanted.Processes(ctx, c)
 	}
 	return nil, a.checkConnected()

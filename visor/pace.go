@@ -21,8 +21,8 @@ type restartPacer struct {
 	// interval is the time between two restarts once the burst is used up.
 	interval time.Duration
 
-	// idleAt is when the pacer would have caught up with all restarts so far, at the rate of one per interval.
-	idleAt time.Time
+	// caughtUpAt is when the pacer would have caught up with all restarts so far, at the rate of one per interval.
+	caughtUpAt time.Time
 }
 
 // newRestartPacer returns a restartPacer for a machine with the given number of processors.
@@ -32,7 +32,7 @@ func newRestartPacer(processors int) restartPacer {
 
 // earliestRestart returns the first time, not before due, at which the pace allows another restart.
 func (p *restartPacer) earliestRestart(due time.Time) time.Time {
-	allowed := p.idleAt.Add(-(restartBurst - 1) * p.interval)
+	allowed := p.caughtUpAt.Add(-(restartBurst - 1) * p.interval)
 	if allowed.After(due) {
 		return allowed
 	}
@@ -41,10 +41,10 @@ func (p *restartPacer) earliestRestart(due time.Time) time.Time {
 
 // recordRestart records a restart.
 func (p *restartPacer) recordRestart(now time.Time) {
-	if p.idleAt.Before(now) {
-		p.idleAt = now
+	if p.caughtUpAt.Before(now) {
+		p.caughtUpAt = now
 	}
-	p.idleAt = p.idleAt.Add(p.interval)
+	p.caughtUpAt = p.caughtUpAt.Add(p.interval)
 }
 
 // stopDelay returns how long to delay the stop signal for a child, so that stops are staggered. The parameter preceding

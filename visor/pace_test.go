@@ -92,13 +92,13 @@ func TestStopsArePaced(t *testing.T) {
 			for _, a := range actions {
 				at, wasSignaled := signaled[a.child]
 				switch {
-				case a.verb == terminate && !wasSignaled:
+				case a.kind == terminate && !wasSignaled:
 					signaled[a.child] = now
 					took = now.Sub(began)
-				case a.verb == kill && now.Sub(at) == p.grace:
+				case a.kind == kill && now.Sub(at) == p.stopGrace:
 					p.fall(a.child, crash, now)
 				default:
-					t.Fatalf("%+v: verb %d after %v, and %v after the signal", test, a.verb, now.Sub(began), now.Sub(at))
+					t.Fatalf("%+v: verb %d after %v, and %v after the signal", test, a.kind, now.Sub(began), now.Sub(at))
 				}
 			}
 		}

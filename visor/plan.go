@@ -131,14 +131,14 @@ const (
 
 // An action is a step that the plan asks the agent to execute.
 type action struct {
-	verb  actionKind
+	kind  actionKind
 	child *child
 }
 
 // exitInfo describes how a process has ended.
 type exitInfo struct {
-	clean bool // the exit status was 0
-	text  string
+	exitedZero bool // the exit status was 0
+	text       string
 
 	output outputTail
 }
@@ -148,10 +148,10 @@ type exitInfo struct {
 type plan struct {
 	ports ports
 
-	// grace is the time between the request to stop and SIGKILL.
-	grace   time.Duration
-	backoff backoff
-	pace    restartPacer
+	// stopGrace is the time between the request to stop and SIGKILL.
+	stopGrace time.Duration
+	backoff   backoff
+	pace      restartPacer
 
 	// restartsSuspended is set until the other machines can reach this one. No child is restarted meanwhile.
 	restartsSuspended bool
@@ -236,9 +236,9 @@ func inheritDirectories(fresh, replaced []*child) {
 	}
 }
 
-// relocate gives another port to c, which has no process, because the gateway needs its present one. The server still
-// finds its state directory.
-func (p *plan) relocate(c *child, usable func(port int) bool) error {
+// assignOtherPort gives another port to c, which has no process, because the gateway needs its present one. The server
+// still finds its state directory.
+func (p *plan) assignOtherPort(c *child, usable func(port int) bool) error {
 	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
 	if !ok {
 		return fmt.Errorf("%s must leave its port to the gateway, but no other is free", c.label())
@@ -267,7 +267,7 @@ func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []acti
 // recordExit records that the process of c has ended, and returns the actions that follow.
 func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
-	c.EndedCleanly = how.clean
+	c.EndedCleanly = how.exitedZero
 	if now.Sub(c.Started) >= minStableRunTime {
 		c.Retry = false
 	}
@@ -275,7 +275,7 @@ func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	if !asked {
 		c.Error, c.Output = how.text, how.output
 	}
-	if how.clean {
+	if how.exitedZero {
 		// A process that exits cleanly has deleted its own nodes. Unless the agent stopped it, someone else did so on
 		// purpose, by a signal or by deleting its node. So it is only started again if a restart was requested.
 		if !c.Again {
@@ -335,9 +335,9 @@ func (p *plan) awaitsRestart(c *child) bool {
 	return scheduled && !p.restartsSuspended && !c.Cleaning
 }
 
-// awaitsSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many children
-// are staggered.
-func (c *child) awaitsSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
+// awaitsStopSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many
+// children are staggered.
+func (c *child) awaitsStopSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
 
 // tick returns the actions that are due.
 func (p *plan) tick(now time.Time) []action {
@@ -349,7 +349,7 @@ func (p *plan) tick(now time.Time) []action {
 			c.Restarts++
 			c.Due = time.Time{}
 			actions = append(actions, action{spawn, c})
-		case c.awaitsSignal() && !now.Before(c.Due):
+		case c.awaitsStopSignal() && !now.Before(c.Due):
 			c.Due = time.Time{}
 			actions = append(actions, action{terminate, c})
 		case c.State == Stopping && c.PID != 0 && !c.Deadline.IsZero() && !now.Before(c.Deadline):
@@ -368,7 +368,7 @@ func (p *plan) nextTick() time.Time {
 		switch {
 		case p.awaitsRestart(c):
 			at = p.pace.earliestRestart(c.Due)
-		case c.awaitsSignal():
+		case c.awaitsStopSignal():
 			at = c.Due
 		case c.State == Stopping && c.PID != 0:
 			at = c.Deadline
@@ -390,13 +390,13 @@ func (p *plan) stop(match func(*child) bool, now time.Time) []action {
 		case !match(c):
 		case c.State == Stopping:
 			c.Again = false
-			if c.Deadline.After(now.Add(p.grace)) && !c.awaitsSignal() {
-				c.Deadline = now.Add(p.grace)
+			if c.Deadline.After(now.Add(p.stopGrace)) && !c.awaitsStopSignal() {
+				c.Deadline = now.Add(p.stopGrace)
 			}
 		case c.PID != 0:
 			delay := p.pace.stopDelay(preceding, len(p.children))
 			preceding++
-			c.State, c.Deadline = Stopping, now.Add(delay+p.grace)
+			c.State, c.Deadline = Stopping, now.Add(delay+p.stopGrace)
 			if delay > 0 {
 				c.Due = now.Add(delay)
 			} else {
@@ -417,8 +417,8 @@ func (p *plan) remove(c *child, now time.Time) []action {
 	c.Leaves = true
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
-		if actions[i].verb == terminate {
-			actions[i].verb = retire
+		if actions[i].kind == terminate {
+			actions[i].kind = retire
 			if c.Wanted {
 				c.Deadline = now.Add(handoverGrace)
 			}
@@ -434,7 +434,7 @@ func (p *plan) restart(c *child, now time.Time) []action {
 	case c.State == Stopping:
 		c.Again = true
 	case c.PID != 0:
-		c.State, c.Again, c.Deadline = Stopping, true, now.Add(p.grace)
+		c.State, c.Again, c.Deadline = Stopping, true, now.Add(p.stopGrace)
 		return []action{{terminate, c}}
 	case c.Cleaning:
 		c.State, c.Again = Stopping, true
@@ -454,11 +454,11 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	if c.Started.IsZero() {
 		c.Started = now
 	}
-	c.anchorTimes(now)
+	c.makeTimesMonotonic(now)
 
 	switch {
 	case alive && c.State == Stopping:
-		c.Deadline = now.Add(p.grace)
+		c.Deadline = now.Add(p.stopGrace)
 		return []action{{terminate, c}}
 	case alive:
 		c.State = Running
@@ -471,9 +471,9 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	return p.recordExit(c, exitInfo{text: "ended while there was no agent"}, now)
 }
 
-// anchorTimes converts the wall-clock times that c has from a state file to monotonic times. The wall clock may have
-// been ahead when they were written.
-func (c *child) anchorTimes(now time.Time) {
+// makeTimesMonotonic converts the wall-clock times that c has from a state file to monotonic times. The wall clock may
+// have been ahead when they were written.
+func (c *child) makeTimesMonotonic(now time.Time) {
 	c.Started = wallclock.Anchor(c.Started, now)
 	for i, t := range c.Crashes {
 		c.Crashes[i] = wallclock.Anchor(t, now)

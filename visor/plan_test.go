@@ -21,7 +21,7 @@ var (
 	after  = func(d time.Duration) time.Time { return noon.Add(d) }
 	always = func(int) bool { return true }
 	crash  = exitInfo{text: "signal: killed"}
-	end    = exitInfo{clean: true, text: "exit status 0"}
+	end    = exitInfo{exitedZero: true, text: "exit status 0"}
 )
 
 // testPlan is a plan whose actions are carried out by the test.
@@ -31,7 +31,7 @@ type testPlan struct {
 }
 
 func newTestPlan() *testPlan {
-	return &testPlan{plan: plan{ports: newPorts(9198, maxChildren), grace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
+	return &testPlan{plan: plan{ports: newPorts(9198, maxChildren), stopGrace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
 }
 
 func (p *testPlan) startN(program, name string, n int, at time.Time) error {
@@ -44,7 +44,7 @@ func (p *testPlan) startN(program, name string, n int, at time.Time) error {
 
 func (p *testPlan) spawnAll(actions []action, at time.Time) {
 	for _, a := range actions {
-		if a.verb == spawn {
+		if a.kind == spawn {
 			p.pid++
 			p.recordSpawn(a.child, p.pid, uint64(p.pid), at)
 		}
@@ -54,7 +54,7 @@ func (p *testPlan) spawnAll(actions []action, at time.Time) {
 // fall ends a child's process and cleans up its nodes.
 func (p *testPlan) fall(c *child, how exitInfo, at time.Time) {
 	for _, a := range p.recordExit(c, how, at) {
-		if a.verb == cleanNodes {
+		if a.kind == cleanNodes {
 			p.recordCleanup(c, at)
 		}
 	}
@@ -79,7 +79,7 @@ func (p *testPlan) expect(t *testing.T, want ...string) {
 func verbs(actions []action) []actionKind {
 	var all []actionKind
 	for _, a := range actions {
-		all = append(all, a.verb)
+		all = append(all, a.kind)
 	}
 	return all
 }
@@ -158,7 +158,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 		p.fall(c, end, noon)
 	}
 
-	former := p.ports.former
+	former := p.ports.formerPorts
 	p = newTestPlan() // the next agent
 	for _, f := range former {
 		p.ports.rememberFormer(f)
@@ -287,19 +287,19 @@ func TestStopKills(t *testing.T) {
 	}
 	p.fall(p.children[0], end, after(time.Second))
 	p.expect(t, "9200 stopping 102")
-	if next := p.nextTick(); !next.Equal(after(p.grace)) {
+	if next := p.nextTick(); !next.Equal(after(p.stopGrace)) {
 		t.Errorf("next at %v", next)
 	}
-	if got := p.tick(after(p.grace - 1)); got != nil {
+	if got := p.tick(after(p.stopGrace - 1)); got != nil {
 		t.Errorf("too early: %v", got)
 	}
-	if got := verbs(p.tick(after(p.grace))); !slices.Equal(got, []actionKind{kill}) {
+	if got := verbs(p.tick(after(p.stopGrace))); !slices.Equal(got, []actionKind{kill}) {
 		t.Errorf("at the end of the grace period: %v", got)
 	}
-	if got := p.tick(after(2 * p.grace)); got != nil {
+	if got := p.tick(after(2 * p.stopGrace)); got != nil {
 		t.Errorf("killed twice: %v", got)
 	}
-	p.fall(p.children[0], crash, after(p.grace))
+	p.fall(p.children[0], crash, after(p.stopGrace))
 	p.expect(t)
 }
 
@@ -419,7 +419,7 @@ func TestPlanHolds(t *testing.T) {
 		carry = func(actions []action) {
 			for _, a := range actions {
 				c := a.child
-				switch a.verb {
+				switch a.kind {
 				case spawn:
 					if c.PID != 0 || cleaning[c] {
 						t.Fatalf("a second process for %+v", c)

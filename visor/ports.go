@@ -13,27 +13,27 @@ type ports struct {
 	// capacity is the maximum number of children.
 	capacity int
 
-	// lastRegular is the highest port that is not spare.
-	lastRegular int
+	// lastRegularPort is the highest port that is not spare.
+	lastRegularPort int
 
 	// free and spare are the queues of unassigned ports. Spare ports replace regular ones that other programs occupy.
 	free  []int
 	spare []int
 
-	// former records which cluster has last used an unassigned port. It has at most one entry for each port.
-	former []formerPort
+	// formerPorts records which cluster has last used an unassigned port. It has at most one entry for each port.
+	formerPorts []formerPort
 }
 
 func newPorts(agent, capacity int) ports {
-	p := ports{capacity: capacity, lastRegular: agent + capacity}
-	for port := agent + 1; port <= min(p.lastRegular+sparePorts, maxPort); port++ {
+	p := ports{capacity: capacity, lastRegularPort: agent + capacity}
+	for port := agent + 1; port <= min(p.lastRegularPort+sparePorts, maxPort); port++ {
 		p.put(port)
 	}
 	return p
 }
 
 func (p *ports) clone() ports {
-	return ports{p.capacity, p.lastRegular, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
+	return ports{p.capacity, p.lastRegularPort, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.formerPorts)}
 }
 
 // takeNext removes and returns the first port that usable accepts. Rejected ports move to the end of their queue.
@@ -53,7 +53,7 @@ func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
 
 // put returns port to the pool.
 func (p *ports) put(port int) {
-	if port <= p.lastRegular {
+	if port <= p.lastRegularPort {
 		p.free = append(p.free, port)
 	} else {
 		p.spare = append(p.spare, port)
@@ -63,7 +63,7 @@ func (p *ports) put(port int) {
 // markUsed records that a child has a port.
 func (p *ports) markUsed(port int) {
 	p.remove(port)
-	p.former = slices.DeleteFunc(p.former, func(f formerPort) bool { return f.Port == port })
+	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f formerPort) bool { return f.Port == port })
 }
 
 // remove removes a port from the free ones.
@@ -84,7 +84,7 @@ type formerPort struct {
 // rememberFormer records which cluster has last used f.Port. It does nothing if that port is not in the pool.
 func (p *ports) rememberFormer(f formerPort) {
 	if p.isFree(f.Port) {
-		p.former = append(slices.DeleteFunc(p.former, func(old formerPort) bool { return old.Port == f.Port }), f)
+		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old formerPort) bool { return old.Port == f.Port }), f)
 	}
 }
 
@@ -97,7 +97,7 @@ func (p *ports) isFree(port int) bool {
 // and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had, and then
 // any port.
 func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, bool) {
-	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
+	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {
 			if f == (formerPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
@@ -107,7 +107,7 @@ func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, 
 		}
 	}
 	port, ok := p.takeNext(func(port int) bool {
-		return port <= p.lastRegular && !slices.ContainsFunc(p.former, func(f formerPort) bool { return f.Port == port }) && usable(port)
+		return port <= p.lastRegularPort && !slices.ContainsFunc(p.formerPorts, func(f formerPort) bool { return f.Port == port }) && usable(port)
 	})
 	if ok {
 		return port, true

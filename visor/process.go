@@ -122,7 +122,7 @@ func (p *process) poll() (how exitInfo, ended bool) {
 // exitOf describes the status of a process that has ended, in the words of os.ProcessState.
 func exitOf(status syscall.WaitStatus) exitInfo {
 	if status.Exited() {
-		return exitInfo{clean: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
+		return exitInfo{exitedZero: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
 	}
 
 	text := "signal: " + status.Signal().String()

@@ -35,7 +35,7 @@ func runScript(t *testing.T, script string, polled bool) *process {
 
 func TestExitOfChild(t *testing.T) {
 	for script, want := range map[string]exitInfo{
-		"exit 0":        {clean: true, text: "exit status 0"},
+		"exit 0":        {exitedZero: true, text: "exit status 0"},
 		"exit 1":        {text: "exit status 1"},
 		"exit 255":      {text: "exit status 255"},
 		"kill -KILL $$": {text: "signal: killed"},
@@ -44,7 +44,7 @@ func TestExitOfChild(t *testing.T) {
 		for _, polled := range []bool{false, true} {
 			p := runScript(t, script, polled)
 			got, err := p.wait(t.Context())
-			if err != nil || got.clean != want.clean || got.text != want.text {
+			if err != nil || got.exitedZero != want.exitedZero || got.text != want.text {
 				t.Errorf("%s, polled %v: got %+v, %v, want %+v", script, polled, got, err, want)
 			}
 			if err := p.signal(syscall.SIGKILL); err != nil {

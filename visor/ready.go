@@ -29,7 +29,7 @@ func (a *Agent) checkReady() error {
 // checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been active
 // once. The servers of challengers answer no clients, and do not count.
 func (a *Agent) checkResumed() error {
-	if err := a.checkConnected(); err != nil || !a.Resume || a.resumed.Load() {
+	if err := a.checkConnected(); err != nil || !a.Resume || a.resumedServersReady.Load() {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(a.watchCtx, listTimeout)
@@ -40,7 +40,7 @@ func (a *Agent) checkResumed() error {
 	if view == nil || !a.runOnLoop(ctx, func() {
 		held = a.plan.restartsSuspended
 		for _, c := range a.plan.children {
-			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.created) < resumeReadyTimeout {
+			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.createdAt) < resumeReadyTimeout {
 				starting = append(starting, c.server)
 			}
 		}
@@ -64,7 +64,7 @@ func (a *Agent) checkResumed() error {
 			return fmt.Errorf("the server at port %d is not ready yet: %w", s.Port, err)
 		}
 	}
-	a.resumed.Store(true)
+	a.resumedServersReady.Store(true)
 	return nil
 }
 

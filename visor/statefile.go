@@ -26,8 +26,8 @@ func DefaultStateDir() (string, error) {
 type stateFile struct {
 	path string
 
-	// written is the content that save has last written.
-	written string
+	// lastWritten is the content that save has last written.
+	lastWritten string
 }
 
 // stateVersion is the version of the state file's format. A file without one has version 1, in
@@ -91,9 +91,9 @@ func decodeState(text []byte) (r savedState, err error) {
 	return r, nil
 }
 
-// keepCopy makes a backup of the state file, which is needed if later saves will omit some of its children. It returns
+// backUp makes a backup of the state file, which is needed if later saves will omit some of its children. It returns
 // the name of the backup.
-func (f *stateFile) keepCopy() (string, error) {
+func (f *stateFile) backUp() (string, error) {
 	path := f.path + ".old"
 	text, err := os.ReadFile(f.path)
 	if err == nil {
@@ -123,12 +123,12 @@ func (f *stateFile) save(r savedState) error {
 	if err != nil {
 		return fmt.Errorf("record children: %w", err)
 	}
-	if string(text) == f.written {
+	if string(text) == f.lastWritten {
 		return nil
 	}
 	if err := files.Replace(f.path, text); err != nil {
 		return fmt.Errorf("record children: %w", err)
 	}
-	f.written = string(text)
+	f.lastWritten = string(text)
 	return nil
 }

@@ -74,8 +74,8 @@ func DefaultStartOptions() StartOptions {
 // numStartOptions is the number of StartOptions fields that the original has on the wire, which excludes Intervals.
 const numStartOptions = 20
 
-// fields returns pointers to the options in wire order: *int, *string or *bool.
-func (o *StartOptions) fields() [numStartOptions]any {
+// fieldPointers returns pointers to the options in wire order: *int, *string or *bool.
+func (o *StartOptions) fieldPointers() [numStartOptions]any {
 	return [...]any{
 		&o.Port, &o.BindAddress, &o.BindInterface, &o.Timeout, &o.ZooKeeperTimeout,
 		&o.InterconnectTimeout, &o.Threads, &o.ProgramName, &o.Type, &o.ZooKeeper,
@@ -85,12 +85,12 @@ func (o *StartOptions) fields() [numStartOptions]any {
 }
 
 // Append appends the encoded options.
-func (o StartOptions) Append(b []byte) []byte { return plain.Append(b, o.elements()) }
+func (o StartOptions) Append(b []byte) []byte { return plain.Append(b, o.wireValues()) }
 
-// elements returns the values of the options in wire order, which Append encodes as an array. Intervals is only
+// wireValues returns the values of the options in wire order, which Append encodes as an array. Intervals is only
 // included if it is true.
-func (o StartOptions) elements() []any {
-	all := o.fields()
+func (o StartOptions) wireValues() []any {
+	all := o.fieldPointers()
 	if o.Intervals {
 		return append(all[:], true)
 	}
@@ -104,7 +104,7 @@ func (o *StartOptions) read(r *mpack.Reader) error {
 	if err != nil {
 		return err
 	}
-	all := o.fields()
+	all := o.fieldPointers()
 	fields := append(all[:], &o.Intervals)
 	for i := range n {
 		if i >= len(fields) {
@@ -133,7 +133,7 @@ func (o *StartOptions) read(r *mpack.Reader) error {
 // AppendStart appends the params of start. n is the total number of processes
 // of the target that should run on the agent's machine.
 func AppendStart(b []byte, target string, n uint32, o StartOptions) []byte {
-	return plain.Append(b, []any{target, n, o.elements()})
+	return plain.Append(b, []any{target, n, o.wireValues()})
 }
 
 // AppendStop appends the params of stop. All agents ignore n and stop all
