@@ -93,9 +93,9 @@ func isClusterChild(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
-// logTitle returns what log lines call the ephemeral node at path, as in "actor created: PATH". Nodes of the ring have
-// no title, and are not logged.
-func logTitle(path string) string {
+// nodeKindForLog returns what log lines call the ephemeral node at path, as in "actor created: PATH". It returns "" for
+// nodes of the ring, which are not logged.
+func nodeKindForLog(path string) string {
 	dir := parent(path)
 	switch {
 	case dir == Supervisors:

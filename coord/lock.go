@@ -20,8 +20,8 @@ const (
 // NoLimit makes Lock and RLock wait until their context ends.
 const NoLimit time.Duration = math.MaxInt64
 
-// deleteTimeout is how long a failed attempt to lock may take to delete its node.
-const deleteTimeout = time.Second
+// lockNodeDeleteTimeout is how long a failed attempt to lock may take to delete its node.
+const lockNodeDeleteTimeout = time.Second
 
 // Lock is a distributed lock on a directory of the tree, for one writer or many readers. Each process that wants the
 // lock creates one sequential node, and holds the lock when no node with a smaller number excludes it. Until then it
@@ -273,7 +273,7 @@ func (l *Lock) waitDeleted(ctx context.Context, path, session string, timeout <-
 // abandonNode deletes the node of a failed attempt, even if ctx has ended. Otherwise the node would exclude other
 // processes until session ends.
 func (l *Lock) abandonNode(ctx context.Context, node, session string) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockNodeDeleteTimeout)
 	defer cancel()
 	switch now := l.c.Session(); {
 	case !now.Valid:

@@ -23,14 +23,14 @@ type Losses struct {
 
 	mu sync.Mutex
 
-	// lost has the time at which each server was found to be lost.
-	lost map[Identity]time.Time
+	// lostAt has the time at which each server was found to be lost.
+	lostAt map[Identity]time.Time
 }
 
 // FollowLosses starts to record which servers of a cluster lose their sessions while they are active. The caller must
 // close the result.
 func FollowLosses(c Coordinator, typ, name string) *Losses {
-	l := &Losses{c: c, activesPath: ActivesPath(typ, name), nodesPath: NodesPath(typ, name), lost: make(map[Identity]time.Time)}
+	l := &Losses{c: c, activesPath: ActivesPath(typ, name), nodesPath: NodesPath(typ, name), lostAt: make(map[Identity]time.Time)}
 	l.stop = wait.Go(context.Background(), l.run)
 	return l
 }
@@ -43,8 +43,8 @@ func (l *Losses) Close() { l.stop() }
 func (l *Losses) List() map[Identity]time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.lost, func(_ Identity, at time.Time) bool { return time.Since(at) > lostServerRetention })
-	return maps.Clone(l.lost)
+	maps.DeleteFunc(l.lostAt, func(_ Identity, at time.Time) bool { return time.Since(at) > lostServerRetention })
+	return maps.Clone(l.lostAt)
 }
 
 func (l *Losses) run(ctx context.Context) {
@@ -85,9 +85,9 @@ func (l *Losses) record(lost, nodes []Identity) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range lost {
-		l.lost[id] = time.Now()
+		l.lostAt[id] = time.Now()
 	}
 	for _, id := range nodes {
-		delete(l.lost, id)
+		delete(l.lostAt, id)
 	}
 }

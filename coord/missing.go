@@ -11,12 +11,12 @@ type missingCache struct {
 	mu   sync.RWMutex
 	dirs map[string]bool
 
-	// parents has the parent directories that are being watched.
-	parents map[string]bool
+	// watchedParents has the parent directories that are being watched.
+	watchedParents map[string]bool
 
-	// changes counts how often the cache has been cleared. The method add uses it to detect that a directory may have
-	// been created since the caller read it.
-	changes int
+	// clearCount counts how often the cache has been cleared. The method add uses it to detect that a directory may
+	// have been created since the caller read it.
+	clearCount int
 }
 
 // has reports whether dir is known to be missing. The result changes, which counts how often the cache has been
@@ -24,25 +24,25 @@ type missingCache struct {
 func (m *missingCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.dirs[dir], m.changes
+	return m.dirs[dir], m.clearCount
 }
 
 // add records that dir is missing. The parameter changes is the count that missingCache.has returned before dir was
 // read: if the cache has been cleared since, dir may have been created, and nothing is recorded. add reports whether
-// the caller must begin to watch the parent of dir, and call forget at every change.
+// the caller must begin to watch the parent of dir, and call invalidate at every change.
 func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if above := parent(dir); !m.parents[above] {
-		if m.parents == nil {
-			m.dirs, m.parents = map[string]bool{}, map[string]bool{}
+	if above := parent(dir); !m.watchedParents[above] {
+		if m.watchedParents == nil {
+			m.dirs, m.watchedParents = map[string]bool{}, map[string]bool{}
 		}
-		m.parents[above] = true
+		m.watchedParents[above] = true
 
 		// Do not record dir yet: a new watch always fires once, which clears the cache.
 		return true
 	}
-	if m.changes != changes {
+	if m.clearCount != changes {
 		return false
 	}
 	if len(m.dirs) >= maxMissingDirs {
@@ -52,10 +52,10 @@ func (m *missingCache) add(dir string, changes int) (watch bool) {
 	return false
 }
 
-// forget clears the cache after a change.
-func (m *missingCache) forget() {
+// invalidate clears the cache after a change.
+func (m *missingCache) invalidate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.dirs)
-	m.changes++
+	m.clearCount++
 }

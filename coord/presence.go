@@ -29,10 +29,10 @@ const (
 // in the order in which they were added. It also restores nodes that another process
 // deletes or replaces; see Deleted. Its methods may be called concurrently.
 type Presence struct {
-	c       Coordinator
-	log     *slog.Logger
-	deleted chan string
-	wake    chan struct{}
+	c            Coordinator
+	log          *slog.Logger
+	deletedPaths chan string
+	wake         chan struct{}
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -42,8 +42,8 @@ type Presence struct {
 	nodes []*ownNode // in the order added
 	locks []*Lock
 
-	// sessions lists all sessions that this process has had. Only run uses it.
-	sessions []string
+	// ownSessionIDs lists all sessions that this process has had. Only run uses it.
+	ownSessionIDs []string
 
 	// lastFailure is the failure that was last logged. Only run uses it.
 	lastFailure string
@@ -56,14 +56,14 @@ type ownNode struct {
 	// Guarded by Presence.mu.
 	data []byte
 
-	// wanted is true if the node should exist, and false if it should be deleted.
-	wanted bool
+	// shouldExist is true if the node should exist, and false if it should be deleted.
+	shouldExist bool
 
-	// settled is closed when the node has been created or deleted as the field wanted requires, or when wanted changes.
+	// settled is closed when the node has been created or deleted as shouldExist requires, or when shouldExist changes.
 	settled chan struct{}
 
-	// failed, if not nil, receives a failure to create the node, which is then not logged.
-	failed chan error
+	// createErrors, if not nil, receives a failure to create the node, which is then not logged.
+	createErrors chan error
 
 	// createdInSession is the session in which the node was last created, or is empty. Only run uses it and the next
 	// three fields.
@@ -76,8 +76,8 @@ type ownNode struct {
 	occupiedSince time.Time
 	unwatch       context.CancelFunc
 
-	// changed is set if the node may have changed since it was last read.
-	changed atomic.Bool
+	// mayHaveChanged is set if the node may have changed since it was last read.
+	mayHaveChanged atomic.Bool
 }
 
 // NewPresence returns a presence without nodes, which must be closed.
@@ -85,9 +85,9 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 	ctx, stop := context.WithCancel(context.Background())
 	p := &Presence{
 		c: c, log: logger,
-		deleted: make(chan string, deletedChanCapacity),
-		wake:    make(chan struct{}, 1),
-		ctx:     ctx, stop: stop,
+		deletedPaths: make(chan string, deletedChanCapacity),
+		wake:         make(chan struct{}, 1),
+		ctx:          ctx, stop: stop,
 	}
 	p.wg.Go(p.run)
 	return p
@@ -116,7 +116,7 @@ func (p *Presence) Drop(path string) <-chan struct{} {
 		close(gone)
 		return gone
 	}
-	return p.setWanted(n, false)
+	return p.setShouldExist(n, false)
 }
 
 // Has reports whether the node at path was passed to Keep or Add, has not been dropped, and has been created. After the
@@ -125,7 +125,7 @@ func (p *Presence) Has(path string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := p.find(path)
-	return n != nil && n.wanted && wait.Closed(n.settled)
+	return n != nil && n.shouldExist && wait.Closed(n.settled)
 }
 
 // Add is like Keep, but waits until the node exists. If it returns an error, the node is not created later either.
@@ -159,7 +159,7 @@ func (p *Presence) KeepReadLock(l *Lock) {
 // Deleted returns a channel that receives the path of each node that another
 // process deletes. A server's NodePath is no longer kept then, because deleting
 // it stops the server. All others are created again. The channel need not be read.
-func (p *Presence) Deleted() <-chan string { return p.deleted }
+func (p *Presence) Deleted() <-chan string { return p.deletedPaths }
 
 // Close deletes all nodes, in reverse order, until ctx ends. Any nodes that remain vanish with the session. To delete
 // all nodes at the same moment, call Close with a context that has ended, and then close the coordinator.
@@ -189,18 +189,18 @@ func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-c
 	if n == nil {
 		n = &ownNode{path: path, settled: make(chan struct{})}
 	}
-	n.data, n.failed = data, failed
-	return p.setWanted(n, true)
+	n.data, n.createErrors = data, failed
+	return p.setShouldExist(n, true)
 }
 
-// setWanted changes whether n should exist, and returns the channel that is closed once n has been created or deleted
-// accordingly. The caller holds p.mu.
-func (p *Presence) setWanted(n *ownNode, wanted bool) <-chan struct{} {
-	if n.wanted == wanted {
+// setShouldExist changes whether n should exist, and returns the channel that is closed once n has been created or
+// deleted accordingly. The caller holds p.mu.
+func (p *Presence) setShouldExist(n *ownNode, wanted bool) <-chan struct{} {
+	if n.shouldExist == wanted {
 		return n.settled
 	}
 	closeOnce(n.settled)
-	n.wanted, n.settled = wanted, make(chan struct{})
+	n.shouldExist, n.settled = wanted, make(chan struct{})
 	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
 	if wanted {
 		p.nodes = append(p.nodes, n)

@@ -39,8 +39,8 @@ func (p *Presence) updateTree() bool {
 		// Nothing can be done without a valid session. No retry is needed, because run wakes when the session changes.
 		return true
 	}
-	if !slices.Contains(p.sessions, session.ID) {
-		p.sessions = append(p.sessions, session.ID)
+	if !slices.Contains(p.ownSessionIDs, session.ID) {
+		p.ownSessionIDs = append(p.ownSessionIDs, session.ID)
 	}
 	p.mu.Lock()
 	nodes, locks := slices.Clone(p.nodes), slices.Clone(p.locks)
@@ -66,17 +66,17 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 	ctx, cancel := context.WithTimeout(p.ctx, attemptTimeout)
 	defer cancel()
 	p.mu.Lock()
-	wanted, data := n.wanted, n.data
+	wanted, data := n.shouldExist, n.data
 	p.mu.Unlock()
 	switch {
 	case !wanted:
 		return p.deleteNode(ctx, n, session.ID)
 	case n.createdInSession != session.ID:
 		return p.createNode(ctx, n, data, session)
-	case n.changed.Swap(false):
+	case n.mayHaveChanged.Swap(false):
 		restore, err := p.needsRestore(ctx, n)
 		if err != nil {
-			n.changed.Store(true)
+			n.mayHaveChanged.Store(true)
 			return err
 		}
 		if restore {
@@ -93,11 +93,11 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 func (p *Presence) markSettled(n *ownNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if n.wanted != exists {
+	if n.shouldExist != exists {
 		// Keep or Drop was called during the attempt, and has already requested another attempt.
 		return
 	}
-	n.failed = nil
+	n.createErrors = nil
 	closeOnce(n.settled)
 	if !exists {
 		p.forgetNode(n)
@@ -120,7 +120,7 @@ func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) e
 			return err
 		}
 	}
-	if title := logTitle(n.path); n.createdInSession != "" && title != "" {
+	if title := nodeKindForLog(n.path); n.createdInSession != "" && title != "" {
 		p.log.Info(title + " removed: " + n.path)
 	}
 	n.createdInSession, n.createAttemptSession = "", ""
@@ -151,7 +151,7 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 			return err
 		}
 	}
-	if title := logTitle(n.path); n.createdInSession != "" {
+	if title := nodeKindForLog(n.path); n.createdInSession != "" {
 		p.log.Info("registered again in a new session", "path", n.path, "session", session.ID)
 	} else if title != "" {
 		p.log.Info(title + " created: " + n.path)
@@ -186,7 +186,7 @@ func (p *Presence) resolveExistingNode(ctx context.Context, n *ownNode, session 
 		p.log.Info("waiting for the node of an earlier process with this identity", "path", n.path)
 	}
 	timeout := cmp.Or(session.Timeout, defaultSessionTimeout)
-	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.sessions, node.Owner) {
+	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.ownSessionIDs, node.Owner) {
 		n.createAttemptSession = ""
 		return false, errOccupied
 	}
@@ -224,14 +224,14 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 		p.mu.Unlock()
 	}
 	select {
-	case p.deleted <- n.path:
+	case p.deletedPaths <- n.path:
 	default:
 		// The channel is full, because it is not being read. Drop the path rather than block.
 	}
 	return restore, nil
 }
 
-// watchNode starts a watch that sets n.changed whenever the node may have changed. It does nothing if n has one.
+// watchNode starts a watch that sets n.mayHaveChanged whenever the node may have changed. It does nothing if n has one.
 func (p *Presence) watchNode(n *ownNode) {
 	if n.unwatch != nil {
 		return
@@ -241,7 +241,7 @@ func (p *Presence) watchNode(n *ownNode) {
 	changes := p.c.Watch(ctx, n.path)
 	p.wg.Go(func() {
 		wait.Each(ctx, changes, func() {
-			n.changed.Store(true)
+			n.mayHaveChanged.Store(true)
 			p.notify()
 		})
 	})
@@ -254,7 +254,7 @@ func (p *Presence) reportFailure(n *ownNode, err error) {
 		return
 	}
 	p.mu.Lock()
-	wanted, failed := n.wanted, n.failed
+	wanted, failed := n.shouldExist, n.createErrors
 	p.mu.Unlock()
 	temporary := errors.Is(err, errOccupied) || errors.Is(err, ErrNoSession) || errors.Is(err, context.DeadlineExceeded)
 	switch {
@@ -271,7 +271,7 @@ func (p *Presence) reportFailure(n *ownNode, err error) {
 		if !wanted {
 			action = "unregister_"
 		}
-		p.log.Error("Failed to "+action+cmp.Or(logTitle(n.path), "node"), "path", n.path, "error", err)
+		p.log.Error("Failed to "+action+cmp.Or(nodeKindForLog(n.path), "node"), "path", n.path, "error", err)
 	}
 }
 

@@ -72,8 +72,8 @@ type View struct {
 
 	missing missingCache
 
-	// empty is the snapshot for any directory that is missing.
-	empty *snapshot
+	// emptySnapshot is the snapshot for any directory that is missing.
+	emptySnapshot *snapshot
 
 	sessionMu sync.Mutex
 
@@ -104,24 +104,24 @@ type snapshot struct {
 	names []string
 	nodes []Identity
 
-	// hashes maps the entries of a ring to their servers. It and ring are only set for a ring.
-	hashes map[string]Identity
-	ring   *Ring
+	// ringEntries maps the entries of a ring to their servers. It and ring are only set for a ring.
+	ringEntries map[string]Identity
+	ring        *Ring
 
-	// stale is set if the snapshot has nodes that are no longer in the tree.
-	stale bool
+	// hasDepartedNodes is set if the snapshot has nodes that are no longer in the tree.
+	hasDepartedNodes bool
 }
 
-func (s *snapshot) isEmpty() bool { return len(s.names) == 0 && len(s.hashes) == 0 }
+func (s *snapshot) isEmpty() bool { return len(s.names) == 0 && len(s.ringEntries) == 0 }
 
 // NewView returns an empty view, which must be closed.
 func NewView(c Coordinator, logger *slog.Logger) *View {
 	ctx, stop := context.WithCancel(context.Background())
 	v := &View{
 		c: c, log: logger, ctx: ctx, stop: stop,
-		entries: map[string]*entry{},
-		empty:   &snapshot{ring: NewRing(nil)},
-		session: c.Session(),
+		entries:       map[string]*entry{},
+		emptySnapshot: &snapshot{ring: NewRing(nil)},
+		session:       c.Session(),
 	}
 	// Follow the session, so that an outage starts the grace period (see updateGrace) even if no directory is read
 	// meanwhile.
@@ -179,7 +179,7 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 	dir := parent(path)
 	known, changes := v.missing.has(dir)
 	if known {
-		return v.empty, nil
+		return v.emptySnapshot, nil
 	}
 
 	// Set a timeout if the caller has none. It may have expected a cached entry, but that can have been dropped.
@@ -227,7 +227,7 @@ func (v *View) watchForMissing(dir string) {
 		return
 	}
 	changes := v.c.Watch(v.ctx, dir)
-	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forget) })
+	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.invalidate) })
 }
 
 // fetch reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that the
@@ -236,10 +236,10 @@ func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot)
 	s := &snapshot{}
 	var err error
 	if ring {
-		if s.hashes, err = fetchRing(ctx, v.c, path, old.hashes); err != nil {
+		if s.ringEntries, err = fetchRing(ctx, v.c, path, old.ringEntries); err != nil {
 			return nil, err
 		}
-		s.ring = NewRing(s.hashes)
+		s.ring = NewRing(s.ringEntries)
 		return s, nil
 	}
 	if s.names, err = v.c.Children(ctx, path); err != nil {
@@ -317,7 +317,7 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 		s = s.merge(old)
 	}
 	e.state.Store(s)
-	if s.stale {
+	if s.hasDepartedNodes {
 		return grace
 	}
 	return 0
@@ -326,12 +326,12 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 // merge returns a snapshot with the nodes of both s and old.
 func (s *snapshot) merge(old *snapshot) *snapshot {
 	if s.ring != nil {
-		hashes := maps.Clone(old.hashes)
-		maps.Copy(hashes, s.hashes)
-		if len(hashes) == len(s.hashes) {
+		hashes := maps.Clone(old.ringEntries)
+		maps.Copy(hashes, s.ringEntries)
+		if len(hashes) == len(s.ringEntries) {
 			return s
 		}
-		return &snapshot{hashes: hashes, ring: NewRing(hashes), stale: true}
+		return &snapshot{ringEntries: hashes, ring: NewRing(hashes), hasDepartedNodes: true}
 	}
 	names := slices.Concat(old.names, s.names)
 	slices.Sort(names)
@@ -339,7 +339,7 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 	if len(names) == len(s.names) {
 		return s
 	}
-	return &snapshot{names: names, nodes: parseIdentities(names), stale: true}
+	return &snapshot{names: names, nodes: parseIdentities(names), hasDepartedNodes: true}
 }
 
 // updateGrace records the current state of the session, and returns what remains of the grace period, in which nodes
