@@ -49,18 +49,18 @@ func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 
 func surveyWith(ctx context.Context, client *http.Client, addresses []string) *Survey {
 	s := &Survey{Answers: make(map[string]*Answer), failures: make(map[string]error)}
-	s.explore(ctx, client, addresses)
+	s.askTransitively(ctx, client, addresses)
 
 	if s.Ensemble == nil {
 		late := slices.DeleteFunc(slices.Clone(s.Asked), func(address string) bool { return !os.IsTimeout(s.failures[address]) })
-		s.explore(ctx, client, late)
+		s.askTransitively(ctx, client, late)
 	}
 	return s
 }
 
-// explore fetches the state of the slots at the given addresses, and then that of any new slots that their answers
-// mention. It adds the results to s.
-func (s *Survey) explore(ctx context.Context, client *http.Client, asking []string) {
+// askTransitively fetches the state of the slots at the given addresses, and then that of any new slots that their
+// answers mention. It adds the results to s.
+func (s *Survey) askTransitively(ctx context.Context, client *http.Client, asking []string) {
 	for len(asking) > 0 {
 		answers, failures := askEach(ctx, client, asking)
 		maps.Copy(s.Answers, answers)
@@ -90,7 +90,7 @@ func (a *Answer) mentionedSlots() (addresses []string) {
 		addresses = append(addresses, a.Record.Wanted...)
 	}
 	if a.Member != nil {
-		addresses = append(addresses, a.Member.Ensemble.slots()...)
+		addresses = append(addresses, a.Member.Ensemble.memberSlots()...)
 	}
 	return addresses
 }
@@ -113,7 +113,7 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 		return err
 	}
 	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
-		if err := c.setWanted(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdrawalWrites(added, removed)...); err != nil {
+		if err := c.setWantedSlots(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdrawalWrites(added, removed)...); err != nil {
 			return fmt.Errorf("change the list of members: %w", err)
 		}
 		return nil
@@ -169,7 +169,7 @@ func (s *Survey) planChange(add, remove []string) ([]string, error) {
 		return nil, errNotOpen
 	}
 	for _, address := range remove {
-		if !e.wants(address) && e.Voters == 0 {
+		if !e.wantsVoterAt(address) && e.Voters == 0 {
 			return nil, fmt.Errorf("%s is not a member; the members are %s", address, joinAddresses(e.Wanted))
 		}
 	}
@@ -268,7 +268,7 @@ func (s *Survey) Settled() (settled bool, missing string) {
 		}
 	}
 	for _, m := range e.Members {
-		if !e.includes(m.Address) {
+		if !e.wantsMemberAt(m.Address) {
 			reasons = append(reasons, m.Address+" is being removed")
 		}
 	}

@@ -216,7 +216,7 @@ func TestSnapshots(t *testing.T) {
 		}
 	}
 	for range 2 { // the second time it is too early
-		if err := h.keepSnapshots(t.Context()); err != nil {
+		if err := h.takeSnapshotIfDue(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -58,8 +58,8 @@ const maxJoinRequestBytes = 4 << 10
 // requestAdmission asks one voter of ensemble after the other to add a member for this slot, until one does.
 func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble ID) (*admission, error) {
 	a := joinRequest{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
-	h.token.Store(&a.Token)
-	defer h.token.Store(nil)
+	h.joinToken.Store(&a.Token)
+	defer h.joinToken.Store(nil)
 	err := fmt.Errorf("no member of ensemble %s answers", ensemble)
 	for _, slot := range servingVoters(s.answers, ensemble) {
 		var admitted *admission
@@ -101,7 +101,7 @@ func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*
 // handleJoinConfirmation tells a voter whether the token in r belongs to this slot's pending request to join the
 // ensemble.
 func (h *slotHost) handleJoinConfirmation(w http.ResponseWriter, r *http.Request) {
-	if token := h.token.Load(); token == nil || *token != r.URL.Query().Get("token") {
+	if token := h.joinToken.Load(); token == nil || *token != r.URL.Query().Get("token") {
 		http.Error(w, "there is no such application", http.StatusNotFound)
 		return
 	}
@@ -156,7 +156,7 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 	switch {
 	case e.ID != a.Ensemble || !e.Serves:
 		return nil, fmt.Errorf("ensemble %s has no majority here", a.Ensemble)
-	case !e.includes(slot.String()):
+	case !e.wantsMemberAt(slot.String()):
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
 
@@ -164,8 +164,8 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
-	f.adding.Lock() // etcd may ignore a change of membership while another is in progress
-	defer f.adding.Unlock()
+	f.addMemberMu.Lock() // etcd may ignore a change of membership while another is in progress
+	defer f.addMemberMu.Unlock()
 	c := &ensembleClient{v3client.New(f.server)}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, addMemberTimeout)

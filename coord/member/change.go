@@ -69,9 +69,9 @@ func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setWanted replaces the stored list of the slots that should have voters with newSlots, and executes writes in the
-// same transaction. It returns errChanged if the stored list differs from oldSlots.
-func (c *ensembleClient) setWanted(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
+// setWantedSlots replaces the stored list of the slots that should have voters with newSlots, and executes writes in
+// the same transaction. It returns errChanged if the stored list differs from oldSlots.
+func (c *ensembleClient) setWantedSlots(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(oldSlots))
 	if len(oldSlots) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
@@ -126,12 +126,12 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress strin
 		}
 		wanted := slices.Clone(e.Wanted)
 		i := slices.Index(wanted, oldAddress)
-		if i < 0 || e.wants(newSlot.String()) {
+		if i < 0 || e.wantsVoterAt(newSlot.String()) {
 			_, err := c.commit(ctx, nil, confirmation)
 			return err
 		}
 		wanted[i] = newSlot.String()
-		if err := c.setWanted(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
+		if err := c.setWantedSlots(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
 			return err
 		}
 	}

@@ -44,7 +44,7 @@ func (s *Survey) Check() []Problem {
 			up++
 		}
 	}
-	for _, w := range e.slots() {
+	for _, w := range e.memberSlots() {
 		if p := s.checkSlot(w); p != (Problem{}) {
 			problems = append(problems, p)
 		}

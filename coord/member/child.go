@@ -59,7 +59,7 @@ func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*ch
 		// it leaves the cluster.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
-	out := &logRelay{logger: logger, quiet: &c.stopping}
+	out := &logRelay{logger: logger, memberStopping: &c.stopping}
 	var stderr panicRecorder
 	c.cmd.Stdout, c.cmd.Stderr = out, &stderr
 	input, err := c.cmd.StdinPipe()
@@ -88,7 +88,7 @@ func explainExit(ended error, log *logRelay, panicked string) error {
 	defer log.mu.Unlock()
 	reason := cmp.Or(panicked, log.lastError)
 	var exit *exec.ExitError
-	if errors.As(ended, &exit) && (exit.ExitCode() == exitDamaged || panicked != "" && !log.verified) {
+	if errors.As(ended, &exit) && (exit.ExitCode() == exitDamaged || panicked != "" && !log.dataVerified) {
 		return &damageError{errors.New(strings.TrimPrefix(reason, damagePrefix))}
 	}
 	if ended == nil {
@@ -115,8 +115,9 @@ func (c *child) stop() {
 type logRelay struct {
 	logger *slog.Logger
 
-	// quiet is set while the member is being stopped. Its expected connection errors are then logged at debug level.
-	quiet *atomic.Bool
+	// memberStopping is set while the member is being stopped. Its expected connection errors are then logged at debug
+	// level.
+	memberStopping *atomic.Bool
 
 	mu sync.Mutex
 
@@ -126,8 +127,8 @@ type logRelay struct {
 	// lastError is the message of the member's last error entry.
 	lastError string
 
-	// verified is set once the member has logged that its data is intact.
-	verified bool
+	// dataVerified is set once the member has logged that its data is intact.
+	dataVerified bool
 }
 
 // Attributes in the member's log entries that the hosting process evaluates.
@@ -167,7 +168,7 @@ func (r *logRelay) log(line []byte) {
 		return
 	}
 	message, _ := entry[slog.MessageKey].(string)
-	r.verified = r.verified || entry[verifiedKey] != nil
+	r.dataVerified = r.dataVerified || entry[verifiedKey] != nil
 	delete(entry, slog.TimeKey)
 	delete(entry, slog.LevelKey)
 	delete(entry, slog.MessageKey)
@@ -179,7 +180,7 @@ func (r *logRelay) log(line []byte) {
 	}
 	// Log the member's errors as warnings. If one of them ends the member, it is logged as an error after the exit.
 	level = min(level, slog.LevelWarn)
-	if r.quiet.Load() || entry[reasonKey] != nil {
+	if r.memberStopping.Load() || entry[reasonKey] != nil {
 		level = slog.LevelDebug
 	}
 	attrs := make([]slog.Attr, 0, len(entry))

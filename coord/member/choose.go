@@ -41,7 +41,7 @@ func (s *Survey) Chosen() (slots []Slot) {
 	if s.Ensemble == nil || s.Ensemble.Voters == 0 {
 		return nil
 	}
-	for _, address := range s.Ensemble.slots() {
+	for _, address := range s.Ensemble.memberSlots() {
 		if slot, err := parseSlot(address); err == nil {
 			slots = append(slots, slot)
 		}
@@ -57,8 +57,8 @@ func (c *ensembleClient) setPlacement(ctx context.Context, e *Ensemble, p placem
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(etcd.WithdrawnKeys+slot), "=", 0))
 	}
 	writes := []clientv3.Op{clientv3.OpPut(etcd.MembersKey, p.wanted), clientv3.OpPut(etcd.LearnerKey, p.learner)}
-	if p.voters != e.Voters {
-		writes = append(writes, clientv3.OpPut(votersKey, strconv.Itoa(p.voters)))
+	if p.targetVoters != e.Voters {
+		writes = append(writes, clientv3.OpPut(votersKey, strconv.Itoa(p.targetVoters)))
 	}
 	ok, err := c.commit(ctx, conditions, writes...)
 	if err == nil && !ok {

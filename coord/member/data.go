@@ -27,9 +27,9 @@ import (
 
 // This file reads and changes the data of a member that is not running.
 
-// maxCheckedSize is the size up to which all pages of a database are checked before each start. That takes a few
+// maxFullCheckBytes is the size up to which all pages of a database are checked before each start. That takes a few
 // milliseconds for each megabyte.
-const maxCheckedSize = 32 << 20
+const maxFullCheckBytes = 32 << 20
 
 // damageError means that data is permanently unusable.
 type damageError struct{ cause error }
@@ -86,7 +86,7 @@ func verifyDatabase(path string, lastLogIndex uint64) error {
 	}
 	defer db.Close()
 	return db.View(func(tx *bolt.Tx) error {
-		if info.Size() <= maxCheckedSize {
+		if info.Size() <= maxFullCheckBytes {
 			var first error
 
 			// Receive all errors, or the goroutine of Check that sends them would block forever.
@@ -294,9 +294,9 @@ func makeVoter(dir string, id ID) (err error) {
 	return nil
 }
 
-// votesAlone reports whether a member is the only voter according to its own
+// isSoleVoter reports whether a member is the only voter according to its own
 // data.
-func votesAlone(dir string, id ID) (bool, error) {
+func isSoleVoter(dir string, id ID) (bool, error) {
 	members, err := readMembers(dir)
 	return !slices.ContainsFunc(members, func(m Member) bool { return m.ID != id && !m.Learner }), err
 }

@@ -19,8 +19,8 @@ type situation struct {
 	// self is the address of this slot.
 	self string
 
-	// startList has the sorted addresses of the slots that this process was started with.
-	startList []string
+	// initialSlots has the sorted addresses of the slots that this process was started with.
+	initialSlots []string
 
 	// record is nil if the slot has never joined an ensemble.
 	record *Record
@@ -28,42 +28,43 @@ type situation struct {
 	// hasData is set if a member was ever started in the slot.
 	hasData bool
 
-	// damage says why the slot's data cannot be used, or is empty.
-	damage string
+	// damageReason says why the slot's data cannot be used, or is empty.
+	damageReason string
 
 	// answers has the Answers of the slots that answered, by address. It only includes this slot while its member runs.
 	answers map[string]*Answer
 
-	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is set.
-	voters int
+	// targetVoters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is
+	// set.
+	targetVoters int
 
 	// offeredSlots lists the addresses of the slots that machines have made available for new members of the ensemble.
 	offeredSlots []string
 
-	// lost lists the slots that have had no running member for longer than Config.ReplaceAfter.
-	lost []string
+	// lostSlots lists the slots that have had no running member for longer than Config.ReplaceAfter.
+	lostSlots []string
 }
 
 // action is what the host of a slot does next with the slot's member and data.
 type action int
 
 const (
-	actionWait     action = iota // do nothing until the situation changes
-	actionFound                  // create a new ensemble with this slot's member
-	actionJoin                   // join an ensemble as a new member
-	actionRun                    // run the member from its data
-	actionSetAside               // stop the member and move its data aside
-	actionForget                 // stop the member, move its data aside and delete the record
-	actionAbstain                // host no member in the slot, and only be a client of the ensemble
+	actionWait          action = iota // do nothing until the situation changes
+	actionFoundEnsemble               // create a new ensemble with this slot's member
+	actionJoin                        // join an ensemble as a new member
+	actionRun                         // run the member from its data
+	actionSetAside                    // stop the member and move its data aside
+	actionForget                      // stop the member, move its data aside and delete the record
+	actionStayClient                  // host no member in the slot, and only be a client of the ensemble
 )
 
 func (a action) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
-// A step is what the host of a slot has decided to do next, such as to found or join an ensemble: an action and its
+// A slotStep is what the host of a slot has decided to do next, such as to found or join an ensemble: an action and its
 // arguments.
-type step struct {
+type slotStep struct {
 	action
 
 	// ensemble is the ensemble to join or to be a client of. It is nil if none is known.
@@ -72,18 +73,18 @@ type step struct {
 	// reason explains the step in the log.
 	reason string
 
-	// onlyIfAlone restricts actionForget to the case that the member, once stopped, is still the only voter.
-	onlyIfAlone bool
+	// onlyIfSoleVoter restricts actionForget to the case that the member, once stopped, is still the only voter.
+	onlyIfSoleVoter bool
 }
 
 // decideStep returns the next step for the slot in s. The first case that applies wins. A slot whose data is unusable
 // gets a new member in several steps.
-func decideStep(s situation) step {
+func decideStep(s situation) slotStep {
 	r := s.record
 	if r != nil {
-		if e := s.successor(); e != nil {
+		if e := s.successorEnsemble(); e != nil {
 			if s.hasData {
-				return step{action: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
+				return slotStep{action: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
 			}
 			return s.joinOrAbstainStep(e)
 		}
@@ -92,19 +93,19 @@ func decideStep(s situation) step {
 	if s.hasData {
 		e := s.servingEnsemble()
 		switch {
-		case s.damage != "":
-			return step{action: actionSetAside, reason: "the coordination data is damaged: " + s.damage}
+		case s.damageReason != "":
+			return slotStep{action: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
 		case e != nil && e.member(r.Member) == nil:
-			return step{action: actionSetAside, reason: "this slot's member was removed from the ensemble"}
+			return slotStep{action: actionSetAside, reason: "this slot's member was removed from the ensemble"}
 		case forming && s.majorityLost():
-			return step{action: actionForget, reason: "most members of the ensemble were lost before it opened"}
-		case forming && s.shouldYield():
-			return step{action: actionForget, onlyIfAlone: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
+			return slotStep{action: actionForget, reason: "most members of the ensemble were lost before it opened"}
+		case forming && s.shouldAbandonEnsemble():
+			return slotStep{action: actionForget, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
 		}
-		return step{action: actionRun}
+		return slotStep{action: actionRun}
 	}
 	if forming {
-		return step{action: actionForget, reason: "the member never started"}
+		return slotStep{action: actionForget, reason: "the member never started"}
 	}
 	if e := s.servingEnsemble(); e != nil {
 		return s.joinOrAbstainStep(e)
@@ -114,25 +115,25 @@ func decideStep(s situation) step {
 	// Only a slot without a record may found an ensemble. A slot that has merely lost its data would create a second
 	// ensemble beside the first.
 	if reason == "" && r == nil {
-		return step{action: actionFound}
+		return slotStep{action: actionFoundEnsemble}
 	}
-	return step{action: actionWait, reason: reason}
+	return slotStep{action: actionWait, reason: reason}
 }
 
 // joinOrAbstainStep returns the step for a slot without data that has found the ensemble e: to join if e wants a member
 // in the slot, and otherwise to wait or to remain a mere client.
-func (s situation) joinOrAbstainStep(e *Ensemble) step {
+func (s situation) joinOrAbstainStep(e *Ensemble) slotStep {
 	if len(e.Wanted) == 0 {
-		return step{action: actionWait, reason: "the ensemble is being founded"}
+		return slotStep{action: actionWait, reason: "the ensemble is being founded"}
 	}
-	if !e.includes(s.self) {
+	if !e.wantsMemberAt(s.self) {
 		reason := fmt.Sprintf("the ensemble has its members at %s", joinAddresses(e.Wanted))
 		if e.Voters == 0 {
 			reason += "; to host one here as well: jubatus cluster add " + shell.Quote(s.self)
 		}
-		return step{action: actionAbstain, ensemble: e, reason: reason}
+		return slotStep{action: actionStayClient, ensemble: e, reason: reason}
 	}
-	return step{action: actionJoin, ensemble: e}
+	return slotStep{action: actionJoin, ensemble: e}
 }
 
 // findServing returns the first ensemble in the answers that has a majority and satisfies f, or nil.
@@ -146,9 +147,9 @@ func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
 	return nil
 }
 
-// successor returns the ensemble that a restore or recovery has created in place of the one in the slot's record, or
-// nil.
-func (s situation) successor() *Ensemble {
+// successorEnsemble returns the ensemble that a restore or recovery has created in place of the one in the slot's
+// record, or nil.
+func (s situation) successorEnsemble() *Ensemble {
 	return s.findServing(func(e *Ensemble) bool {
 		return e.ID != s.record.Ensemble && slices.Contains(e.Ancestors, s.record.Ensemble)
 	})
@@ -166,15 +167,15 @@ func (s situation) servingEnsemble() *Ensemble {
 		// runs, it reports the right one.
 		return nil
 	}
-	if e := s.findServing(func(e *Ensemble) bool { return e.includes(s.self) }); e != nil {
+	if e := s.findServing(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
 		return e
 	}
 	return s.findServing(func(*Ensemble) bool { return true })
 }
 
-// isDispensable reports whether the ensemble in the slot's record has a majority without this slot's member, so that
-// the member's data is not needed.
-func (s situation) isDispensable() bool {
+// isOwnMemberDispensable reports whether the ensemble in the slot's record has a majority without this slot's member,
+// so that the member's data is not needed.
+func (s situation) isOwnMemberDispensable() bool {
 	e := s.servingEnsemble()
 	if e == nil {
 		return false
@@ -189,15 +190,15 @@ func (s situation) isDispensable() bool {
 }
 
 // majorityLost reports whether an ensemble that is still forming cannot get a majority any more. That is certain if all
-// wanted slots in s.startList answer, none has a permanent record of the ensemble, and none has a member that can lead
-// it.
+// wanted slots in s.initialSlots answer, none has a permanent record of the ensemble, and none has a member that can
+// lead it.
 func (s situation) majorityLost() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canLead(own) {
 		return false
 	}
 	for _, w := range s.record.Wanted {
 		a := s.answers[w]
-		if a == nil && slices.Contains(s.startList, w) {
+		if a == nil && slices.Contains(s.initialSlots, w) {
 			return false
 		}
 		inSameEnsemble := a != nil && a.belongsTo(s.record.Ensemble)
@@ -234,11 +235,11 @@ func (s situation) canLead(a *Answer) bool {
 	return votes && 2*left > voters
 }
 
-// shouldYield reports whether this slot should abandon its ensemble, which is still forming and has this slot's member
-// as its only voter. That is so if the operator has corrected the list of slots, or if a wanted slot belongs to a rival
-// ensemble that is permanent or whose founder's address sorts first. It reports false unless the member runs, because
-// only the member knows the current voters.
-func (s situation) shouldYield() bool {
+// shouldAbandonEnsemble reports whether this slot should abandon its ensemble, which is still forming and has this
+// slot's member as its only voter. That is so if the operator has corrected the list of slots, or if a wanted slot
+// belongs to a rival ensemble that is permanent or whose founder's address sorts first. It reports false unless the
+// member runs, because only the member knows the current voters.
+func (s situation) shouldAbandonEnsemble() bool {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves || len(own.Member.Ensemble.Wanted) == 0 {
 		return false
@@ -247,7 +248,7 @@ func (s situation) shouldYield() bool {
 	if voters := e.voters(); len(voters) != 1 || voters[0].ID != s.record.Member {
 		return false
 	}
-	if !slices.Equal(e.Wanted, s.startList) {
+	if !slices.Equal(e.Wanted, s.initialSlots) {
 		return true
 	}
 	return slices.ContainsFunc(e.Wanted, func(w string) bool {
@@ -261,13 +262,13 @@ func (s situation) shouldYield() bool {
 // slot may found one.
 func (s situation) waitReason() string {
 	var silent, differ []string
-	for _, address := range s.startList {
+	for _, address := range s.initialSlots {
 		a := s.answers[address]
 		switch {
 		case address == s.self:
 		case a == nil:
 			silent = append(silent, address)
-		case !slices.Equal(a.List, s.startList):
+		case !slices.Equal(a.List, s.initialSlots):
 			differ = append(differ, fmt.Sprintf("%s was started with the list %s", address, joinAddresses(a.List)))
 		}
 	}
@@ -287,14 +288,14 @@ func (s situation) waitReason() string {
 	}
 	reasons = append(reasons, differ...)
 	if len(reasons) == 0 {
-		for _, address := range s.startList {
+		for _, address := range s.initialSlots {
 			if a := s.answers[address]; address != s.self && !a.neverJoined() {
 				reasons = append(reasons, address+" belongs to an ensemble that has no majority now")
 			}
 		}
 	}
-	if len(reasons) == 0 && s.startList[0] != s.self {
-		reasons = append(reasons, s.startList[0]+" founds the ensemble")
+	if len(reasons) == 0 && s.initialSlots[0] != s.self {
+		reasons = append(reasons, s.initialSlots[0]+" founds the ensemble")
 	}
 	return strings.Join(reasons, "; ")
 }

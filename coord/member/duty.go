@@ -16,14 +16,14 @@ const (
 	dutyNone               duty = iota
 	dutyInitWanted              // write the list of wanted slots of a new ensemble
 	dutyWantCurrentMembers      // write the list of wanted slots for an ensemble that was founded without one
-	dutyRelocate                // store this slot's new address in the ensemble
+	dutyUpdateOwnAddress        // store this slot's new address in the ensemble
 	dutyCorrectPeer             // correct a member's peer address
 	dutyMakePermanent           // make this slot's record permanent
-	dutyConfirm                 // tell the ensemble that this slot's record is permanent
-	dutyOpen                    // open the ensemble for writes
+	dutyConfirmPermanent        // tell the ensemble that this slot's record is permanent
+	dutyOpenForWrites           // open the ensemble for writes
 	dutyPromote                 // make a learner a voter
 	dutyRemove                  // remove a member whose slot is not wanted
-	dutyPlace                   // change which slots should have members
+	dutyChangePlacement         // change which slots should have members
 )
 
 func (d duty) String() string {
@@ -35,14 +35,14 @@ type task struct {
 	duty
 	member ID
 
-	// peer is the member's correct peer address, for dutyCorrectPeer.
-	peer string
+	// peerAddr is the member's correct peer address, for dutyCorrectPeer.
+	peerAddr string
 
-	// successor is the voter to which the leader hands over leadership before its own member is removed. It is 0 if
+	// nextLeader is the voter to which the leader hands over leadership before its own member is removed. It is 0 if
 	// another member is removed, or if no voter can take over.
-	successor ID
+	nextLeader ID
 
-	// placement is the new placement, for dutyPlace.
+	// placement is the new placement, for dutyChangePlacement.
 	placement
 }
 
@@ -62,20 +62,20 @@ func nextTask(s situation) task {
 	case len(e.Wanted) == 0:
 		return task{}
 	case s.record.Address != s.self:
-		return task{duty: dutyRelocate, member: m.ID}
-	case !s.record.Permanent && (e.Open || s.allVote(e)):
+		return task{duty: dutyUpdateOwnAddress, member: m.ID}
+	case !s.record.Permanent && (e.Open || s.allWantedSlotsVote(e)):
 		return task{duty: dutyMakePermanent, member: m.ID}
 	case s.record.Permanent && !m.Learner && e.Confirmed[m.ID] != s.self:
-		return task{duty: dutyConfirm, member: m.ID}
+		return task{duty: dutyConfirmPermanent, member: m.ID}
 	case !e.Open && e.allConfirmed():
-		return task{duty: dutyOpen, member: m.ID}
+		return task{duty: dutyOpenForWrites, member: m.ID}
 	case !m.Leader:
 		return task{}
 	}
 
 	// The remaining duties are the leader's alone, so that two hosts do not change the members at once.
 	if id, peer := s.findWrongPeer(e); id != 0 {
-		return task{duty: dutyCorrectPeer, member: id, peer: peer}
+		return task{duty: dutyCorrectPeer, member: id, peerAddr: peer}
 	}
 	for _, m := range e.Members {
 		if m.Learner && s.isPromotable(e, m) {
@@ -83,14 +83,14 @@ func nextTask(s situation) task {
 		}
 	}
 	for _, m := range e.Members {
-		if e.Open && !e.wants(m.Address) && (m.Learner && m.Address != e.Learner || !m.Learner && s.keepsMajority(e, m.ID)) {
+		if e.Open && !e.wantsVoterAt(m.Address) && (m.Learner && m.Address != e.Learner || !m.Learner && s.keepsMajority(e, m.ID)) {
 			return s.removalTask(e, m)
 		}
 	}
 	if !e.Open || s.nextPlacement(e) == e.placement() {
 		return task{}
 	}
-	return task{duty: dutyPlace, placement: s.nextPlacement(e)}
+	return task{duty: dutyChangePlacement, placement: s.nextPlacement(e)}
 }
 
 // removalTask returns the task with which the leader removes m from e.
@@ -101,8 +101,8 @@ func (s situation) removalTask(e *Ensemble, m Member) task {
 	}
 
 	for _, voter := range e.voters() {
-		if e.wants(voter.Address) && s.isRunning(voter) {
-			t.successor = voter.ID
+		if e.wantsVoterAt(voter.Address) && s.isRunning(voter) {
+			t.nextLeader = voter.ID
 			break
 		}
 	}
@@ -140,10 +140,10 @@ func (s situation) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
 
-// allVote reports whether every wanted slot runs a voter that has already learned of its promotion. Until then, losing
-// one disk could cost the majority, so no record may become permanent: the slots must remain free to abandon this
-// ensemble and found another.
-func (s situation) allVote(e *Ensemble) bool {
+// allWantedSlotsVote reports whether every wanted slot runs a voter that has already learned of its promotion. Until
+// then, losing one disk could cost the majority, so no record may become permanent: the slots must remain free to
+// abandon this ensemble and found another.
+func (s situation) allWantedSlotsVote(e *Ensemble) bool {
 	for _, w := range e.Wanted {
 		a := s.answers[w]
 		if a == nil || a.Member == nil || a.Member.Learner {
@@ -159,7 +159,7 @@ func (s situation) allVote(e *Ensemble) bool {
 // isPromotable reports whether a learner may become a voter. While the ensemble has a single voter, no learner is
 // promoted until members run in all wanted slots, because a second voter makes the majority depend on other machines.
 func (s situation) isPromotable(e *Ensemble, m Member) bool {
-	if !e.wants(m.Address) || !s.isRunning(m) {
+	if !e.wantsVoterAt(m.Address) || !s.isRunning(m) {
 		return false
 	}
 	if len(e.voters()) > 1 {

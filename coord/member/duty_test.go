@@ -124,7 +124,7 @@ func TestNext(t *testing.T) {
 		},
 		"a voter confirms its permanent record": {
 			own:  running(permanent(2), before([]ID{1}, all3()...)),
-			want: task{duty: dutyConfirm, member: 2},
+			want: task{duty: dutyConfirmPermanent, member: 2},
 		},
 		"the ensemble stays closed until the last slot has confirmed": {
 			own: leads(running(permanent(1), before([]ID{1, 2}, all3()...))),
@@ -134,7 +134,7 @@ func TestNext(t *testing.T) {
 		},
 		"the ensemble opens once all slots have confirmed": {
 			own:  running(permanent(2), before([]ID{1, 2, 3}, all3()...)),
-			want: task{duty: dutyOpen, member: 2},
+			want: task{duty: dutyOpenForWrites, member: 2},
 		},
 
 		// Removal.
@@ -146,7 +146,7 @@ func TestNext(t *testing.T) {
 		"a leader that is not wanted hands over to a voter that runs": {
 			own:    leads(running(permanent(4), withD)),
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotC: running(permanent(3), Ensemble{})},
-			want:   task{duty: dutyRemove, member: 4, successor: 2},
+			want:   task{duty: dutyRemove, member: 4, nextLeader: 2},
 		},
 		"a member is not removed if the others would have no majority": {
 			own:    leads(running(permanent(1), withoutC)),
@@ -166,7 +166,7 @@ func TestNext(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, startList: abc, record: c.own.Record, hasData: true, answers: answers{}}
+			s := situation{self: slotA, initialSlots: abc, record: c.own.Record, hasData: true, answers: answers{}}
 			if m := c.own.Member.Ensemble.member(c.own.Record.Member); m != nil {
 				s.self = m.Address
 			}
@@ -184,7 +184,7 @@ func TestNext(t *testing.T) {
 func TestNextAfterMove(t *testing.T) {
 	own := running(permanent(1, all3()...), confirmed(all3()...))
 	s := situation{self: "10.1.0.1:2379", record: own.Record, hasData: true, answers: answers{"10.1.0.1:2379": own}}
-	if got, want := nextTask(s), (task{duty: dutyRelocate, member: 1}); got != want {
+	if got, want := nextTask(s), (task{duty: dutyUpdateOwnAddress, member: 1}); got != want {
 		t.Errorf("%s %s, want %s %s", got.duty, got.member, want.duty, want.member)
 	}
 }
@@ -194,14 +194,14 @@ func TestNextAfterMove(t *testing.T) {
 func TestNextAfterBothMoved(t *testing.T) {
 	ofA, ofB := all3(), all3()
 	ofA[1].Peer, ofB[0].Peer = unknownPeer, unknownPeer
-	s := situation{self: slotA, startList: abc, hasData: true, answers: answers{
+	s := situation{self: slotA, initialSlots: abc, hasData: true, answers: answers{
 		slotA: leads(running(permanent(1), confirmed(ofA...))),
 		slotB: running(permanent(2), confirmed(ofB...)),
 	}}
 	s.record = s.answers[slotA].Record
 	s.record.Address = slotA
-	if got, want := nextTask(s), (task{duty: dutyCorrectPeer, member: 2, peer: all3()[1].Peer}); got != want {
-		t.Errorf("%s %s %s, want %s %s %s", got.duty, got.member, got.peer, want.duty, want.member, want.peer)
+	if got, want := nextTask(s), (task{duty: dutyCorrectPeer, member: 2, peerAddr: all3()[1].Peer}); got != want {
+		t.Errorf("%s %s %s, want %s %s %s", got.duty, got.member, got.peerAddr, want.duty, want.member, want.peerAddr)
 	}
 	s.answers[slotA].Member.Ensemble.Members[1].Peer = all3()[1].Peer
 	if got := nextTask(s); got.duty != dutyCorrectPeer || got.member != 1 {

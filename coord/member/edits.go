@@ -38,9 +38,9 @@ var errManualEdit = status.Error(codes.FailedPrecondition,
 func isManualEdit(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
-		return isProtected(r.GetKey(), nil) && !setsNumber(r)
+		return containsJubatusKeys(r.GetKey(), nil) && !isAllowedNumberWrite(r)
 	case *pb.DeleteRangeRequest:
-		return isProtected(r.GetKey(), r.GetRangeEnd()) && !stopsServer(r)
+		return containsJubatusKeys(r.GetKey(), r.GetRangeEnd()) && !deletesServerNode(r)
 	case *pb.TxnRequest:
 		return !namesInternalKey(r) && slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 			return isManualEdit(op.GetRequestPut()) || isManualEdit(op.GetRequestDeleteRange()) || isManualEdit(op.GetRequestTxn())
@@ -49,8 +49,8 @@ func isManualEdit(req any) bool {
 	return false
 }
 
-// isProtected reports whether a key or range, in etcd's notation, contains keys of Jubatus.
-func isProtected(key, end []byte) bool {
+// containsJubatusKeys reports whether a key or range, in etcd's notation, contains keys of Jubatus.
+func containsJubatusKeys(key, end []byte) bool {
 	return overlaps([]string{coord.Root + "/", internalKeys}, key, end)
 }
 
@@ -68,9 +68,9 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 	})
 }
 
-// setsNumber reports whether r is a valid write of the number of voters or of an id generator's value. Survey.SetVoters
-// and etcd.AdvanceIDs make those without a transaction, so they must not count as manual edits.
-func setsNumber(r *pb.PutRequest) bool {
+// isAllowedNumberWrite reports whether r is a valid write of the number of voters or of an id generator's value.
+// Survey.SetVoters and etcd.AdvanceIDs make those without a transaction, so they must not count as manual edits.
+func isAllowedNumberWrite(r *pb.PutRequest) bool {
 	// Accept only 63 bits, so that an id generator set to n is far from overflowing.
 	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63)
 	if err != nil || r.GetLease() != 0 {
@@ -83,8 +83,8 @@ func setsNumber(r *pb.PutRequest) bool {
 	return key == votersKey && checkVoters(int(n)) == nil
 }
 
-// stopsServer reports whether a request deletes the node of one server, which is the original's way to stop it.
-func stopsServer(r *pb.DeleteRangeRequest) bool {
+// deletesServerNode reports whether a request deletes the node of one server, which is the original's way to stop it.
+func deletesServerNode(r *pb.DeleteRangeRequest) bool {
 	isNode, _ := path.Match(coord.NodesPath("*", "*")+"/*", string(r.GetKey())) // the pattern is valid
 	return isNode && len(r.GetRangeEnd()) == 0
 }

@@ -66,18 +66,20 @@ func (e *Ensemble) voters() (voters []Member) {
 	return voters
 }
 
-func (e *Ensemble) wants(address string) bool { return slices.Contains(e.Wanted, address) }
+func (e *Ensemble) wantsVoterAt(address string) bool { return slices.Contains(e.Wanted, address) }
 
-// slots returns the addresses of all slots that should have a member: the wanted voters, and the learner.
-func (e *Ensemble) slots() []string {
-	if e.Learner == "" || e.wants(e.Learner) {
+// memberSlots returns the addresses of all slots that should have a member: the wanted voters, and the learner.
+func (e *Ensemble) memberSlots() []string {
+	if e.Learner == "" || e.wantsVoterAt(e.Learner) {
 		return e.Wanted
 	}
 	return append(slices.Clone(e.Wanted), e.Learner)
 }
 
-// includes reports whether the slot at address should have a member, either a voter or the learner.
-func (e *Ensemble) includes(address string) bool { return slices.Contains(e.slots(), address) }
+// wantsMemberAt reports whether the slot at address should have a member, either a voter or the learner.
+func (e *Ensemble) wantsMemberAt(address string) bool {
+	return slices.Contains(e.memberSlots(), address)
+}
 
 // allConfirmed reports whether every wanted slot has a voter with a permanent
 // record.

@@ -57,28 +57,29 @@ type front struct {
 	launch launchSpec
 	certs  *cert.Folder
 
-	// opened is set once isOpen has found that the ensemble accepts writes. That never changes back.
-	opened  atomic.Bool
-	writers writeLimiter
-	stall   *stallDetector
-	grpc    *grpc.Server
+	// acceptsWrites is set once ensembleAcceptsWrites has found that the ensemble accepts writes. That never changes
+	// back.
+	acceptsWrites atomic.Bool
+	writeLimiter  writeLimiter
+	diskStall     *stallDetector
+	grpc          *grpc.Server
 
-	// privileged serves the process that started this one, without any guard; see own.go.
-	privileged *grpc.Server
-	http       *http.Server
-	listener   net.Listener
-	cancel     context.CancelFunc // ends the goroutines that do not use the port
-	wg         sync.WaitGroup
-	adding     sync.Mutex // held while a member is added
+	// privilegedServer serves the process that started this one, without any guard; see own.go.
+	privilegedServer *grpc.Server
+	http             *http.Server
+	listener         net.Listener
+	cancel           context.CancelFunc // ends the goroutines that do not use the port
+	wg               sync.WaitGroup
+	addMemberMu      sync.Mutex // held while a member is added
 }
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launchSpec, certs *cert.Folder) *front {
-	f := &front{server: server, upkeep: u, launch: l, certs: certs, stall: newStallDetector()}
+	f := &front{server: server, upkeep: u, launch: l, certs: certs, diskStall: newStallDetector()}
 	f.grpc = v3rpc.Server(server, nil, f.guardUnary, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
-	f.privileged = newPrivilegedServer(server)
+	f.privilegedServer = newPrivilegedServer(server)
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, answerHandler(l.Folder, f.buildAnswer))
+	mux.Handle("GET "+slotPath, answerHandler(l.Folder, f.describeSlot))
 	mux.HandleFunc("POST "+slotPath, f.handleJoinRequest)
 	etcdhttp.HandleHealth(server.Logger(), mux, server)
 	etcdhttp.HandleMetrics(mux)
@@ -93,14 +94,14 @@ func (f *front) serve(l net.Listener) {
 	m.SetReadTimeout(10 * time.Second)
 	own, web, api := m.Match(matchSecret(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
 	// Each of these goroutines ends when the listener is closed.
-	f.wg.Go(func() { _ = f.privileged.Serve(secretListener{own, len(f.launch.Secret)}) })
+	f.wg.Go(func() { _ = f.privilegedServer.Serve(secretListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
 	f.wg.Go(func() { _ = f.grpc.Serve(api) })
 	f.wg.Go(func() { _ = m.Serve() })
 
 	ctx, cancel := context.WithCancel(context.Background())
 	f.cancel = cancel
-	f.wg.Go(func() { f.stall.run(ctx, string(f.launch.Folder)) })
+	f.wg.Go(func() { f.diskStall.run(ctx, string(f.launch.Folder)) })
 }
 
 // stop closes all connections. A graceful stop would wait for the end of all
@@ -108,7 +109,7 @@ func (f *front) serve(l net.Listener) {
 func (f *front) stop() {
 	f.cancel()
 	f.listener.Close()
-	f.privileged.Stop()
+	f.privilegedServer.Stop()
 	f.grpc.Stop()
 	f.http.Close()
 	f.wg.Wait()
@@ -128,7 +129,7 @@ func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerI
 		return nil, err
 	}
 	if isWrite(req) {
-		if !f.isOpen() {
+		if !f.ensembleAcceptsWrites() {
 			return nil, status.Error(codes.Unavailable, "the ensemble is not complete yet")
 		}
 		if err := f.admitWrite(ctx, req); err != nil {
@@ -160,10 +161,10 @@ func (f *front) admitWrite(ctx context.Context, req any) error {
 	if p, ok := peer.FromContext(ctx); ok {
 		host = hostOf(p.Addr)
 	}
-	if err := f.writers.wait(ctx, host, size); err != nil {
+	if err := f.writeLimiter.wait(ctx, host, size); err != nil {
 		return err
 	}
-	f.upkeep.written.Add(int64(size))
+	f.upkeep.bytesWritten.Add(int64(size))
 	return nil
 }
 
@@ -199,7 +200,7 @@ func (f *front) checkReady() error {
 	switch leader := f.server.Leader(); {
 	case leader == 0:
 		return status.Error(codes.Unavailable, "the member has found no majority yet")
-	case leader != f.server.MemberID() && f.stall.isHung():
+	case leader != f.server.MemberID() && f.diskStall.isHung():
 		return status.Error(codes.Unavailable, "writes to the member's disk hang")
 	}
 	return nil
@@ -213,21 +214,22 @@ func isWrite(req any) bool {
 	return true
 }
 
-// isOpen reports whether the ensemble has finished forming and accepts writes, according to this member's local data.
-func (f *front) isOpen() bool {
-	if f.opened.Load() {
+// ensembleAcceptsWrites reports whether the ensemble has finished forming and accepts writes, according to this
+// member's local data.
+func (f *front) ensembleAcceptsWrites() bool {
+	if f.acceptsWrites.Load() {
 		return true
 	}
 	resp, err := f.server.Range(context.Background(), &pb.RangeRequest{Key: []byte(openKey), Serializable: true, CountOnly: true})
 	if err == nil && resp.Count > 0 {
-		f.opened.Store(true)
+		f.acceptsWrites.Store(true)
 		return true
 	}
 	return false
 }
 
-// buildAnswer returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
-func (f *front) buildAnswer(ctx context.Context) Answer {
+// describeSlot returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
+func (f *front) describeSlot(ctx context.Context) Answer {
 	// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that the
 	// slot has joined an ensemble for good. That keeps the other slots from founding a second one.
 	record, _ := readRecord(string(f.launch.Folder))
@@ -263,7 +265,7 @@ func (f *front) readEnsemble(ctx context.Context) Ensemble {
 	err := f.checkReady()
 	if err == nil {
 		if resp, err = f.server.Range(ctx, all); err != nil {
-			f.stall.requestProbe()
+			f.diskStall.requestProbe()
 		}
 	}
 	if e.Serves = err == nil; !e.Serves {
@@ -314,7 +316,7 @@ func (e *Ensemble) addressOf(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address
 	}
-	slots := e.slots()
+	slots := e.memberSlots()
 	i := slices.IndexFunc(slots, func(w string) bool {
 		s, err := parseSlot(w)
 		return err == nil && s.peerAddr() == peer

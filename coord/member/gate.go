@@ -30,8 +30,8 @@ type tlsGate struct {
 	certs       *cert.Folder
 	isEncrypted func() bool
 
-	accepted chan net.Conn
-	failed   chan struct{} // closed when Listener does not accept any more
+	accepted       chan net.Conn
+	listenerFailed chan struct{} // closed when Listener does not accept any more
 
 	// err is the error of Listener. It is set before failed is closed.
 	err  error
@@ -45,7 +45,7 @@ func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.List
 	if certs == nil {
 		return l
 	}
-	g := &tlsGate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), failed: make(chan struct{})}
+	g := &tlsGate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), listenerFailed: make(chan struct{})}
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.wg.Go(g.run)
 	return g
@@ -64,7 +64,7 @@ func (g *tlsGate) Accept() (net.Conn, error) {
 	select {
 	case conn := <-g.accepted:
 		return conn, nil
-	case <-g.failed:
+	case <-g.listenerFailed:
 		return nil, g.err
 	}
 }
@@ -79,7 +79,7 @@ func (g *tlsGate) run() {
 		}
 		if err != nil {
 			g.err = err
-			close(g.failed)
+			close(g.listenerFailed)
 			return
 		}
 		g.wg.Go(func() {
@@ -109,7 +109,7 @@ func (g *tlsGate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, erro
 	if _, err := io.ReadFull(conn, first); err != nil {
 		return nil, err
 	}
-	begun := &peekedConn{Conn: conn, first: first}
+	begun := &peekedConn{Conn: conn, peeked: first}
 	if first[0] != recordTypeHandshake {
 		if g.isEncrypted() {
 			return nil, errRefused
@@ -123,7 +123,7 @@ func (g *tlsGate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, erro
 	if g.certs.Caller(secure.ConnectionState()).Role != cert.Node {
 		return nil, errRefused
 	}
-	return &nodeConn{Conn: secure, certs: g.certs, opened: time.Now()}, nil
+	return &nodeConn{Conn: secure, certs: g.certs, openedAt: time.Now()}, nil
 }
 
 // configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
@@ -138,14 +138,14 @@ func (g *tlsGate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 // peekedConn is a connection whose first bytes were read already.
 type peekedConn struct {
 	net.Conn
-	first []byte
+	peeked []byte
 }
 
 // Read implements net.Conn.
 func (c *peekedConn) Read(p []byte) (int, error) {
-	if len(c.first) > 0 {
-		n := copy(p, c.first)
-		c.first = c.first[n:]
+	if len(c.peeked) > 0 {
+		n := copy(p, c.peeked)
+		c.peeked = c.peeked[n:]
 		return n, nil
 	}
 	return c.Conn.Read(p)
@@ -179,8 +179,8 @@ func (c plainConn) Write(p []byte) (int, error) {
 // recognize that. The connection fails once the certificate is revoked.
 type nodeConn struct {
 	*tls.Conn
-	certs  *cert.Folder
-	opened time.Time
+	certs    *cert.Folder
+	openedAt time.Time
 
 	// lastVerified is when the certificate was last checked, in nanoseconds since opened.
 	lastVerified atomic.Int64
@@ -188,7 +188,7 @@ type nodeConn struct {
 
 // verify checks the certificate again, at most once a second, and closes the connection if it is no longer valid.
 func (c *nodeConn) verify() error {
-	now, last := int64(time.Since(c.opened)), c.lastVerified.Load()
+	now, last := int64(time.Since(c.openedAt)), c.lastVerified.Load()
 	if now-last < int64(time.Second) || !c.lastVerified.CompareAndSwap(last, now) {
 		return nil
 	}

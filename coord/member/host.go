@@ -70,7 +70,7 @@ type Config struct {
 
 // Host hosts the slots of this machine, or waits as a standby while other processes do. A machine may have no slot.
 type Host struct {
-	offer bool
+	offersSlot bool
 
 	// client is a client of the ensemble. It is nil until Use is called.
 	client atomic.Pointer[etcd.Client]
@@ -79,8 +79,8 @@ type Host struct {
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
-	// refused is the channel that Refused returns.
-	refused chan error
+	// foundingRefused is the channel that Refused returns.
+	foundingRefused chan error
 
 	// slotFound is closed when slots gets its first element.
 	slotFound chan struct{}
@@ -88,11 +88,11 @@ type Host struct {
 	mu    sync.Mutex
 	slots []*slotHost
 
-	// known lists the wanted slots of the ensemble, as last recorded on this machine.
-	known []string
+	// knownSlots lists the wanted slots of the ensemble, as last recorded on this machine.
+	knownSlots []string
 
-	// failure says why a slot of this machine has no host, or is empty.
-	failure string
+	// hostingFailure says why a slot of this machine has no host, or is empty.
+	hostingFailure string
 }
 
 // hostedSlots returns the slots that this process hosts, or for which it is a standby.
@@ -125,7 +125,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if !config.Offer {
 		config.Voters = 0
 	}
-	h := &Host{offer: config.Offer, logger: config.Logger, refused: make(chan error, 1), slotFound: make(chan struct{})}
+	h := &Host{offersSlot: config.Offer, logger: config.Logger, foundingRefused: make(chan error, 1), slotFound: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	err := h.contendForSlots(ctx, config)
 	if err != nil && !errors.As(err, new(*hostingError)) {
@@ -158,20 +158,20 @@ func (h *Host) Local() string {
 func (h *Host) Known() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return clientAddresses(h.known)
+	return clientAddresses(h.knownSlots)
 }
 
 // Refused returns a channel that receives an error wrapping ErrInsecure if this
 // process should found an ensemble but must not.
-func (h *Host) Refused() <-chan error { return h.refused }
+func (h *Host) Refused() <-chan error { return h.foundingRefused }
 
 // Waits returns the reasons why no member runs yet in the slots of this machine, or "".
 func (h *Host) Waits() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var reasons []string
-	if h.failure != "" {
-		reasons = append(reasons, h.failure)
+	if h.hostingFailure != "" {
+		reasons = append(reasons, h.hostingFailure)
 	}
 	for _, s := range h.slots {
 		s.mu.Lock()
@@ -187,7 +187,7 @@ func (h *Host) Waits() string {
 // client reports nothing.
 func (h *Host) Metrics(set metrics.Set) {
 	h.mu.Lock()
-	slots, failed := h.slots, h.failure != ""
+	slots, failed := h.slots, h.hostingFailure != ""
 	h.mu.Unlock()
 	if len(slots) > 0 || failed {
 		set(hostingFailed, metrics.Flag(failed))
@@ -197,7 +197,7 @@ func (h *Host) Metrics(set metrics.Set) {
 	}
 	hosted := 0
 	for _, s := range slots {
-		if s.hosting.Load() {
+		if s.memberRunning.Load() {
 			hosted++
 		}
 	}

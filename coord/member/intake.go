@@ -26,8 +26,8 @@ const (
 	// less than the time after which clients try another member.
 	maxWriteDelay = time.Second
 
-	// maxWriters is how many hosts a writeLimiter tracks before it forgets the idle ones.
-	maxWriters = 1000
+	// maxTrackedHosts is how many hosts a writeLimiter tracks before it forgets the idle ones.
+	maxTrackedHosts = 1000
 )
 
 // A writeLimiter limits the rate at which each host writes. The zero value is ready to use.
@@ -68,7 +68,7 @@ func (w *writeLimiter) limiterFor(host netip.Addr) *rate.Limiter {
 	if l != nil {
 		return l
 	}
-	if len(w.hosts) >= maxWriters {
+	if len(w.hosts) >= maxTrackedHosts {
 		for host, l := range w.hosts {
 			if l.Tokens() >= writeBurst {
 				delete(w.hosts, host)

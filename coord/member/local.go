@@ -27,7 +27,7 @@ const SlotNone = "none"
 // localSlot is a slot that this machine may host.
 type localSlot struct {
 	Slot
-	listen netip.Addr // the address that its member listens on
+	listenAddr netip.Addr // the address that its member listens on
 }
 
 // localAddresses has what is needed to decide which slots are on this machine: its own IP addresses, and those of the

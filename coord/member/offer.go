@@ -25,20 +25,20 @@ const offerRetryPause = time.Second
 // Stop is called.
 func (h *Host) Use(client *etcd.Client) {
 	h.client.Store(client)
-	if !h.offer {
+	if !h.offersSlot {
 		return
 	}
 	h.wg.Go(func() {
 		select {
 		case <-h.slotFound:
-			h.keepOffer(client, h.hostedSlots()[0].String())
+			h.keepOffering(client, h.hostedSlots()[0].String())
 		case <-h.ctx.Done():
 		}
 	})
 }
 
-// keepOffer tells the ensemble that slot is available for a member, and repeats that offer in each new session of c.
-func (h *Host) keepOffer(c *etcd.Client, slot string) {
+// keepOffering tells the ensemble that slot is available for a member, and repeats that offer in each new session of c.
+func (h *Host) keepOffering(c *etcd.Client, slot string) {
 	changes := c.SessionChanges(h.ctx)
 
 	// offered is the id of the last session in which the slot was offered.
@@ -81,13 +81,13 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	h.downSince = s.downSince(e, h.downSince, now)
 	for slot, since := range h.downSince {
 		if now.Sub(since) >= h.replaceAfter {
-			s.lost = append(s.lost, slot)
+			s.lostSlots = append(s.lostSlots, slot)
 		}
 	}
-	slices.Sort(s.lost)
-	s.voters = h.voters
+	slices.Sort(s.lostSlots)
+	s.targetVoters = h.targetVoters
 	client := h.ensembleClient.Load()
-	if client == nil || !own.Member.Leader || e.Voters == 0 || e.Voters == len(e.Wanted) && len(s.lost) == 0 {
+	if client == nil || !own.Member.Leader || e.Voters == 0 || e.Voters == len(e.Wanted) && len(s.lostSlots) == 0 {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, changeTimeout)
@@ -97,7 +97,7 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 		h.logger.Debug("cannot read which machines offer themselves", "error", err)
 		return
 	}
-	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.includes)
+	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.wantsMemberAt)
 	rand.Shuffle(len(unused), func(i, j int) { unused[i], unused[j] = unused[j], unused[i] })
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
@@ -106,7 +106,7 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 // result of the previous call.
 func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
-	for _, slot := range e.slots() {
+	for _, slot := range e.memberSlots() {
 		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {
 			continue
 		}

@@ -49,7 +49,7 @@ func matchSecret(secret string) cmux.Matcher {
 // which has length bytes.
 type secretListener struct {
 	net.Listener
-	length int
+	secretLength int
 }
 
 // Accept implements net.Listener.
@@ -57,7 +57,7 @@ func (l secretListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
 		// The matcher has only peeked at the secret. Discard it, so that gRPC does not read it.
-		_, err = io.CopyN(io.Discard, conn, int64(l.length))
+		_, err = io.CopyN(io.Discard, conn, int64(l.secretLength))
 	}
 	return conn, err
 }

@@ -27,8 +27,8 @@ const (
 
 // A placement says which slots of an ensemble should have members. Its fields hold the values of the ensemble's keys.
 type placement struct {
-	// voters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
-	voters int
+	// targetVoters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
+	targetVoters int
 
 	// wanted lists the slots that have or will have voters, separated by commas.
 	wanted string
@@ -44,7 +44,7 @@ func (e *Ensemble) placement() placement {
 // addedSlots returns the slots of p that are not yet wanted in e.
 func (p placement) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
-	return slices.DeleteFunc(slots, e.wants)
+	return slices.DeleteFunc(slots, e.wantsVoterAt)
 }
 
 // nextPlacement returns the placement of e after the next change, or the current placement if there is nothing to
@@ -54,19 +54,19 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	now := e.placement()
 	if e.Voters == 0 {
 		// This machine offers its slot, so the ensemble begins to choose its members itself.
-		if s.voters > 0 {
-			now.voters = max(s.voters, roundDownToOdd(len(e.Wanted)))
+		if s.targetVoters > 0 {
+			now.targetVoters = max(s.targetVoters, roundDownToOdd(len(e.Wanted)))
 		}
 		return now
 	}
-	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.includes(m.Address) }) {
+	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.wantsMemberAt(m.Address) }) {
 		// A member is still being removed. Wait for that before the next change.
 		return now
 	}
 	steady, lost := 0, []string(nil)
 	for _, w := range e.Wanted {
 		switch {
-		case slices.Contains(s.lost, w):
+		case slices.Contains(s.lostSlots, w):
 			lost = append(lost, w)
 		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
 			// The slot runs a voter. A learner counts too while the ensemble has only one voter, because no learner is
@@ -120,7 +120,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 // machine that has a new address.
 func (s situation) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
-	return e.Learner == "" || vacated || slices.Contains(s.lost, e.Learner)
+	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)
 }
 
 // availableSlots returns the slots that could get a voter: the learner's slot, and offered slots that answer and belong
@@ -131,7 +131,7 @@ func (s situation) availableSlots(e *Ensemble) (slots []string) {
 	}
 	for _, o := range s.offeredSlots {
 		a := s.answers[o]
-		if a == nil || a.Member != nil || e.includes(o) {
+		if a == nil || a.Member != nil || e.wantsMemberAt(o) {
 			continue
 		}
 		if r := a.Record; r != nil && r.Ensemble != 0 && r.Ensemble != e.ID && !slices.Contains(e.Ancestors, r.Ensemble) {

@@ -86,7 +86,7 @@ func TestPlace(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, voters: c.voters, offeredSlots: c.offers, lost: c.lost, answers: answers{}}
+			s := situation{self: slotA, targetVoters: c.voters, offeredSlots: c.offers, lostSlots: c.lost, answers: answers{}}
 			for _, o := range c.offers {
 				s.answers[o] = neverJoined(o)
 			}
@@ -96,8 +96,8 @@ func TestPlace(t *testing.T) {
 				}
 			}
 			got := s.nextPlacement(&c.ensemble)
-			if text := letters(got); text != c.want || got.voters != c.number {
-				t.Errorf("%s with %d voters, want %s with %d", text, got.voters, c.want, c.number)
+			if text := letters(got); text != c.want || got.targetVoters != c.number {
+				t.Errorf("%s with %d voters, want %s with %d", text, got.targetVoters, c.want, c.number)
 			}
 		})
 	}
@@ -150,8 +150,8 @@ func (c *cluster) situation() situation {
 		members := c.membersAt(address)
 		switch {
 		case !up:
-			if c.long[i] && c.includes(address) {
-				s.lost = append(s.lost, address)
+			if c.long[i] && c.wantsMemberAt(address) {
+				s.lostSlots = append(s.lostSlots, address)
 			}
 			continue
 		case len(members) > 0:
@@ -181,7 +181,7 @@ func (c *cluster) majority() (bool, int) {
 // follow changes the members as wanted, as next does.
 func (c *cluster) follow(t *rapid.T) {
 	for i, up := range c.up {
-		if address := machineAddress(i); up && c.includes(address) && len(c.membersAt(address)) == 0 {
+		if address := machineAddress(i); up && c.wantsMemberAt(address) && len(c.membersAt(address)) == 0 {
 			c.Members = append(c.Members, learner(ID(i+1), address))
 		}
 	}
@@ -260,7 +260,7 @@ func (c *cluster) settle(t *rapid.T) {
 				c.Wanted = append(c.Wanted, a)
 			}
 		}
-		removed := slices.DeleteFunc(slices.Clone(before), c.wants)
+		removed := slices.DeleteFunc(slices.Clone(before), c.wantsVoterAt)
 		if len(removed) > 1 || len(added) > 2 || len(added) > 1 && len(removed) > 0 {
 			t.Fatalf("%s became %s in one change", before, c.Wanted)
 		}

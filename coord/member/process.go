@@ -29,8 +29,8 @@ const processName = "jubatus-member"
 
 // Files that the process inherits, besides stdin, stdout and stderr.
 const (
-	lockFile     = 3 // keeps the slot locked while the process runs
-	listenerFile = 4 // the listening socket of the client port
+	lockFD     = 3 // keeps the slot locked while the process runs
+	listenerFD = 4 // the listening socket of the client port
 )
 
 // exitDamaged is the exit code if the data is damaged.
@@ -121,7 +121,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 		time.Sleep(stopTimeout)
 		os.Exit(1)
 	}()
-	listener, err := net.FileListener(os.NewFile(listenerFile, "client port"))
+	listener, err := net.FileListener(os.NewFile(listenerFD, "client port"))
 	if err != nil {
 		return fmt.Errorf("listen for clients: %w", err)
 	}

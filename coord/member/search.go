@@ -60,10 +60,10 @@ func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 // contendFor starts a goroutine that waits for the lock of l, and then hosts it.
 func (h *Host) contendFor(config Config, l localSlot) error {
 	s := &slotHost{
-		Slot: l.Slot, listenAddr: l.listen, startList: sortedAddresses(config.Slots),
+		Slot: l.Slot, listenAddr: l.listenAddr, initialSlots: sortedAddresses(config.Slots),
 		folder: folderOf(config.Dir, l.Slot), logger: h.logger.With("slot", l.String()),
-		certs: config.TLS, quota: config.Quota, defragmentAfter: config.defragmentAfter, insecure: config.Insecure, refused: h.refused,
-		voters: config.Voters, replaceAfter: config.ReplaceAfter, ensembleClient: &h.client,
+		certs: config.TLS, quota: config.Quota, defragmentAfter: config.defragmentAfter, insecure: config.Insecure, foundingRefused: h.foundingRefused,
+		targetVoters: config.Voters, replaceAfter: config.ReplaceAfter, ensembleClient: &h.client,
 	}
 	if err := s.folder.prepare(); err != nil {
 		return err
@@ -80,7 +80,7 @@ func (h *Host) contendFor(config Config, l localSlot) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r != nil {
-		h.known = append(h.known, r.Wanted...)
+		h.knownSlots = append(h.knownSlots, r.Wanted...)
 	}
 	if h.slots = append(h.slots, s); len(h.slots) == 1 {
 		close(h.slotFound)
@@ -138,10 +138,10 @@ func (h *Host) recordFailure(config Config, err error) (reason string) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if reason != "" && reason != h.failure && h.ctx.Err() == nil {
+	if reason != "" && reason != h.hostingFailure && h.ctx.Err() == nil {
 		h.logger.Error(reason)
 	}
-	h.failure = reason
+	h.hostingFailure = reason
 	return reason
 }
 

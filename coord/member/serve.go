@@ -12,16 +12,16 @@ import (
 
 // This file carries out the tasks of a slot's process while its member runs.
 
-// tendEnsemble does one piece of maintenance while the slot's member runs: it updates the slot's record, or else
+// maintainEnsemble does one piece of maintenance while the slot's member runs: it updates the slot's record, or else
 // carries out the task that nextTask returns. The result progress reports whether there may be more to do at once.
-func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool, err error) {
+func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
 		return false, nil // the member does not answer yet
 	}
 	m := own.Member
 	if m.Ensemble.Serves {
-		h.failures, h.loggedFailure = 0, ""
+		h.memberFailures, h.loggedFailure = 0, ""
 	}
 	written := s.record
 
@@ -38,7 +38,7 @@ func (h *slotHost) tendEnsemble(ctx context.Context, s situation) (progress bool
 	t := nextTask(s)
 	if t.duty == dutyNone {
 		if m.Ensemble.Open && !m.Learner {
-			return false, h.keepSnapshots(ctx)
+			return false, h.takeSnapshotIfDue(ctx)
 		}
 		return false, nil
 	}
@@ -62,8 +62,8 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 
 	// Removing the leader would stop the ensemble until an election has ended. So hand over the leadership, and leave the
 	// removal to the new leader.
-	if t.successor != 0 {
-		if err = c.transferLeadership(ctx, t.successor); err == nil {
+	if t.nextLeader != 0 {
+		if err = c.transferLeadership(ctx, t.nextLeader); err == nil {
 			return nil
 		}
 		h.logger.Info("cannot hand over the leadership before this member is removed: " + err.Error())
@@ -73,25 +73,25 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 	defer cancel()
 	switch t.duty {
 	case dutyInitWanted:
-		err = c.setWanted(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
+		err = c.setWantedSlots(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
 	case dutyWantCurrentMembers:
 		var wanted []string
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)
 		}
-		err = c.setWanted(ctx, nil, sortAddresses(wanted),
+		err = c.setWantedSlots(ctx, nil, sortAddresses(wanted),
 			clientv3.OpPut(openKey, "1"), clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case dutyRelocate:
+	case dutyUpdateOwnAddress:
 		if err = c.moveMember(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {
 			r := *s.record
 			r.Address = s.self
 			err = writeRecord(string(h.folder), r)
 		}
 	case dutyCorrectPeer:
-		_, err = c.MemberUpdate(ctx, uint64(t.member), []string{peerURL(t.peer, e.Encrypted)})
-	case dutyConfirm:
+		_, err = c.MemberUpdate(ctx, uint64(t.member), []string{peerURL(t.peerAddr, e.Encrypted)})
+	case dutyConfirmPermanent:
 		_, err = c.commit(ctx, nil, clientv3.OpPut(confirmedKeys+t.member.String(), s.self))
-	case dutyOpen:
+	case dutyOpenForWrites:
 		if err = c.openWhenConfirmed(ctx, e); err == nil {
 			h.logger.Info("the cluster's coordination is complete", "slots", joinAddresses(e.Wanted))
 		}
@@ -99,7 +99,7 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 		_, err = c.MemberPromote(ctx, uint64(t.member))
 	case dutyRemove:
 		err = c.removeMember(ctx, t.member)
-	case dutyPlace:
+	case dutyChangePlacement:
 		if e.Voters > 0 {
 			h.logger.Info("changing the members of the cluster's coordination", "voters", t.wanted, "learner", t.learner)
 		}

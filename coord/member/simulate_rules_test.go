@@ -9,7 +9,7 @@ import (
 
 // rules are those that a simulation follows.
 type rules struct {
-	decide func(situation) step
+	decide func(situation) slotStep
 	next   func(situation) task
 
 	keepIdentity bool // an emptied slot starts again under its old identity
@@ -46,13 +46,13 @@ func TestSimulationFindsMistakes(t *testing.T) {
 			r.next = func(s situation) task {
 				t := nextTask(s)
 				if m := s.answers[s.self].Member; t.duty == dutyMakePermanent && !m.Ensemble.Open {
-					return task{duty: dutyOpen, member: m.ID}
+					return task{duty: dutyOpenForWrites, member: m.ID}
 				}
 				return t
 			}
 		}},
 		"a learner counts as one that never joined": {true, func(r *rules) {
-			r.decide = func(s situation) step {
+			r.decide = func(s situation) slotStep {
 				for address, a := range s.answers {
 					if address != s.self && a.Record != nil && slices.ContainsFunc(a.members(), func(m Member) bool { return m.ID == a.Record.Member && m.Learner }) {
 						s = s.with(address, &Answer{Address: a.Address, List: a.List}, nil)
@@ -62,29 +62,29 @@ func TestSimulationFindsMistakes(t *testing.T) {
 			}
 		}},
 		"an ensemble that is forming is never forgotten": {false, func(r *rules) {
-			r.decide = func(s situation) step {
+			r.decide = func(s situation) slotStep {
 				if t := decideStep(s); t.action != actionForget || !s.hasData {
 					return t
 				}
-				return step{action: actionRun}
+				return slotStep{action: actionRun}
 			}
 		}},
 		"an ensemble is only forgotten if its founder is empty": {false, func(r *rules) {
-			r.decide = func(s situation) step {
+			r.decide = func(s situation) slotStep {
 				t := decideStep(s)
-				if t.action != actionForget || !s.hasData || t.onlyIfAlone {
+				if t.action != actionForget || !s.hasData || t.onlyIfSoleVoter {
 					return t
 				}
 				if a := s.answers[s.record.Founder]; a != nil && a.neverJoined() {
 					return t
 				}
-				return step{action: actionRun}
+				return slotStep{action: actionRun}
 			}
 		}},
 		"a removed slot deletes its record": {true, func(r *rules) {
-			r.decide = func(s situation) step {
+			r.decide = func(s situation) slotStep {
 				t := decideStep(s)
-				if t.action == actionSetAside && s.damage == "" {
+				if t.action == actionSetAside && s.damageReason == "" {
 					t.action = actionForget
 				}
 				return t

@@ -96,8 +96,8 @@ func (w *world) step(s *simSlot) {
 func (w *world) look(s *simSlot) {
 	s.bury()
 	now := situation{
-		self: s.address, startList: s.list, record: s.record, hasData: s.child || s.data != nil,
-		damage: s.damage, answers: make(map[string]*Answer),
+		self: s.address, initialSlots: s.list, record: s.record, hasData: s.child || s.data != nil,
+		damageReason: s.damage, answers: make(map[string]*Answer),
 	}
 	others := slices.Clone(s.list)
 	if s.record != nil {
@@ -109,7 +109,7 @@ func (w *world) look(s *simSlot) {
 	if s.member == up {
 		own := w.answer(s)
 		now.answers[s.address] = own
-		others = append(others, own.Member.Ensemble.slots()...)
+		others = append(others, own.Member.Ensemble.memberSlots()...)
 		for _, m := range own.Member.Ensemble.Members {
 			others = append(others, m.Address)
 		}
@@ -132,8 +132,8 @@ func (w *world) look(s *simSlot) {
 		})
 	}
 	s.todo = append(s.todo, func() {
-		if s.failures >= maxFailures && now.damage == "" && now.record != nil && now.isDispensable() {
-			now.damage = "the member ended again and again"
+		if s.failures >= maxMemberFailures && now.damageReason == "" && now.record != nil && now.isOwnMemberDispensable() {
+			now.damageReason = "the member ended again and again"
 		}
 		w.findLost(s, &now)
 		w.act(s, now)
@@ -157,11 +157,11 @@ func (w *world) findLost(s *simSlot, now *situation) {
 		s.down = nil
 		return
 	}
-	now.voters = w.voters
+	now.targetVoters = w.voters
 	s.down = now.downSince(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
 	for _, address := range sortedKeys(s.down) {
 		if int64(w.clock)-s.down[address].Unix() >= int64(w.patience) {
-			now.lost = append(now.lost, address)
+			now.lostSlots = append(now.lostSlots, address)
 		}
 	}
 }
@@ -192,7 +192,7 @@ func (w *world) act(s *simSlot, now situation) {
 		} else if _, missing := movedPeers(now); missing == "" {
 			s.launch(nil)
 		}
-	case actionFound:
+	case actionFoundEnsemble:
 		w.found(s)
 	case actionJoin:
 		w.join(s, now, next.ensemble)
@@ -203,7 +203,7 @@ func (w *world) act(s *simSlot, now situation) {
 			w.losses++ // because the operator has given up a slot
 		}
 		s.todo = []func(){stop, func() {
-			if next.onlyIfAlone && !s.data.votesAlone() {
+			if next.onlyIfSoleVoter && !s.data.votesAlone() {
 				s.abort()
 			}
 		}, dropData, func() { s.record = nil }}
@@ -351,21 +351,21 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 		do = func() bool {
 			return e.now().Wanted == nil && w.commit(e, func(to *Ensemble) { to.Wanted, to.Ancestors = now.record.Wanted, []ID{e.id} })
 		}
-	case dutyConfirm:
+	case dutyConfirmPermanent:
 		do = func() bool { return w.commit(e, func(e *Ensemble) { e.Confirmed[t.member] = s.address }) }
-	case dutyOpen:
+	case dutyOpenForWrites:
 		do = func() bool {
 			return w.confirmed(e, seen) && w.commit(e, func(e *Ensemble) { e.Open = true })
 		}
 	case dutyPromote:
 		do = func() bool { return w.promote(e, t.member) }
 	case dutyRemove:
-		if t.successor == 0 {
+		if t.nextLeader == 0 {
 			return w.drop(s, e, t.member)
 		}
 
 		// A handover can fail, or time out and still take effect. In both cases, the member removes itself.
-		handOver := func() { e.leader = t.successor }
+		handOver := func() { e.leader = t.nextLeader }
 		switch w.random.IntN(4) {
 		case 0:
 			return w.drop(s, e, t.member)
@@ -374,12 +374,12 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 		default:
 			return []func(){handOver}
 		}
-	case dutyPlace:
+	case dutyChangePlacement:
 		do = func() bool {
 			withdrawn := func(slot string) bool { return w.at(slot).withdrawn }
 			return slices.Equal(e.now().Wanted, seen.Wanted) && !slices.ContainsFunc(t.addedSlots(seen), withdrawn) && w.commit(e, func(e *Ensemble) {
 				w.chosen++
-				e.Voters, e.Wanted, e.Learner = t.voters, strings.Split(t.wanted, ","), t.learner
+				e.Voters, e.Wanted, e.Learner = t.targetVoters, strings.Split(t.wanted, ","), t.learner
 			})
 		}
 	default:

@@ -36,9 +36,9 @@ const (
 	// minFreeDiskBytes is the disk space that a member needs to be started.
 	minFreeDiskBytes = 2 * segmentSize
 
-	// maxFailures is how often a member may fail before its data is moved aside, provided that the ensemble has a
+	// maxMemberFailures is how often a member may fail before its data is moved aside, provided that the ensemble has a
 	// majority without it.
-	maxFailures = 3
+	maxMemberFailures = 3
 )
 
 // slotHost hosts one slot: it holds the slot's lock, asks the other slots for their state, and carries out what
@@ -47,11 +47,11 @@ type slotHost struct {
 	Slot
 	listenAddr netip.Addr
 
-	// startList has the sorted addresses of the slots that this process was started with.
-	startList []string
-	folder    folder
-	process   Process
-	logger    *slog.Logger
+	// initialSlots has the sorted addresses of the slots that this process was started with.
+	initialSlots []string
+	folder       folder
+	process      Process
+	logger       *slog.Logger
 
 	certs *cert.Folder
 
@@ -60,28 +60,28 @@ type slotHost struct {
 	defragmentAfter time.Duration
 	insecure        bool
 
-	// refused receives an error if the slot should found an ensemble, but must not because it lacks certificates; see
-	// ErrInsecure.
-	refused chan<- error
+	// foundingRefused receives an error if the slot should found an ensemble, but must not because it lacks
+	// certificates; see ErrInsecure.
+	foundingRefused chan<- error
 
 	lock *lock
 
 	// clientSocket listens on the slot's port for clients. The member inherits it.
 	clientSocket *os.File
 
-	// web answers on clientSocket while no member runs.
-	web *http.Server
+	// statusServer answers on clientSocket while no member runs.
+	statusServer *http.Server
 
-	// gate is the listener of web. It checks the TLS of each connection; see newGate.
-	gate       net.Listener
-	webServers sync.WaitGroup
-	client     *http.Client
+	// statusListener is the listener of statusServer. It checks the TLS of each connection; see newGate.
+	statusListener net.Listener
+	statusServerWG sync.WaitGroup
+	client         *http.Client
 
 	// child is the process of the running member, or nil.
 	child *child
 
-	// failures counts the member's failures since it last worked.
-	failures int
+	// memberFailures counts the member's failures since it last worked.
+	memberFailures int
 
 	// loggedFailure is the last failure that was logged. Its repetitions are logged at debug level.
 	loggedFailure string
@@ -89,11 +89,12 @@ type slotHost struct {
 	// lastSnapshot is when the database was last copied.
 	lastSnapshot time.Time
 
-	// damage says why the slot's data cannot be used, or is empty.
-	damage string
+	// damageReason says why the slot's data cannot be used, or is empty.
+	damageReason string
 
-	// voters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is set.
-	voters int
+	// targetVoters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is
+	// set.
+	targetVoters int
 
 	// replaceAfter is how long a slot must be down before it is replaced.
 	replaceAfter time.Duration
@@ -107,18 +108,18 @@ type slotHost struct {
 	// seenSlots lists the slots of the last ensemble that this slot has found without being part of it.
 	seenSlots []string
 
-	// restUntil is the end of a pause in which the host makes no new decision about the slot, unless another slot asks
-	// for its state.
-	restUntil time.Time
+	// pausedUntil is the end of a pause in which the host makes no new decision about the slot, unless another slot
+	// asks for its state.
+	pausedUntil time.Time
 
-	// hosting is set while the member runs.
-	hosting atomic.Bool
+	// memberRunning is set while the member runs.
+	memberRunning atomic.Bool
 
-	// asked is set if another slot has asked for this slot's state since the last decision.
-	asked atomic.Bool
+	// stateRequested is set if another slot has asked for this slot's state since the last decision.
+	stateRequested atomic.Bool
 
-	// token is the random value that identifies the slot's pending request to join an ensemble, or nil.
-	token atomic.Pointer[string]
+	// joinToken is the random value that identifies the slot's pending request to join an ensemble, or nil.
+	joinToken atomic.Pointer[string]
 
 	mu sync.Mutex
 
@@ -169,10 +170,10 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	h.client = newClient(h.certs, h.insecure)
 	defer h.client.CloseIdleConnections()
 	h.process = thisProcess()
-	if err := h.answerWithoutMember(); err != nil {
+	if err := h.startStatusServer(); err != nil {
 		return err
 	}
-	defer func() { h.stopAnswering(); h.webServers.Wait() }()
+	defer func() { h.stopStatusServer(); h.statusServerWG.Wait() }()
 	defer h.stopMember()
 	return h.decideRepeatedly(ctx)
 }
@@ -187,10 +188,10 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 		}
 		progress, err := h.installReplacement()
 
-		// Clear h.asked only if takeStep is then called. Otherwise, another slot's request for this slot's state would
-		// fail to end the pause.
+		// Clear h.stateRequested only if takeStep is then called. Otherwise, another slot's request for this slot's
+		// state would fail to end the pause.
 		isIdle := !progress && err == nil
-		if isIdle && (h.asked.Swap(false) || time.Now().After(h.restUntil)) {
+		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
 			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
 		}
 		switch {
@@ -228,16 +229,16 @@ func listen(ctx context.Context, addr netip.Addr, port int) (*os.File, error) {
 	return file, errors.Join(err, l.Close())
 }
 
-// answerWithoutMember starts an HTTP server on the slot's client port, which reports the slot's state to other slots
+// startStatusServer starts an HTTP server on the slot's client port, which reports the slot's state to other slots
 // while no member runs.
-func (h *slotHost) answerWithoutMember() error {
+func (h *slotHost) startStatusServer() error {
 	l, err := net.FileListener(h.clientSocket)
 	if err != nil {
 		return fmt.Errorf("answer for the slot: %w", err)
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
-		h.asked.Store(true)
+		h.stateRequested.Store(true)
 
 		// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that
 		// the slot has joined an ensemble for good. That keeps the other slots from founding a second one.
@@ -245,32 +246,32 @@ func (h *slotHost) answerWithoutMember() error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return Answer{
-			Address: h.String(), List: h.startList, Record: record, Data: h.folder.hasData(),
+			Address: h.String(), List: h.initialSlots, Record: record, Data: h.folder.hasData(),
 			Process: h.process, Waits: h.waitReason, Expires: certExpiry(h.certs),
 		}
 	}))
 	mux.HandleFunc("GET "+joinConfirmPath, h.handleJoinConfirmation)
-	h.web = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
+	h.statusServer = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Only HTTP/1 is served here. The gRPC clients of etcd are disconnected at once, and use another member.
-	h.gate = newGate(l, h.certs, h.isEncrypted)
-	web, m := h.web, cmux.New(h.gate)
+	h.statusListener = newGate(l, h.certs, h.isEncrypted)
+	web, m := h.statusServer, cmux.New(h.statusListener)
 
 	// Without a read timeout, a connection that sends nothing would keep m.Serve from returning.
 	m.SetReadTimeout(web.ReadHeaderTimeout)
 	questions := m.Match(cmux.HTTP1Fast())
 
-	// Both goroutines end when stopAnswering closes the listener and the server.
-	h.webServers.Go(func() { _ = m.Serve() })
-	h.webServers.Go(func() { _ = web.Serve(questions) })
+	// Both goroutines end when stopStatusServer closes the listener and the server.
+	h.statusServerWG.Go(func() { _ = m.Serve() })
+	h.statusServerWG.Go(func() { _ = web.Serve(questions) })
 	return nil
 }
 
-// stopAnswering closes this process's listener, and returns once it accepts no more connections. It must precede the
+// stopStatusServer closes this process's listener, and returns once it accepts no more connections. It must precede the
 // start of a member: passing the socket on makes it blocking, and nothing could interrupt an Accept that began then.
-func (h *slotHost) stopAnswering() {
-	// Close the listener directly, because h.web.Close only does so if Serve has already begun.
-	h.gate.Close()
-	h.web.Close()
+func (h *slotHost) stopStatusServer() {
+	// Close the listener directly, because h.statusServer.Close only does so if Serve has already begun.
+	h.statusListener.Close()
+	h.statusServer.Close()
 }
 
 var errUnencrypted = errors.New("the ensemble accepts only processes with certificates: --tls")
@@ -293,7 +294,7 @@ func (h *slotHost) installReplacement() (bool, error) {
 	h.stopMember()
 	done, err := h.folder.installReplacement(time.Now())
 	if done {
-		h.damage, h.failures = "", 0
+		h.damageReason, h.memberFailures = "", 0
 		h.logger.Info("the slot continues with restored data")
 	}
 	return done, err
@@ -301,12 +302,12 @@ func (h *slotHost) installReplacement() (bool, error) {
 
 // observeSituation reads the slot's own state, and asks all other slots that it knows for theirs.
 func (h *slotHost) observeSituation(ctx context.Context) situation {
-	s := situation{self: h.String(), startList: h.startList, hasData: h.child != nil || h.folder.hasData(), damage: h.damage}
+	s := situation{self: h.String(), initialSlots: h.initialSlots, hasData: h.child != nil || h.folder.hasData(), damageReason: h.damageReason}
 	var err error
 	if s.record, err = readRecord(string(h.folder)); err != nil {
 		h.logger.Warn("the slot counts as one that has joined an ensemble", "error", err)
 	}
-	others := slices.Concat(h.startList, h.seenSlots)
+	others := slices.Concat(h.initialSlots, h.seenSlots)
 	if s.record != nil {
 		others = append(others, s.record.Wanted...)
 		for _, m := range s.record.Members {
@@ -319,7 +320,7 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	if h.child != nil {
 		own = askAll(ctx, h.client, []string{s.self})
 		if a := own[s.self]; a != nil && a.Member != nil {
-			others = append(others, a.Member.Ensemble.slots()...)
+			others = append(others, a.Member.Ensemble.memberSlots()...)
 			for _, m := range a.Member.Ensemble.Members {
 				others = append(others, m.Address)
 			}
@@ -331,8 +332,8 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	if a := own[s.self]; a != nil {
 		s.answers[s.self] = a
 	}
-	if h.failures >= maxFailures && s.damage == "" && s.record != nil && s.isDispensable() {
-		s.damage = fmt.Sprintf("the member ended %d times", h.failures)
+	if h.memberFailures >= maxMemberFailures && s.damageReason == "" && s.record != nil && s.isOwnMemberDispensable() {
+		s.damageReason = fmt.Sprintf("the member ended %d times", h.memberFailures)
 	}
 	h.addPlacementInputs(ctx, &s)
 	return s
@@ -346,24 +347,24 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 		h.logger.Debug("deciding about the slot", "action", next.action.String(), "reason", next.reason)
 	}
 	switch next.action {
-	case actionRun, actionFound, actionJoin:
+	case actionRun, actionFoundEnsemble, actionJoin:
 		if h.child != nil {
-			return h.tendEnsemble(ctx, s)
+			return h.maintainEnsemble(ctx, s)
 		}
 		if err := h.checkCanStart(ctx); err != nil {
 			h.setWaitReason(err.Error())
 			return false, nil
 		}
 	}
-	h.restUntil = time.Time{}
+	h.pausedUntil = time.Time{}
 	if next.ensemble != nil {
-		h.seenSlots = next.ensemble.slots()
+		h.seenSlots = next.ensemble.memberSlots()
 	}
 	switch next.action {
 	case actionRun:
 		return h.resumeMember(s)
-	case actionFound:
-		if !h.mayFound() {
+	case actionFoundEnsemble:
+		if !h.mayFoundEnsemble() {
 			h.reportInsecure()
 			return false, nil
 		}
@@ -373,7 +374,7 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	case actionSetAside:
 		h.stopMember()
 		to, err := h.folder.setAside(time.Now())
-		h.damage, h.failures = "", 0
+		h.damageReason, h.memberFailures = "", 0
 		h.logger.Warn("the slot's data was moved aside: "+next.reason, "to", to)
 		return true, err
 	case actionForget:
@@ -381,20 +382,20 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 
 		// Another member may have become a voter since the step was decided. Check that in this member's data, which
 		// cannot change now that it has stopped.
-		if next.onlyIfAlone {
-			if alone, err := votesAlone(h.folder.dataDir(), s.record.Member); !alone || err != nil {
+		if next.onlyIfSoleVoter {
+			if alone, err := isSoleVoter(h.folder.dataDir(), s.record.Member); !alone || err != nil {
 				// Keep the data. The next step starts the member again.
 				return false, err
 			}
 		}
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
 		return true, h.folder.forget(time.Now())
-	case actionAbstain:
-		h.restUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
+	case actionStayClient:
+		h.pausedUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:
 		// Warn early that this process may not found an ensemble without certificates. It only tries to found one once
 		// all machines answer, and by then a daemon has detached from the terminal, where the user would see the error.
-		if s.record == nil && !h.mayFound() {
+		if s.record == nil && !h.mayFoundEnsemble() {
 			next.reason += "; " + ErrInsecure.Error()
 		}
 	}

@@ -19,13 +19,13 @@ func TestSocketIsReleasedBeforeTheMemberStarts(t *testing.T) {
 	h := &slotHost{}
 	h.clientSocket, h.logger = port, slog.New(slog.DiscardHandler)
 	for range 20 {
-		if err := h.answerWithoutMember(); err != nil {
+		if err := h.startStatusServer(); err != nil {
 			t.Fatal(err)
 		}
-		h.stopAnswering()
-		if err := h.gate.Close(); !errors.Is(err, net.ErrClosed) {
+		h.stopStatusServer()
+		if err := h.statusListener.Close(); !errors.Is(err, net.ErrClosed) {
 			t.Fatalf("the listener was still open: %v", err)
 		}
-		h.webServers.Wait()
+		h.statusServerWG.Wait()
 	}
 }

@@ -132,13 +132,13 @@ func splitHostPort(addr string) (host string, port int, err error) {
 		}
 		return ip.String(), port, nil
 	}
-	if !isName(host) {
+	if !isHostName(host) {
 		return "", 0, errors.New("neither a host name nor an IP address")
 	}
 	return strings.ToLower(host), port, nil
 }
 
-func isName(host string) bool {
+func isHostName(host string) bool {
 	if host == "" || len(host) > 253 || strings.HasPrefix(host, "-") || strings.HasPrefix(host, ".") {
 		return false
 	}

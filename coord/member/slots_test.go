@@ -201,7 +201,7 @@ func TestLocalSlots(t *testing.T) {
 		}
 		var texts []string
 		for _, a := range got {
-			texts = append(texts, a.Addr()+"@"+a.listen.String())
+			texts = append(texts, a.Addr()+"@"+a.listenAddr.String())
 		}
 		if strings.Join(texts, " ") != tt.want || err != nil {
 			t.Errorf("%s %s: %q, %v, want %q", tt.list, tt.flag, texts, err, tt.want)
@@ -234,7 +234,7 @@ func TestLocalSlotsProperties(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, a := range got {
-				if owner[netip.MustParseAddr(a.Host)] != n || a.listen.String() != a.Host || seen[a.Slot] {
+				if owner[netip.MustParseAddr(a.Host)] != n || a.listenAddr.String() != a.Host || seen[a.Slot] {
 					t.Fatalf("machine %d got %v", n, a)
 				}
 				seen[a.Slot] = true

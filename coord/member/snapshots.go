@@ -61,9 +61,9 @@ func countSurplusSnapshots(sizes []int64, limit int64) int {
 	return 0
 }
 
-// keepSnapshots copies the member's database if that is due, and deletes old
+// takeSnapshotIfDue copies the member's database if that is due, and deletes old
 // copies.
-func (h *slotHost) keepSnapshots(ctx context.Context) error {
+func (h *slotHost) takeSnapshotIfDue(ctx context.Context) error {
 	now := time.Now()
 	if !snapshotDue(now, h.lastSnapshot, h.child.started) {
 		return nil

@@ -17,7 +17,7 @@ const (
 	defaultDefragmentAfter = 5 * time.Minute
 
 	// maxSmallWriteBytes is the size up to which a write counts as small, so that it may exceed the quota; see
-	// databaseUsage.accepts.
+	// databaseUsage.hasRoomFor.
 	maxSmallWriteBytes = 4 << 10
 
 	// logEntriesPerSnapshot is the number of log entries after which etcd takes a snapshot and drops older entries. It is
@@ -37,13 +37,13 @@ type databaseUsage struct {
 	size  int64
 	inUse int64
 
-	// afterCompaction is the value of inUse after the last compaction.
-	afterCompaction int64
+	// inUseAfterCompaction is the value of inUse after the last compaction.
+	inUseAfterCompaction int64
 }
 
-// accepts reports whether there is room for a write of the given size. Small writes, such as locks and registrations,
-// may exceed the quota by an eighth.
-func (u databaseUsage) accepts(write int) bool {
+// hasRoomFor reports whether there is room for a write of the given size. Small writes, such as locks and
+// registrations, may exceed the quota by an eighth.
+func (u databaseUsage) hasRoomFor(write int) bool {
 	room := u.quota - u.inUse
 	if write <= maxSmallWriteBytes {
 		room += u.quota / 8
@@ -55,7 +55,7 @@ func (u databaseUsage) accepts(write int) bool {
 // compaction. The flag periodicCheckDue is set now and then, so that old revisions are also deleted without such
 // growth. etcd's own compaction always keeps the last keepRevisions.
 func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
-	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.afterCompaction >= u.quota/8
+	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.inUseAfterCompaction >= u.quota/8
 	isOccasionalDue := periodicCheckDue && u.inUse >= u.quota/8
 	return hasGrown || isOccasionalDue
 }
@@ -64,10 +64,10 @@ func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 // defragmented.
 func (u databaseUsage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
-// paddingEntries returns how many no-op entries to append to the Raft log, which has recently grown by entryCount
+// raftLogPaddingCount returns how many no-op entries to append to the Raft log, which has recently grown by entryCount
 // entries with totalBytes bytes. etcd keeps a fixed number of recent entries, whatever their size, on disk and in
 // memory. So a few large entries must be pushed out by small ones.
-func paddingEntries(entryCount uint64, totalBytes int64) int {
+func raftLogPaddingCount(entryCount uint64, totalBytes int64) int {
 	if totalBytes < logPaddingThreshold || entryCount > 2*logEntriesPerSnapshot {
 		return 0
 	}

@@ -27,9 +27,9 @@ func TestUsage(t *testing.T) {
 		{"full", 130, 128, 128, false, true, false, true, false},
 		{"full of small values", 150, 144, 144, false, false, false, true, false},
 	} {
-		u := databaseUsage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, afterCompaction: test.kept * mb}
-		if u.accepts(mb) != test.large || u.accepts(maxSmallWriteBytes) != test.small {
-			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.accepts(mb), u.accepts(maxSmallWriteBytes))
+		u := databaseUsage{quota: 128 * mb, size: test.size * mb, inUse: test.inUse * mb, inUseAfterCompaction: test.kept * mb}
+		if u.hasRoomFor(mb) != test.large || u.hasRoomFor(maxSmallWriteBytes) != test.small {
+			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.hasRoomFor(mb), u.hasRoomFor(maxSmallWriteBytes))
 		}
 		if u.needsCompaction(false) != test.stale || u.needsCompaction(true) != test.later || u.isSparse() != test.sparse {
 			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.needsCompaction(false), u.needsCompaction(true), u.isSparse())
@@ -48,7 +48,7 @@ func TestPadding(t *testing.T) {
 		{40, logPaddingThreshold, 2*logEntriesPerSnapshot - 40},
 		{100_000, 10 * logPaddingThreshold, 0},
 	} {
-		if got := paddingEntries(test.entries, test.bytes); got != test.want {
+		if got := raftLogPaddingCount(test.entries, test.bytes); got != test.want {
 			t.Errorf("%d entries with %d bytes: %d more, want %d", test.entries, test.bytes, got, test.want)
 		}
 	}
@@ -113,10 +113,10 @@ func TestWriters(t *testing.T) {
 	if err := w.wait(t.Context(), other, writeBurst); err != nil {
 		t.Errorf("another host: %v", err)
 	}
-	for i := range 2 * maxWriters {
+	for i := range 2 * maxTrackedHosts {
 		w.limiterFor(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}))
 	}
-	if len(w.hosts) > maxWriters {
+	if len(w.hosts) > maxTrackedHosts {
 		t.Errorf("%d hosts are remembered", len(w.hosts))
 	}
 }

@@ -18,18 +18,18 @@ const diskProbeTimeout = 3 * time.Second
 // A stallDetector finds out whether a member's disk hangs. A failed read does not prove that, because reads also fail
 // on all members of a busy ensemble.
 type stallDetector struct {
-	suspected chan struct{}
+	probeRequests chan struct{}
 
 	// probeBegan is when the probe in progress began, or nil.
 	probeBegan atomic.Pointer[time.Time]
 }
 
-func newStallDetector() *stallDetector { return &stallDetector{suspected: make(chan struct{}, 1)} }
+func newStallDetector() *stallDetector { return &stallDetector{probeRequests: make(chan struct{}, 1)} }
 
 // requestProbe makes run probe the disk. It does not block.
 func (s *stallDetector) requestProbe() {
 	select {
-	case s.suspected <- struct{}{}:
+	case s.probeRequests <- struct{}{}:
 	default:
 	}
 }
@@ -40,7 +40,7 @@ func (s *stallDetector) run(ctx context.Context, dir string) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.suspected:
+		case <-s.probeRequests:
 		}
 
 		s.probeBegan.Store(new(time.Now()))

@@ -51,21 +51,22 @@ func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
 var ErrInsecure = errors.New("a new cluster that other machines can reach needs certificates: start it with jubatus up. " +
 	"To let anyone who reaches it read and change everything: --insecure")
 
-// mayFound reports whether this process may create a new ensemble, which normally takes certificates; see ErrInsecure.
-func (h *slotHost) mayFound() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
+// mayFoundEnsemble reports whether this process may create a new ensemble, which normally takes certificates; see
+// ErrInsecure.
+func (h *slotHost) mayFoundEnsemble() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
 
 // reportInsecure reports that this process must not found an ensemble.
 func (h *slotHost) reportInsecure() {
 	h.setWaitReason(ErrInsecure.Error())
 	select {
-	case h.refused <- fmt.Errorf("%s: %w", h, ErrInsecure):
+	case h.foundingRefused <- fmt.Errorf("%s: %w", h, ErrInsecure):
 	default: // the error has been reported before
 	}
 }
 
 // foundEnsemble founds an ensemble, with this slot's member as the only one.
 func (h *slotHost) foundEnsemble() error {
-	r, err := newFoundingRecord(h.Slot, h.startList, h.certs != nil)
+	r, err := newFoundingRecord(h.Slot, h.initialSlots, h.certs != nil)
 	if err != nil {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
@@ -74,7 +75,7 @@ func (h *slotHost) foundEnsemble() error {
 	if err := writeRecord(string(h.folder), r); err != nil {
 		return err
 	}
-	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.startList))
+	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.initialSlots))
 	h.warnOfOtherAddress()
 	return h.startMember(launchSpec{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
@@ -124,15 +125,15 @@ func (h *slotHost) startMember(l launchSpec) (err error) {
 	if h.certs != nil {
 		l.TLS = h.certs.Dir()
 	}
-	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listenAddr.String(), h.folder, h.startList, h.process
+	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listenAddr.String(), h.folder, h.initialSlots, h.process
 	l.Quota, l.Calm = h.quota, h.defragmentAfter
 
 	// Stop accepting connections on the client port, which the member takes over.
-	h.stopAnswering()
+	h.stopStatusServer()
 	if h.child, err = startChild(l, h.lock.file, h.clientSocket, h.logger); err != nil {
-		return errors.Join(err, h.answerWithoutMember())
+		return errors.Join(err, h.startStatusServer())
 	}
-	h.hosting.Store(true)
+	h.memberRunning.Store(true)
 	h.setWaitReason("")
 	h.logger.Info("hosting a slot of the cluster")
 	return nil
@@ -152,16 +153,16 @@ func (h *slotHost) stopMember() {
 func (h *slotHost) handleMemberExit() {
 	c := h.child
 	h.child = nil
-	h.hosting.Store(false)
+	h.memberRunning.Store(false)
 	var damage *damageError
 	switch {
 	case c.err == nil:
-		h.failures = 0
+		h.memberFailures = 0
 	case errors.As(c.err, &damage):
-		h.damage = damage.cause.Error()
+		h.damageReason = damage.cause.Error()
 	default:
 		if time.Since(c.started) > time.Minute {
-			h.failures = 0
+			h.memberFailures = 0
 		}
 		level := slog.LevelError
 
@@ -169,7 +170,7 @@ func (h *slotHost) handleMemberExit() {
 		// interrupted it. That does not count as a failure.
 		interrupted := !h.folder.hasData()
 		if !interrupted {
-			h.failures++
+			h.memberFailures++
 		}
 		if interrupted || c.err.Error() == h.loggedFailure {
 			level = slog.LevelDebug
@@ -177,7 +178,7 @@ func (h *slotHost) handleMemberExit() {
 		h.loggedFailure = c.err.Error()
 		h.logger.Log(context.Background(), level, "coordination failed on this machine; it is started again", "error", c.err)
 	}
-	if err := h.answerWithoutMember(); err != nil {
+	if err := h.startStatusServer(); err != nil {
 		h.logger.Error("the slot cannot answer", "error", err)
 	}
 }

@@ -45,14 +45,14 @@ type upkeep struct {
 	stop            context.CancelFunc
 	wg              sync.WaitGroup
 
-	// written counts the bytes that clients have written since the log entry firstIndex.
-	written atomic.Int64
+	// bytesWritten counts the bytes that clients have written since the log entry writtenSinceIndex.
+	bytesWritten atomic.Int64
 
-	// firstIndex is the log entry from which written counts. Only run uses it and the next three fields.
-	firstIndex uint64
+	// writtenSinceIndex is the log entry from which bytesWritten counts. Only run uses it and the next three fields.
+	writtenSinceIndex uint64
 
-	// lastSweep is when run last checked for old revisions regardless of the database's growth.
-	lastSweep time.Time
+	// lastPeriodicCheck is when run last checked for old revisions regardless of the database's growth.
+	lastPeriodicCheck time.Time
 
 	// lastNotSparseAt is when the database file last had too little unused space to be worth defragmenting.
 	lastNotSparseAt time.Time
@@ -60,17 +60,17 @@ type upkeep struct {
 	// lastCommit is when run last forced etcd's backend to commit, which updates its count of the bytes in use.
 	lastCommit time.Time
 
-	// compacting is held during a compaction, and protects the next two fields.
-	compacting sync.Mutex
+	// compactionMu is held during a compaction, and protects the next two fields.
+	compactionMu sync.Mutex
 
 	// compactedRevision is the revision of the last compaction.
 	compactedRevision int64
 
-	// pausedUntil is the time before which no further compaction starts.
-	pausedUntil time.Time
+	// compactionPausedUntil is the time before which no further compaction starts.
+	compactionPausedUntil time.Time
 
-	// afterCompaction is how many bytes were in use after the last compaction.
-	afterCompaction atomic.Int64
+	// inUseAfterCompaction is how many bytes were in use after the last compaction.
+	inUseAfterCompaction atomic.Int64
 }
 
 func newUpkeep(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger) *upkeep {
@@ -85,8 +85,8 @@ func (u *upkeep) close() {
 	u.wg.Wait()
 
 	// Wait for a compaction that makeRoom may have begun, because it uses the client.
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
+	u.compactionMu.Lock()
+	defer u.compactionMu.Unlock()
 
 	// The client calls the server directly, so there is no connection that could fail to close.
 	_ = u.client.Close()
@@ -94,13 +94,13 @@ func (u *upkeep) close() {
 
 func (u *upkeep) usage() databaseUsage {
 	b := u.server.Backend()
-	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), afterCompaction: u.afterCompaction.Load()}
+	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), inUseAfterCompaction: u.inUseAfterCompaction.Load()}
 }
 
 // makeRoom reports whether the quota has room for a write of the given size in bytes. It first deletes old revisions if
 // that is necessary.
 func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
-	hasRoom := func(s databaseUsage) bool { return s.accepts(write) }
+	hasRoom := func(s databaseUsage) bool { return s.hasRoomFor(write) }
 	if s := u.usage(); write > maxSmallWriteBytes && s.inUse >= s.quota/2 {
 		// Commit first, because the usage does not include uncommitted writes.
 		u.server.Backend().ForceCommit()
@@ -133,22 +133,22 @@ func (u *upkeep) run() {
 // as far as each is due.
 func (u *upkeep) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
-	if n := paddingEntries(index-u.firstIndex, u.written.Load()); n > 0 {
+	if n := raftLogPaddingCount(index-u.writtenSinceIndex, u.bytesWritten.Load()); n > 0 {
 		u.padLog(ctx, n)
 		index = u.server.CommittedIndex()
 	}
-	if index-u.firstIndex > 2*logEntriesPerSnapshot {
-		u.firstIndex = index
-		u.written.Store(0)
+	if index-u.writtenSinceIndex > 2*logEntriesPerSnapshot {
+		u.writtenSinceIndex = index
+		u.bytesWritten.Store(0)
 	}
 
 	now := time.Now()
-	periodicCheckDue := now.Sub(u.lastSweep) >= u.defragmentAfter
+	periodicCheckDue := now.Sub(u.lastPeriodicCheck) >= u.defragmentAfter
 	if periodicCheckDue {
-		u.lastSweep = now
+		u.lastPeriodicCheck = now
 	}
 	if u.isLeader() {
-		if err := u.endAlarms(ctx); err != nil {
+		if err := u.disarmSpaceAlarms(ctx); err != nil {
 			return err
 		}
 		// Compact ahead of need, so that writes do not have to wait for it.
@@ -179,9 +179,9 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 
 func (u *upkeep) isLeader() bool { return u.server.Leader() == u.server.MemberID() }
 
-// endAlarms disarms etcd's NOSPACE alarms, which make it refuse all writes. Earlier versions of this program could
-// raise them.
-func (u *upkeep) endAlarms(ctx context.Context) error {
+// disarmSpaceAlarms disarms etcd's NOSPACE alarms, which make it refuse all writes. Earlier versions of this program
+// could raise them.
+func (u *upkeep) disarmSpaceAlarms(ctx context.Context) error {
 	for _, a := range u.server.Alarms() {
 		if a.Alarm != pb.AlarmType_NOSPACE {
 			continue
@@ -214,13 +214,13 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 	if enough(u.usage()) {
 		return nil
 	}
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
+	u.compactionMu.Lock()
+	defer u.compactionMu.Unlock()
 	if u.ctx.Err() != nil || enough(u.usage()) {
 		return nil
 	}
 	began, revision := time.Now(), u.server.KV().Rev()
-	if revision == u.compactedRevision || began.Before(u.pausedUntil) {
+	if revision == u.compactedRevision || began.Before(u.compactionPausedUntil) {
 		return nil
 	}
 	_, err := u.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
@@ -243,10 +243,10 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 	// If there is still no room, current data fill the quota. Pause, because further compactions would not help.
 	if forWrite && !enough(u.usage()) {
 		now := time.Now()
-		u.pausedUntil = now.Add(10 * now.Sub(began))
+		u.compactionPausedUntil = now.Add(10 * now.Sub(began))
 	}
-	u.afterCompaction.Store(u.server.Backend().SizeInUse())
-	u.logger.Debug("old revisions were deleted", "revision", revision, "bytes", u.afterCompaction.Load())
+	u.inUseAfterCompaction.Store(u.server.Backend().SizeInUse())
+	u.logger.Debug("old revisions were deleted", "revision", revision, "bytes", u.inUseAfterCompaction.Load())
 	return nil
 }
 
