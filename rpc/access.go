@@ -80,13 +80,13 @@ func (s *Server) Access() *access.Policy { return s.opt.Access }
 func (s *Server) acceptsTLS() bool { return s.Certs() != nil }
 
 // isRestricted reports whether roles and the models of tokens apply to the method.
-func (m *method) isRestricted() bool { return m.name != methodAuthenticate && !m.probe }
+func (m *method) isRestricted() bool { return m.name != methodAuthenticate && !m.isProbe }
 
 // assignRole sets which role a method requires.
 func (s *Server) assignRole(m *method) {
 	if a := s.opt.Access; a != nil && m.isRestricted() {
 		m.role = a.Role(m.name)
-		m.query = m.role == role.Read && a.Query != nil && a.Query(m.name)
+		m.allowsQueryRole = m.role == role.Read && a.Query != nil && a.Query(m.name)
 		m.audited = m.role == role.Admin && a.Audit != nil
 	}
 }
@@ -114,14 +114,14 @@ func (c *conn) setCaller(caller cert.Caller) {
 
 func (c *conn) setLimits() {
 	c.idleTimeout = c.s.opt.IdleTimeout
-	c.in.max = min(MaxRequest, c.s.maxFrame())
-	if c.role == role.None || c.excess != nil {
-		c.in.max = min(anonymousMaxFrame, c.in.max)
+	c.in.defaultLimit = min(MaxRequest, c.s.maxFrame())
+	if c.role == role.None || c.limitErr != nil {
+		c.in.defaultLimit = min(anonymousMaxFrame, c.in.defaultLimit)
 		if c.idleTimeout <= 0 || c.idleTimeout > anonymousIdleTimeout {
 			c.idleTimeout = anonymousIdleTimeout
 		}
 	}
-	c.in.limit = c.in.max
+	c.in.currentLimit = c.in.defaultLimit
 }
 
 // acceptTLS completes the TLS handshake that the client has begun, and waits for the first decrypted bytes. more is
@@ -145,7 +145,7 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	c.s.mu.Lock()
 	c.nc = t
 	c.certName = caller.Name
-	c.certExpiry = clientExpiry(caller, t.State())
+	c.certExpiry = clientCertExpiry(caller, t.State())
 	c.s.mu.Unlock()
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
 	c.memory.Add(-budgetedSize(len(c.in.buf)))
@@ -155,10 +155,10 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	return c.read()
 }
 
-// clientExpiry returns when the connection of caller must end because its certificate expires. It returns zero for
+// clientCertExpiry returns when the connection of caller must end because its certificate expires. It returns zero for
 // nodes: a machine renews its certificate but keeps its connections, and closing these would fail the calls that it is
 // making.
-func clientExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
+func clientCertExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	if caller.Role == cert.Node || len(state.PeerCertificates) == 0 {
 		return time.Time{}
 	}
@@ -175,13 +175,13 @@ func (c *conn) changeCaller(caller cert.Caller) {
 
 // mayCall reports whether the caller's role is sufficient for a method.
 func (c *conn) mayCall(m *method) bool {
-	return c.role.Includes(m.role) || c.role == role.Query && m.query
+	return c.role.Includes(m.role) || c.role == role.Query && m.allowsQueryRole
 }
 
 // redactor returns the function that must filter the result of the current call of m, or nil if the caller may see all
 // of it.
 func (c *conn) redactor(m *method) access.Redactor {
-	if c.role != role.Query || !m.query {
+	if c.role != role.Query || !m.allowsQueryRole {
 		return nil
 	}
 	return c.s.opt.Access.Redactor(m.name, c.req.Params)
@@ -195,7 +195,7 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	}
 	if c.req.attached != nil {
 		result = append(result, c.req.attached.body...)
-		c.req.detach()
+		c.req.releaseAttachment()
 	}
 
 	result, err = redact(result)
@@ -216,7 +216,7 @@ func (c *conn) permitOrDeny(m *method) *method {
 // deniedMethod returns a stand-in for m that fails because the caller lacks the role need.
 func (c *conn) deniedMethod(m *method, need role.Role) *method {
 	c.stopReading = c.role == role.None
-	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.local)
+	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
@@ -331,7 +331,7 @@ func (s *Server) closeUnauthorizedConns() {
 		select {
 		case <-s.stop:
 			return
-		case <-s.connected:
+		case <-s.connAdded:
 		}
 		select {
 		case <-s.stop:
@@ -343,7 +343,7 @@ func (s *Server) closeUnauthorizedConns() {
 		if len(s.conns) > 0 {
 			// Signal this loop itself, or its next iteration would wait for a new connection before it checks the open
 			// ones.
-			wait.Wake(s.connected)
+			wait.Wake(s.connAdded)
 		}
 		for c := range s.conns {
 			if c.lostAccess(certs) {

@@ -23,11 +23,11 @@ const (
 // An admission records how an asynchronous call has passed the server's overload gate. It is zero unless the call is a
 // query.
 type admission struct {
-	query bool
+	isQuery bool
 
-	// model is the hash of the name of the queried model.
-	model  uint64
-	ticket *overload.Ticket
+	// modelHash is the hash of the name of the queried model.
+	modelHash uint64
+	ticket    *overload.Ticket
 
 	// clientGone is set if the client had closed the connection, or only its sending side.
 	clientGone bool
@@ -39,14 +39,14 @@ func (c *conn) admitQuery(m *method) admission {
 		return admission{}
 	}
 
-	a := admission{query: true, model: overload.Key(modelName(c.req.Params))}
-	if !c.turn.clientGone {
-		a.ticket = c.s.gate.Enter(a.model)
+	a := admission{isQuery: true, modelHash: overload.Key(modelName(c.req.Params))}
+	if !c.schedule.clientGone {
+		a.ticket = c.s.gate.Enter(a.modelHash)
 	}
 	if a.ticket != nil && !c.awaitTicket(a.ticket) {
 		c.s.gate.Skip(a.ticket)
 	}
-	a.clientGone = c.turn.clientGone
+	a.clientGone = c.schedule.clientGone
 	return a
 }
 
@@ -66,7 +66,7 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 		case <-time.After(admissionPollInterval):
 		}
 
-		if c.turn.clientGone = c.isDisconnected(); c.turn.clientGone {
+		if c.schedule.clientGone = c.isDisconnected(); c.schedule.clientGone {
 			return false
 		}
 	}
@@ -75,8 +75,8 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 
 // leaveGate tells the overload gate that a call which it has admitted has ended.
 func (s *Server) leaveGate(a admission, abandoned bool) {
-	if a.query {
-		s.gate.End(a.model, a.ticket, abandoned || a.clientGone)
+	if a.isQuery {
+		s.gate.End(a.modelHash, a.ticket, abandoned || a.clientGone)
 	}
 }
 

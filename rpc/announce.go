@@ -14,12 +14,12 @@ import (
 // a method of HandleProbe. It must not be called during or after Send or Fail.
 func (r *Reply) Announce(b *Batch) {
 	a := r.a
-	if a.c.local || !a.c.s.probers.has(a.c.nc.RemoteAddr()) {
+	if a.c.isInMemory || !a.c.s.probers.has(a.c.nc.RemoteAddr()) {
 		return
 	}
 
 	a.mu.Lock()
-	due := r == a.head && r.sentAhead == 0
+	due := r == a.head && r.bytesSentEarly == 0
 	if due {
 		a.appendEarlyByte()
 	}
@@ -35,7 +35,7 @@ func (r *Reply) Announce(b *Batch) {
 func (c *Client) Announced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.state == stateOpen && c.outstanding == 1 && c.arrived.Load() == 1
+	return c.state == stateOpen && c.awaitedResponses == 1 && c.partialResponseBytes.Load() == 1
 }
 
 const (
@@ -50,24 +50,24 @@ const (
 // first byte of a reply in advance (see Reply.Announce). Other clients gain nothing from that, and a simple one may
 // expect a short reply to arrive in one piece.
 type probers struct {
-	mu   sync.Mutex
-	last map[string]time.Time
+	mu              sync.Mutex
+	lastProbeByHost map[string]time.Time
 }
 
 func (p *probers) add(client net.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// Bound the map by emptying it when it is full. Hosts that still wait will send another probe.
-	if p.last == nil || len(p.last) == maxProbers {
-		p.last = map[string]time.Time{}
+	if p.lastProbeByHost == nil || len(p.lastProbeByHost) == maxProbers {
+		p.lastProbeByHost = map[string]time.Time{}
 	}
-	p.last[proberHost(client)] = time.Now()
+	p.lastProbeByHost[proberHost(client)] = time.Now()
 }
 
 func (p *probers) has(client net.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Since(p.last[proberHost(client)]) < proberRetention
+	return time.Since(p.lastProbeByHost[proberHost(client)]) < proberRetention
 }
 
 func proberHost(client net.Addr) string {

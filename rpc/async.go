@@ -31,14 +31,14 @@ type Reply struct {
 	// ready is set if buf holds the finished reply, which waits for earlier ones.
 	ready bool
 
-	// sentAhead is how many of the reply's first bytes were written before its result was known, to announce the reply
-	// or to probe the client.
-	sentAhead int
-	buf       []byte
+	// bytesSentEarly is how many of the reply's first bytes were written before its result was known, to announce the
+	// reply or to probe the client.
+	bytesSentEarly int
+	buf            []byte
 
-	// terms is nil unless the call is audited or redacted.
-	terms     *accessTerms
-	admission admission
+	// auditAndRedaction is nil unless the call is audited or redacted.
+	auditAndRedaction *accessTerms
+	admission         admission
 }
 
 // Send replies with result, one MessagePack object, and does not retain it. An empty result means nil. Send never waits
@@ -73,8 +73,8 @@ type replyQueue struct {
 	// closed is set once further replies are dropped.
 	closed bool
 
-	// earlyBytes is the memory of replies that were ready before earlier ones.
-	earlyBytes int
+	// outOfOrderBytes is the memory of replies that were ready before earlier ones.
+	outOfOrderBytes int
 
 	// writingBytes is the memory of the buffer that is being written.
 	writingBytes int
@@ -110,7 +110,7 @@ func (c *conn) startAsync(m *method) {
 	if len(c.req.Params) > largeParamsSize {
 		a.waitUntilIdle()
 	}
-	if !a.waitUntil(func() bool { return a.inFlight.Load() < maxInFlight && len(a.out) < largeBuffer }) {
+	if !a.waitUntil(func() bool { return a.inFlight.Load() < maxInFlight && len(a.out) < largeBufferSize }) {
 		return
 	}
 	admission := c.admitQuery(m)
@@ -119,7 +119,7 @@ func (c *conn) startAsync(m *method) {
 		return
 	}
 	r := a.add(m, &c.req)
-	r.terms = c.accessTermsFor(m)
+	r.auditAndRedaction = c.accessTermsFor(m)
 	r.admission = admission
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)
@@ -135,8 +135,8 @@ func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 			err = nil
 		}
 	}()
-	if c.turn.failed != nil {
-		return c.turn.failed
+	if c.schedule.abortErr != nil {
+		return c.schedule.abortErr
 	}
 	defer c.recoverPanic(m, &err)
 	m.async(c.ctx, &c.req, r)
@@ -166,8 +166,8 @@ func (a *replyQueue) add(m *method, req *Request) *Reply {
 	} else {
 		a.free = r.next
 	}
-	r.m, r.next, r.id, r.start, r.notify, r.ready = m, nil, req.ID, a.c.clock, req.Notify, false
-	r.sentAhead = 0
+	r.m, r.next, r.id, r.start, r.notify, r.ready = m, nil, req.ID, a.c.cachedNow, req.Notify, false
+	r.bytesSentEarly = 0
 	if a.tail == nil {
 		a.head = r
 	} else {
@@ -183,8 +183,8 @@ func (a *replyQueue) add(m *method, req *Request) *Reply {
 func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
 	c.s.leaveGate(r.admission, r.Abandoned())
-	if err == nil && r.terms != nil && r.terms.redact != nil {
-		result, err = r.terms.redact(result)
+	if err == nil && r.auditAndRedaction != nil && r.auditAndRedaction.redact != nil {
+		result, err = r.auditAndRedaction.redact(result)
 	}
 	if err == nil && !r.notify {
 		if err = c.s.opt.Memory.Reply(len(result)); err != nil {
@@ -196,7 +196,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 		r.m.countFailure(err)
 		c.reportFailure(&Request{Method: []byte(r.m.name), ID: r.id, Notify: r.notify, Conn: c.req.Conn, Remote: c.req.Remote}, err)
 	}
-	c.auditCall(r.m, r.terms, err)
+	c.auditCall(r.m, r.auditAndRedaction, err)
 	c.s.stats.requests.Add(1)
 	now := c.s.now()
 	r.m.latency.record(now - r.start)
@@ -210,9 +210,9 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 		return
 	}
 	if r != a.head {
-		a.earlyBytes -= budgetedSize(cap(r.buf))
+		a.outOfOrderBytes -= budgetedSize(cap(r.buf))
 		r.buf = r.append(r.buf[:0], result, err)
-		a.earlyBytes += budgetedSize(cap(r.buf))
+		a.outOfOrderBytes += budgetedSize(cap(r.buf))
 		r.ready = true
 		a.countMemory()
 		a.mu.Unlock()
@@ -220,8 +220,8 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	}
 	start := len(a.out)
 	a.out = r.append(a.out, result, err)
-	if r.sentAhead > 0 {
-		a.out = slices.Delete(a.out, start, start+r.sentAhead)
+	if r.bytesSentEarly > 0 {
+		a.out = slices.Delete(a.out, start, start+r.bytesSentEarly)
 	}
 	for {
 		a.head = r.next
@@ -235,13 +235,13 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 			break
 		}
 		a.out = append(a.out, r.buf...)
-		if cap(r.buf) > minBuffer {
-			a.earlyBytes -= budgetedSize(cap(r.buf))
+		if cap(r.buf) > minBufferSize {
+			a.outOfOrderBytes -= budgetedSize(cap(r.buf))
 			r.buf = nil
 		}
 	}
 	a.countMemory()
-	more := len(a.out) > 0 && !c.direct
+	more := len(a.out) > 0 && !c.madeByExecute
 	a.signalChange()
 	a.mu.Unlock()
 	if more {
@@ -317,7 +317,7 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 		a.closed = true
 		a.out = nil
 		a.c.abort()
-	case cap(buf) <= 4*busyBuffer && !a.c.s.opt.Memory.Scarce():
+	case cap(buf) <= 4*busyBufferSize && !a.c.s.opt.Memory.Scarce():
 		a.spare = buf[:0]
 	}
 	a.countMemory()
@@ -328,7 +328,7 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 func (a *replyQueue) countMemory() {
 	size := 0
 	if !a.closed {
-		size = budgetedSize(cap(a.out)) + budgetedSize(cap(a.spare)) + a.writingBytes + a.earlyBytes
+		size = budgetedSize(cap(a.out)) + budgetedSize(cap(a.spare)) + a.writingBytes + a.outOfOrderBytes
 	}
 	if size != a.countedBytes {
 		a.c.s.opt.Memory.Add(size - a.countedBytes)
@@ -346,10 +346,10 @@ func (a *replyQueue) signalChange() {
 
 // waitUntil blocks the connection's goroutine until ok, which is called with a.mu held, reports true. It returns false
 // if the connection ends first.
-func (a *replyQueue) waitUntil(ok func() bool) bool { return a.waitUnless(nil, ok) }
+func (a *replyQueue) waitUntil(ok func() bool) bool { return a.waitUntilOrCanceled(nil, ok) }
 
-// waitUnless is like waitUntil, but also returns false when canceled, which may be nil, is closed.
-func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
+// waitUntilOrCanceled is like waitUntil, but also returns false when canceled, which may be nil, is closed.
+func (a *replyQueue) waitUntilOrCanceled(canceled <-chan struct{}, ok func() bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for !ok() {
@@ -358,7 +358,7 @@ func (a *replyQueue) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 		}
 
 		// Flush the batch before waiting. It may hold the forwarded requests whose replies this waits for.
-		if len(a.c.batch.ready) > 0 {
+		if len(a.c.batch.toFlush) > 0 {
 			a.mu.Unlock()
 			a.c.batch.Flush()
 			a.mu.Lock()
@@ -397,7 +397,7 @@ func (a *replyQueue) waitUntilIdle() {
 // takeReplies waits until no call is in flight, and returns the replies instead of writing them. ok is false
 // if the connection ends first, or canceled is closed.
 func (a *replyQueue) takeReplies(canceled <-chan struct{}) (out []byte, ok bool) {
-	if !a.waitUnless(canceled, func() bool { return a.head == nil }) {
+	if !a.waitUntilOrCanceled(canceled, func() bool { return a.head == nil }) {
 		return nil, false
 	}
 

@@ -220,7 +220,7 @@ func TestProxy(t *testing.T) {
 
 	// Large and small calls keep their order, too.
 	send, want = nil, nil
-	for i, size := range []int{1, 2 * largeParamsSize, 1, 3 * largeBuffer, largeParamsSize, 1} {
+	for i, size := range []int{1, 2 * largeParamsSize, 1, 3 * largeBufferSize, largeParamsSize, 1} {
 		params := mpack.AppendRaw([]byte{0x91}, make([]byte, size))
 		send = append(send, request(uint32(i), "echo", params...)...)
 		want = append(append(appendHead(want, uint32(i)), 0xc0), params...)

@@ -19,8 +19,8 @@ func (r *Request) Attach(body []byte, release func()) {
 	r.attached = &attachedBody{body, release}
 }
 
-// detach releases what was attached, if anything.
-func (r *Request) detach() {
+// releaseAttachment releases what was attached, if anything.
+func (r *Request) releaseAttachment() {
 	if a := r.attached; a != nil {
 		r.attached = nil
 		a.release()
@@ -57,23 +57,23 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 	}
 	c.chargeOutBuffer(max(cap(out), cap(c.out)))
 	// If memory is scarce, flush early instead of collecting replies.
-	c.flushAt = busyBuffer
+	c.flushThreshold = busyBufferSize
 	if memory.Full() {
-		c.flushAt = minBuffer
+		c.flushThreshold = minBufferSize
 	}
 	return nil
 }
 
 // chargeOutBuffer charges the memory budget for a capacity of size bytes in c.out, in place of its previous capacity.
 func (c *conn) chargeOutBuffer(size int) {
-	size = max(minBuffer, size)
-	c.memory.Add(size - c.outSize)
-	c.outSize = size
+	size = max(minBufferSize, size)
+	c.memory.Add(size - c.chargedOutSize)
+	c.chargedOutSize = size
 }
 
 // sendAttached writes the replies so far and what is attached to the last one.
 func (c *conn) sendAttached() {
-	defer c.req.detach()
+	defer c.req.releaseAttachment()
 	body := c.req.attached.body
 	c.flush()
 	c.countBytes(0, uint64(len(body)))
@@ -84,7 +84,7 @@ func (c *conn) sendAttached() {
 // the client continues to read.
 func (c *conn) write(b []byte) {
 	for len(b) > 0 && !c.broken.Load() {
-		n := min(len(b), largeBuffer)
+		n := min(len(b), largeBufferSize)
 		c.deadline.extend(c.nc)
 		if _, err := c.w.Write(b[:n]); err != nil {
 			c.abort()

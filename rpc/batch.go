@@ -5,7 +5,7 @@ package rpc
 // then writes to each of them once. A Batch belongs to one goroutine; functions
 // that receive it as an argument must not retain it. A nil Batch defers nothing.
 type Batch struct {
-	ready []flusher
+	toFlush []flusher
 }
 
 // flusher is a connection with something to write.
@@ -21,19 +21,19 @@ func (b *Batch) add(f flusher) {
 		return
 	}
 	// Duplicates are harmless, so it is enough to check the last few.
-	for i := len(b.ready) - 1; i >= max(0, len(b.ready)-4); i-- {
-		if b.ready[i] == f {
+	for i := len(b.toFlush) - 1; i >= max(0, len(b.toFlush)-4); i-- {
+		if b.toFlush[i] == f {
 			return
 		}
 	}
-	b.ready = append(b.ready, f)
+	b.toFlush = append(b.toFlush, f)
 }
 
 // Flush writes the buffered data of all connections in the batch. Handlers call it before they block.
 func (b *Batch) Flush() {
-	for i, f := range b.ready {
-		b.ready[i] = nil
+	for i, f := range b.toFlush {
+		b.toFlush[i] = nil
 		f.flushNow()
 	}
-	b.ready = b.ready[:0]
+	b.toFlush = b.toFlush[:0]
 }

@@ -172,8 +172,8 @@ func (x *cancellations) has(current uint32) bool {
 
 // checkCanceled makes the current call fail if it is a canceled query.
 func (c *conn) checkCanceled() {
-	if c.canceled.has(c.req.ID) && c.turn.cancelable {
+	if c.canceled.has(c.req.ID) && c.schedule.cancelable {
 		c.s.stats.disconnected.Add(1)
-		c.turn.failed = errCanceled
+		c.schedule.abortErr = errCanceled
 	}
 }

@@ -120,21 +120,21 @@ func (c *Client) Send(method string, params []byte) (*Pending, error) {
 }
 
 func (c *Client) send(method string, params, body []byte) (*Pending, error) {
-	p := c.free.Get().(*Pending)
+	p := c.pendingPool.Get().(*Pending)
 	c.mu.Lock()
 	if err := c.enqueue(&p.call, method, params, body); err != nil {
 		c.mu.Unlock()
-		c.free.Put(p)
+		c.pendingPool.Put(p)
 		return nil, err
 	}
 	more := c.timeToSendQueued()
 	// A lone caller is going to wait anyway, so it writes the request itself if that is too small to block. Otherwise
 	// the writer goroutine combines the requests of several callers.
-	if c.state == stateOpen && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
+	if c.state == stateOpen && !c.writing && c.awaitedResponses == 1 && len(c.queuedBuffers) == 0 && len(c.out) <= minBufferSize {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
 		c.endWrite(buf, n, err)
-		if c.written < c.queued {
+		if c.writtenBytes < c.queuedBytes {
 			c.wakeWriter()
 		}
 	} else {
@@ -160,7 +160,7 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	result, err := p.result, p.err
 	p.result, p.err = nil, nil
 	c.opt.Memory.Add(-budgetedSize(len(result)))
-	c.free.Put(p)
+	c.pendingPool.Put(p)
 	if kind == nil {
 		return result, err
 	}
@@ -181,7 +181,7 @@ func (p *Pending) wait(ctx context.Context) (kind error) {
 			return contextError(ctx)
 		case <-p.timer.C:
 		}
-		more := TransferTime(int(p.c.arrived.Load())) - used
+		more := TransferTime(int(p.c.partialResponseBytes.Load())) - used
 		if more <= 0 {
 			return ErrTimeout
 		}
@@ -206,12 +206,12 @@ func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err erro
 type Call struct {
 	id uint32
 
-	// end is the value of Client.queued after the request was queued. The request has been sent once Client.written
-	// reaches it.
-	end      uint64
-	deadline time.Time
-	handler  ResponseHandler
-	index    int
+	// endOffset is the value of Client.queuedBytes after the request was queued. The request has been sent once
+	// Client.writtenBytes reaches it.
+	endOffset uint64
+	deadline  time.Time
+	handler   ResponseHandler
+	index     int
 
 	// canceled is set once Pool.Cancel has chosen the call.
 	canceled bool

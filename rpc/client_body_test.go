@@ -51,7 +51,7 @@ func TestBodyDuringWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		c := NewClient("", ClientOptions{Dial: func(context.Context, string) (net.Conn, error) { return near, nil }})
-		body := make([]byte, 2*busyBuffer)
+		body := make([]byte, 2*busyBufferSize)
 		var calls sync.WaitGroup
 		synctest.Wait()
 		calls.Go(func() { c.Call(t.Context(), "small", []byte{0x90}) }) //nolint:errcheck // nothing answers

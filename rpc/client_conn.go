@@ -33,8 +33,8 @@ type Client struct {
 	// pool is the Pool to which the Client belongs, or nil.
 	pool *Pool
 
-	// free holds unused *Pending values.
-	free sync.Pool
+	// pendingPool holds unused *Pending values.
+	pendingPool sync.Pool
 
 	mu    sync.Mutex
 	state clientState
@@ -48,19 +48,19 @@ type Client struct {
 	nextID  uint32
 	pending map[uint32]*Call
 
-	// outstanding counts the responses still to come, including those to calls that have timed out.
-	outstanding int
-	lastUsed    time.Time
+	// awaitedResponses counts the responses still to come, including those to calls that have timed out.
+	awaitedResponses int
+	lastUsed         time.Time
 
-	// lastTaken is when the pool last handed out the Client for a call.
-	lastTaken time.Time
+	// lastCheckout is when the pool last handed out the Client for a call.
+	lastCheckout time.Time
 
 	w             *sock.Writer
 	writeDeadline writeDeadline
 
-	// ahead has the buffers that must be written before c.out: large request bodies, which are sent without being
-	// copied, and the bytes that precede each.
-	ahead [][]byte
+	// queuedBuffers has the buffers that must be written before c.out: large request bodies, which are sent without
+	// being copied, and the bytes that precede each.
+	queuedBuffers [][]byte
 
 	// out holds the requests that have not been written. spare is an empty buffer that replaces it during a write.
 	out, spare []byte
@@ -68,20 +68,20 @@ type Client struct {
 	// writing is set while any goroutine writes to the connection.
 	writing bool
 
-	// sending is the length of the write in progress.
-	sending int
+	// currentWriteLen is the length of the write in progress.
+	currentWriteLen int
 
-	// writingAhead is set if the current or last write sent a buffer from c.ahead. Such a buffer may belong to a
-	// caller, so it is never reused.
-	writingAhead bool
+	// writingQueuedBuffer is set if the current or last write sent a buffer from c.queuedBuffers. Such a buffer may
+	// belong to a caller, so it is never reused.
+	writingQueuedBuffer bool
 
-	// blocked is set if the last write was incomplete. The writer goroutine then sends the rest.
-	blocked bool
+	// lastWriteIncomplete is set if the last write was incomplete. The writer goroutine then sends the rest.
+	lastWriteIncomplete bool
 
-	// queued counts the bytes of all requests so far, and written counts how many of them were passed to the
+	// queuedBytes counts the bytes of all requests so far, and writtenBytes counts how many of them were passed to the
 	// connection.
-	queued  uint64
-	written uint64
+	queuedBytes  uint64
+	writtenBytes uint64
 
 	// writingBytes is the memory of the buffer that is being written.
 	writingBytes int
@@ -96,8 +96,8 @@ type Client struct {
 	// expireAt is when expiry fires, or zero if it is not set.
 	expireAt time.Time
 
-	// arrived counts the bytes received so far of an incomplete response.
-	arrived atomic.Int64
+	// partialResponseBytes counts the bytes received so far of an incomplete response.
+	partialResponseBytes atomic.Int64
 
 	wake       chan struct{}      // wakes the writer
 	connected  chan struct{}      // closed when connected, or when that failed
@@ -130,7 +130,7 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 		addr: addr, opt: opt, pool: pool,
 		pending:       make(map[uint32]*Call),
 		lastUsed:      time.Now(),
-		lastTaken:     time.Now(),
+		lastCheckout:  time.Now(),
 		writeDeadline: writeDeadline{timeout: clientWriteTimeout},
 		wake:          make(chan struct{}, 1),
 		connected:     make(chan struct{}),
@@ -138,7 +138,7 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 		ended:         make(chan struct{}),
 		cancelDial:    cancel,
 	}
-	c.free.New = func() any {
+	c.pendingPool.New = func() any {
 		p := &Pending{c: c, done: make(chan struct{}, 1), timer: time.NewTimer(time.Hour)}
 		p.timer.Stop()
 		p.call.handler = (*pendingHandler)(p)
@@ -178,12 +178,12 @@ func (c *Client) markInUse(expire time.Duration) bool {
 	defer c.mu.Unlock()
 
 	now := time.Now()
-	expired := expire < time.Second && now.Sub(c.lastTaken) >= expire
+	expired := expire < time.Second && now.Sub(c.lastCheckout) >= expire
 	if expired && len(c.pending) == 0 {
 		return false
 	}
 
-	c.lastUsed, c.lastTaken = now, now
+	c.lastUsed, c.lastCheckout = now, now
 	return c.state != stateClosed && !c.retired
 }
 
@@ -214,7 +214,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	}
 	ca.id = c.nextID
 	c.pending[ca.id] = ca
-	c.outstanding++
+	c.awaitedResponses++
 	before := len(c.out)
 	c.out = append(c.out, 0x94, typeRequest)
 	c.out = mpack.AppendUint(c.out, uint64(ca.id))
@@ -223,16 +223,16 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 		params = nilObject
 	}
 	c.out = append(c.out, params...)
-	if len(body) <= busyBuffer {
+	if len(body) <= busyBufferSize {
 		c.out = append(c.out, body...)
-		c.queued += uint64(len(c.out) - before)
+		c.queuedBytes += uint64(len(c.out) - before)
 	} else {
-		c.queued += uint64(len(c.out) - before + len(body))
-		c.ahead = append(c.ahead, c.out, body[:len(body):len(body)])
+		c.queuedBytes += uint64(len(c.out) - before + len(body))
+		c.queuedBuffers = append(c.queuedBuffers, c.out, body[:len(body):len(body)])
 		c.out = nil
 	}
 	c.countMemory()
-	ca.end = c.queued
+	ca.endOffset = c.queuedBytes
 	if !ca.deadline.IsZero() {
 		ca.deadline = ca.deadline.Add(c.timeToSendQueued())
 		c.scheduleExpiry(ca.deadline)
@@ -242,7 +242,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 
 // timeToSendQueued returns how long it may take to send all requests so far. The caller holds c.mu.
 func (c *Client) timeToSendQueued() time.Duration {
-	return TransferTime(int(c.queued-c.written) + c.sending)
+	return TransferTime(int(c.queuedBytes-c.writtenBytes) + c.currentWriteLen)
 }
 
 // wakeWriter wakes the writer goroutine, which then sends the queued requests.
@@ -251,16 +251,16 @@ func (c *Client) wakeWriter() { wait.Wake(c.wake) }
 // beginWrite takes the next bytes to write. The caller holds c.mu, which beginWrite releases. The connection must be
 // open, and no other goroutine may be writing.
 func (c *Client) beginWrite() (buf []byte) {
-	if c.writingAhead = len(c.ahead) > 0; c.writingAhead {
-		buf = c.ahead[0]
-		c.ahead = slices.Delete(c.ahead, 0, 1)
+	if c.writingQueuedBuffer = len(c.queuedBuffers) > 0; c.writingQueuedBuffer {
+		buf = c.queuedBuffers[0]
+		c.queuedBuffers = slices.Delete(c.queuedBuffers, 0, 1)
 	} else {
 		buf = c.out
 		c.out, c.spare = c.spare[:0], nil
 		c.writingBytes = budgetedSize(cap(buf))
 	}
-	c.writing, c.sending = true, len(buf)
-	c.written += uint64(len(buf))
+	c.writing, c.currentWriteLen = true, len(buf)
+	c.writtenBytes += uint64(len(buf))
 	c.mu.Unlock()
 	c.writeDeadline.extend(c.nc)
 	return buf
@@ -270,20 +270,20 @@ func (c *Client) beginWrite() (buf []byte) {
 // held.
 func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.mu.Lock()
-	c.written -= uint64(len(buf) - n)
+	c.writtenBytes -= uint64(len(buf) - n)
 	if err != nil {
 		c.mu.Unlock()
 		c.shutdown(connectionError(err), err)
 		c.mu.Lock()
 	}
-	c.writing, c.sending = false, 0
+	c.writing, c.currentWriteLen = false, 0
 	c.writingBytes = 0
-	c.blocked = n < len(buf)
+	c.lastWriteIncomplete = n < len(buf)
 	switch {
 	case c.state == stateClosed:
-	case c.blocked:
+	case c.lastWriteIncomplete:
 		c.out = append(buf[n:], c.out...)
-	case !c.writingAhead && cap(buf) <= largeBuffer && !c.opt.Memory.Scarce():
+	case !c.writingQueuedBuffer && cap(buf) <= largeBufferSize && !c.opt.Memory.Scarce():
 		c.spare = buf[:0]
 	}
 	c.countMemory()
@@ -306,11 +306,11 @@ func (c *Client) countMemory() {
 func (c *Client) flushNow() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.state == stateOpen && !c.writing && !c.blocked && len(c.ahead) == 0 && len(c.out) > 0 {
+	for c.state == stateOpen && !c.writing && !c.lastWriteIncomplete && len(c.queuedBuffers) == 0 && len(c.out) > 0 {
 		buf := c.beginWrite()
 		n, err := c.w.TryWrite(buf)
 		c.endWrite(buf, n, err)
-		if c.blocked || len(c.ahead) > 0 {
+		if c.lastWriteIncomplete || len(c.queuedBuffers) > 0 {
 			c.wakeWriter()
 		}
 	}
@@ -337,7 +337,7 @@ func (c *Client) expireCalls() {
 		c.mu.Unlock()
 		return
 	}
-	more := TransferTime(int(c.arrived.Load()))
+	more := TransferTime(int(c.partialResponseBytes.Load()))
 	now := time.Now().Add(-more)
 	var late []*Call
 	c.expireAt = time.Time{}
@@ -403,7 +403,7 @@ func (c *Client) connect(ctx context.Context) bool {
 func (c *Client) writeLoop() {
 	for {
 		c.mu.Lock()
-		for c.state == stateOpen && !c.writing && c.written < c.queued {
+		for c.state == stateOpen && !c.writing && c.writtenBytes < c.queuedBytes {
 			buf := c.beginWrite()
 			n, err := c.w.Write(buf)
 			c.endWrite(buf, n, err)
@@ -445,9 +445,9 @@ func (c *Client) shutdown(kind, cause error) {
 	c.err = &CallError{Kind: kind, Cause: cause, Addr: c.addr, notSent: errors.Is(kind, ErrConnect)}
 	pending := c.pending
 	c.pending = nil
-	written := c.written
+	written := c.writtenBytes
 	nc := c.nc
-	c.ahead, c.out = nil, nil
+	c.queuedBuffers, c.out = nil, nil
 	c.countMemory()
 	if c.expiry != nil {
 		c.expiry.Stop()
@@ -459,6 +459,6 @@ func (c *Client) shutdown(kind, cause error) {
 		nc.Close()
 	}
 	for _, ca := range pending {
-		ca.handler.HandleResponse(nil, ca.index, nil, &CallError{Kind: kind, Cause: cause, Addr: c.addr, notSent: ca.end > written})
+		ca.handler.HandleResponse(nil, ca.index, nil, &CallError{Kind: kind, Cause: cause, Addr: c.addr, notSent: ca.endOffset > written})
 	}
 }

@@ -13,7 +13,7 @@ import (
 // readLoop passes responses to their calls until the connection ends.
 func (c *Client) readLoop() {
 	in := newMessageReader(DefaultMaxFrame)
-	in.memory, in.eager = c.opt.Memory.Account(nil, nil), true
+	in.memory, in.mayPreallocate = c.opt.Memory.Account(nil, nil), true
 	defer in.memory.Close()
 	r := sock.NewReader(c.nc, c.opt.RawSyscalls)
 	var batch Batch
@@ -28,9 +28,9 @@ func (c *Client) readLoop() {
 		}
 		if msg == nil {
 			batch.Flush()
-			if n := int64(in.received()); n != arrived {
+			if n := int64(in.receivedBytes()); n != arrived {
 				arrived = n
-				c.arrived.Store(n)
+				c.partialResponseBytes.Store(n)
 			}
 			err := in.fill(r)
 			if errors.Is(err, budget.ErrFull) {
@@ -54,7 +54,7 @@ func (c *Client) readLoop() {
 			// The call for this response has timed out, so the response is dropped.
 		case len(errObj) == 1 && errObj[0] == 0xc0:
 			if _, keeps := ca.handler.(*pendingHandler); keeps {
-				result = in.keep(result)
+				result = in.retainBytes(result)
 			}
 			ca.handler.HandleResponse(&batch, ca.index, result, nil)
 		default:
@@ -73,7 +73,7 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	defer c.mu.Unlock()
 	ca = c.pending[id]
 	delete(c.pending, id)
-	c.outstanding--
+	c.awaitedResponses--
 	c.lastUsed = now
 	return ca, c.retired && len(c.pending) == 0
 }

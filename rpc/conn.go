@@ -54,27 +54,27 @@ type conn struct {
 	deadline    writeDeadline
 
 	// These statistics have not been added to the server's counters yet; flush adds them.
-	requests, unknown, failed, received uint64
-	latencies                           latencyBatch
+	requests, unknownMethod, failed, receivedBytes uint64
+	latencies                                      latencyBatch
 
 	// executing is set while the connection works through the requests that it has read.
 	executing atomic.Bool
 
-	// memory accounts for in.buf and out, as far as they exceed minBuffer.
+	// memory accounts for in.buf and out, as far as they exceed minBufferSize.
 	memory *budget.Account
 
-	// outSize is the capacity of out that memory has been charged for.
-	outSize int
+	// chargedOutSize is the capacity of out that memory has been charged for.
+	chargedOutSize int
 
-	// flushAt is the number of buffered bytes in out at which the replies are written to the connection.
-	flushAt int
+	// flushThreshold is the number of buffered bytes in out at which the replies are written to the connection.
+	flushThreshold int
 
-	// excess is the error with which the connection is refused if the server has too many connections. It is nil for a
-	// connection that is served.
-	excess error
+	// limitErr is the error with which the connection is refused if the server has too many connections. It is nil for
+	// a connection that is served.
+	limitErr error
 
-	// clock caches the server's clock. The connection's goroutine updates it after each read and each call.
-	clock time.Duration
+	// cachedNow caches the server's clock. The connection's goroutine updates it after each read and each call.
+	cachedNow time.Duration
 	// messageBegan is when an incomplete message began to arrive, and readDeadline is the read deadline, both by the
 	// server's clock.
 	messageBegan, readDeadline time.Duration
@@ -86,24 +86,24 @@ type conn struct {
 	// stopped; 0 before that.
 	drainUntil time.Duration
 
-	// pipelines is set once the client has sent several requests at once.
-	pipelines bool
+	// clientPipelines is set once the client has sent several requests at once.
+	clientPipelines bool
 
-	// refusing is set once further requests are answered with Options.Stopping.
-	refusing bool
+	// refusingRequests is set once further requests are answered with Options.Stopping.
+	refusingRequests bool
 
 	// async is nil until the first asynchronous call. It is written with Server.mu held.
 	async    *replyQueue
 	batch    Batch
-	turn     callSchedule
+	schedule callSchedule
 	canceled cancellations
 
-	// local is set if Server.Dial or Server.Execute has made the connection.
-	local bool
+	// isInMemory is set if Server.Dial or Server.Execute has made the connection.
+	isInMemory bool
 
-	// direct is set if Server.Execute has made the connection. Execute collects asynchronous replies itself, so they
-	// are not written.
-	direct bool
+	// madeByExecute is set if Server.Execute has made the connection. Execute collects asynchronous replies itself, so
+	// they are not written.
+	madeByExecute bool
 
 	// http is nil unless the connection speaks HTTP. Server.mu guards it.
 	http *httpConn
@@ -114,7 +114,7 @@ type conn struct {
 // connection above the limits, or nil.
 func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess error) *conn {
 	c := &conn{
-		s: s, nc: nc, local: as != nil, excess: excess, outSize: minBuffer, flushAt: busyBuffer,
+		s: s, nc: nc, isInMemory: as != nil, limitErr: excess, chargedOutSize: minBufferSize, flushThreshold: busyBufferSize,
 		r: sock.NewReader(nc, s.opt.RawSyscalls), w: sock.NewWriter(nc, s.opt.RawSyscalls),
 		deadline: writeDeadline{timeout: writeTimeout},
 	}
@@ -155,7 +155,7 @@ func (c *conn) serve() {
 			c.cancel()
 		}
 		if err == nil && !c.s.draining.Load() {
-			c.async.awaitDeparture()
+			c.async.probeForDisconnect()
 		}
 		c.async.close()
 	}
@@ -173,7 +173,7 @@ func (c *conn) serve() {
 // the server's shutdown ends the connection, and otherwise an error.
 func (c *conn) run() error {
 	c.setReadDeadline()
-	if !c.local && (c.s.http != nil || c.s.acceptsTLS()) {
+	if !c.isInMemory && (c.s.http != nil || c.s.acceptsTLS()) {
 		if more, err := c.read(); err != nil || !more {
 			return err
 		}
@@ -183,13 +183,13 @@ func (c *conn) run() error {
 			}
 		}
 		if isLetter(c.in.buf[c.in.r]) && c.s.http != nil {
-			if c.excess != nil {
+			if c.limitErr != nil {
 				return c.refuseExcessHTTP()
 			}
 			return errHTTP
 		}
 	}
-	if c.excess != nil {
+	if c.limitErr != nil {
 		return c.refuseExcessConnection()
 	}
 	for {
@@ -235,12 +235,12 @@ func (c *conn) executeAll() (executed bool, err error) {
 			executed = true
 			c.executing.Store(true)
 		default:
-			c.pipelines = true
+			c.clientPipelines = true
 		}
 		if !c.in.s.parseRequest(msg, &c.req) {
 			return executed, errBadMessage
 		}
-		c.received += uint64(len(msg))
+		c.receivedBytes += uint64(len(msg))
 		c.dispatch()
 		if c.broken.Load() {
 			return executed, ErrClosed
@@ -250,7 +250,7 @@ func (c *conn) executeAll() (executed bool, err error) {
 
 // dispatch executes the request in c.req.
 func (c *conn) dispatch() {
-	if c.refusing {
+	if c.refusingRequests {
 		if !c.req.Notify {
 			c.out = appendError(appendHead(c.out, c.req.ID), c.s.opt.Stopping)
 		}
@@ -271,10 +271,10 @@ func (c *conn) dispatch() {
 	// Wait for the asynchronous calls in flight, so that this call's reply cannot overtake theirs.
 	if c.async != nil {
 		c.async.waitUntilIdle()
-		c.clock = c.s.now()
+		c.cachedNow = c.s.now()
 	}
 	// Write the finished replies before a slow call. They may be batched with later replies, but must not wait long.
-	if m != nil && m.slow.Load() && len(c.out) > 0 {
+	if m != nil && m.lastCallSlow.Load() && len(c.out) > 0 {
 		c.flush()
 	}
 	if m != nil && !c.acquireThread(m) {
@@ -286,24 +286,24 @@ func (c *conn) dispatch() {
 	case m == nil && c.isCancellation():
 		c.answerCancellation()
 	case m == nil:
-		c.unknown++
+		c.unknownMethod++
 		c.stopReading = c.role == role.None
 		c.out = mpack.AppendUint(c.out, codeMethodNotFound)
 		c.out = mpack.AppendRaw(c.out, c.req.Method)
-	case m.probe:
+	case m.isProbe:
 		c.answerProbe(m)
 	default:
 		c.execute(m)
 	}
 	if c.req.Notify {
 		c.out = c.out[:start]
-		c.req.detach()
+		c.req.releaseAttachment()
 		return
 	}
-	c.resetIdle(c.clock)
+	c.resetIdle(c.cachedNow)
 	if c.req.attached != nil {
 		c.sendAttached()
-	} else if len(c.out) >= c.flushAt {
+	} else if len(c.out) >= c.flushThreshold {
 		c.flush()
 	}
 }
@@ -311,11 +311,11 @@ func (c *conn) dispatch() {
 // execute calls a handler, for which a thread has been acquired, and appends
 // error and result to c.out.
 func (c *conn) execute(m *method) {
-	start := c.clock
+	start := c.cachedNow
 	head := len(c.out)
 	c.out = mpack.AppendNil(c.out)
 	out, err := c.invoke(m)
-	if err == nil && (cap(out) > c.outSize || c.req.attached != nil) {
+	if err == nil && (cap(out) > c.chargedOutSize || c.req.attached != nil) {
 		err = c.reserveResult(m, out)
 	}
 	c.releaseThread()
@@ -326,10 +326,10 @@ func (c *conn) execute(m *method) {
 	switch {
 	// A canceled call is not counted as a failure, because a proxy also cancels the slower call of a hedged pair.
 	case errors.Is(err, errCanceled):
-		c.req.detach()
+		c.req.releaseAttachment()
 		c.out = appendError(c.out[:head], err)
 	case err != nil:
-		c.req.detach()
+		c.req.releaseAttachment()
 		c.failed++
 		m.countFailure(err)
 		c.reportFailure(&c.req, err)
@@ -342,17 +342,17 @@ func (c *conn) execute(m *method) {
 	default:
 		c.out = out
 	}
-	c.clock = c.s.now()
-	c.latencies.add(m, c.clock-start)
-	if slow := c.clock-start > slowCallThreshold; slow != m.slow.Load() {
-		m.slow.Store(slow)
+	c.cachedNow = c.s.now()
+	c.latencies.add(m, c.cachedNow-start)
+	if slow := c.cachedNow-start > slowCallThreshold; slow != m.lastCallSlow.Load() {
+		m.lastCallSlow.Store(slow)
 	}
 }
 
 // invoke calls a handler and turns a panic into an error.
 func (c *conn) invoke(m *method) (out []byte, err error) {
-	if c.turn.failed != nil {
-		return nil, c.turn.failed
+	if c.schedule.abortErr != nil {
+		return nil, c.schedule.abortErr
 	}
 	defer c.recoverPanic(m, &err)
 	if redact := c.redactor(m); redact != nil {
@@ -394,15 +394,15 @@ func (c *conn) reportFailure(req *Request, err error) {
 
 // flush writes the buffered replies, and adds the connection's statistics to the server's counters.
 func (c *conn) flush() {
-	if c.received|c.requests|c.unknown|uint64(len(c.out)) != 0 {
+	if c.receivedBytes|c.requests|c.unknownMethod|uint64(len(c.out)) != 0 {
 		c.s.stats.requests.Add(c.requests)
-		if c.unknown|c.failed != 0 {
-			c.s.stats.unknownMethod.Add(c.unknown)
+		if c.unknownMethod|c.failed != 0 {
+			c.s.stats.unknownMethod.Add(c.unknownMethod)
 			c.s.stats.failed.Add(c.failed)
 		}
-		c.countBytes(c.received, uint64(len(c.out)))
+		c.countBytes(c.receivedBytes, uint64(len(c.out)))
 		c.latencies.publish()
-		c.requests, c.unknown, c.failed, c.received = 0, 0, 0, 0
+		c.requests, c.unknownMethod, c.failed, c.receivedBytes = 0, 0, 0, 0
 	}
 
 	// Commit before writing, so that no client sees an acknowledgment of a change that a crash could lose.
@@ -414,10 +414,10 @@ func (c *conn) flush() {
 	}
 	c.write(c.out)
 	c.out = c.out[:0]
-	if cap(c.out) > 4*busyBuffer {
+	if cap(c.out) > 4*busyBufferSize {
 		c.out = nil
 	}
-	if max(minBuffer, cap(c.out)) != c.outSize {
+	if max(minBufferSize, cap(c.out)) != c.chargedOutSize {
 		c.chargeOutBuffer(cap(c.out))
 	}
 }
@@ -456,7 +456,7 @@ func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 // countBytes adds received and sent to the server's statistics. It skips local connections, whose bytes are counted as
 // HTTP traffic.
 func (c *conn) countBytes(received, sent uint64) {
-	if !c.local {
+	if !c.isInMemory {
 		c.s.stats.received.Add(received)
 		c.s.stats.sent.Add(sent)
 	}

@@ -28,8 +28,8 @@ const (
 type connections struct {
 	served, excess int
 
-	// from counts the served connections by their address.
-	from map[netip.Addr]int
+	// countByAddr counts the served connections by their address.
+	countByAddr map[netip.Addr]int
 }
 
 // ErrConnections is the error for a connection above the limits. Its text begins the texts
@@ -60,29 +60,29 @@ func (s *Server) maxConnections() int {
 // and ok is false if it must be closed at once. The caller holds s.mu.
 func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	addr := access.Addr(from)
-	if excess = checkConnectionLimits(s.maxConnections(), s.open.served, s.open.from[addr]); excess == nil {
-		s.open.served++
-		s.open.from[addr]++
+	if excess = checkConnectionLimits(s.maxConnections(), s.connCounts.served, s.connCounts.countByAddr[addr]); excess == nil {
+		s.connCounts.served++
+		s.connCounts.countByAddr[addr]++
 		return nil, true
 	}
 	s.stats.excessConnections.Add(1)
-	if s.open.excess >= maxExcessConnections {
+	if s.connCounts.excess >= maxExcessConnections {
 		return excess, false
 	}
-	s.open.excess++
+	s.connCounts.excess++
 	return excess, true
 }
 
 // removeConnection reverses addConnection for a connection that has ended. The caller holds s.mu.
 func (s *Server) removeConnection(from net.Addr, excess error) {
 	if excess != nil {
-		s.open.excess--
+		s.connCounts.excess--
 		return
 	}
 	addr := access.Addr(from)
-	s.open.served--
-	if s.open.from[addr]--; s.open.from[addr] == 0 {
-		delete(s.open.from, addr)
+	s.connCounts.served--
+	if s.connCounts.countByAddr[addr]--; s.connCounts.countByAddr[addr] == 0 {
+		delete(s.connCounts.countByAddr, addr)
 	}
 }
 
@@ -101,7 +101,7 @@ func (c *conn) refuseExcessConnection() error {
 		switch {
 		case msg != nil && c.in.s.parseRequest(msg, &c.req), err == errTooLarge && c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req):
 			if !c.req.Notify {
-				c.out = appendError(appendHead(c.out, c.req.ID), c.excess)
+				c.out = appendError(appendHead(c.out, c.req.ID), c.limitErr)
 			}
 			c.stopReading = true
 			return nil
@@ -122,7 +122,7 @@ func (c *conn) refuseExcessConnection() error {
 
 // refuseExcessHTTP answers an HTTP connection above the limits with an error response.
 func (c *conn) refuseExcessHTTP() error {
-	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.excess.Error()}})
+	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.limitErr.Error()}})
 	if err != nil {
 		return err
 	}

@@ -7,20 +7,20 @@ import (
 
 // This file finds out whether the client of asynchronous calls has left.
 
-// probePauses are the pauses before each byte that awaitDeparture writes to find out whether a client has left.
+// probePauses are the pauses before each byte that probeForDisconnect writes to find out whether a client has left.
 var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond}
 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
 func (r *Reply) Abandoned() bool { return r.a.callerLeft.Load() || r.a.c.ctx.Err() != nil }
 
-// awaitDeparture finds out whether a client that has calls in flight, but has ended its requests, is gone. It may have
-// closed only its sending side, and still wait for the replies. TCP shows the difference only by failing the second
-// write after a close, which then ends the connection. So awaitDeparture writes the first bytes of the next reply, one
-// at a time, as probes.
-func (a *replyQueue) awaitDeparture() {
+// probeForDisconnect finds out whether a client that has calls in flight, but has ended its requests, is gone. It may
+// have closed only its sending side, and still wait for the replies. TCP shows the difference only by failing the
+// second write after a close, which then ends the connection. So probeForDisconnect writes the first bytes of the next
+// reply, one at a time, as probes.
+func (a *replyQueue) probeForDisconnect() {
 	for _, pause := range probePauses {
 		ctx, cancel := context.WithTimeout(context.Background(), pause)
-		answered := a.waitUnless(ctx.Done(), func() bool { return a.head == nil })
+		answered := a.waitUntilOrCanceled(ctx.Done(), func() bool { return a.head == nil })
 		cancel()
 		if answered || a.c.ctx.Err() != nil {
 			return
@@ -41,8 +41,8 @@ func (a *replyQueue) appendEarlyByte() {
 		return
 	}
 
-	if head := appendHead(nil, r.id); r.sentAhead < len(head) {
-		a.out = append(a.out, head[r.sentAhead])
-		r.sentAhead++
+	if head := appendHead(nil, r.id); r.bytesSentEarly < len(head) {
+		a.out = append(a.out, head[r.bytesSentEarly])
+		r.bytesSentEarly++
 	}
 }

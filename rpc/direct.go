@@ -16,7 +16,7 @@ import (
 
 // maxDirectParamsSize is the size of the largest params for Execute. Larger calls use a connection, whose cost is then
 // negligible, and which enforces the limits on requests.
-const maxDirectParamsSize = largeBuffer
+const maxDirectParamsSize = largeBufferSize
 
 // Executes reports whether Execute supports a call of method whose params have size bytes. If not, the call must be
 // made over a connection from Dial.
@@ -34,16 +34,16 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 		s.mu.Unlock()
 		return nil, ErrServerClosed
 	}
-	s.serial++
-	serial := s.serial
+	s.lastConnSerial++
+	serial := s.lastConnSerial
 	s.wg.Add(1)
 	s.mu.Unlock()
 	defer s.wg.Done()
-	s.executing.Add(1)
-	defer s.executing.Add(-1)
+	s.activeExecuteCalls.Add(1)
+	defer s.activeExecuteCalls.Add(-1)
 
 	web := httpConnOf(ctx)
-	nc := s.directConnFor(web)
+	nc := s.inProcessConnFor(web)
 	c := nc.begin(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identifyCaller(&as)
@@ -64,7 +64,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 // then add their requests to the same connections, and one write sends them all. It waits for no timer and no network,
 // and a lone call does not yield at all.
 func (s *Server) yieldToBatchWrites(b *Batch) {
-	if len(b.ready) > 0 && s.executing.Load() > 1 {
+	if len(b.toFlush) > 0 && s.activeExecuteCalls.Load() > 1 {
 		runtime.Gosched()
 	}
 }
@@ -87,23 +87,23 @@ func parseReply(reply []byte) ([]byte, error) {
 	return r.Rest(), nil
 }
 
-// directConn is an in-memory net.Conn that stands in for the connection of a call made by Server.Execute. It stores the
-// reply that is written to it.
-type directConn struct {
+// inProcessConn is an in-memory net.Conn that stands in for the connection of a call made by Server.Execute. It stores
+// the reply that is written to it.
+type inProcessConn struct {
 	ctx   context.Context
 	from  net.Addr
 	reply []byte
 	conn  conn
 }
 
-// directConnFor returns the directConn that is cached in the HTTP connection web, or a new one. web may be nil.
-func (s *Server) directConnFor(web *httpConn) *directConn {
+// inProcessConnFor returns the inProcessConn that is cached in the HTTP connection web, or a new one. web may be nil.
+func (s *Server) inProcessConnFor(web *httpConn) *inProcessConn {
 	if web != nil {
-		if d := web.direct.Swap(nil); d != nil {
+		if d := web.cachedCallConn.Swap(nil); d != nil {
 			return d
 		}
 	}
-	d := &directConn{}
+	d := &inProcessConn{}
 	c := &d.conn
 	c.s, c.w, c.in = s, sock.NewWriter(d, false), &messageReader{}
 	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnKey{}, c))
@@ -113,19 +113,19 @@ func (s *Server) directConnFor(web *httpConn) *directConn {
 
 // begin resets c for a call from the address from, and returns its conn. The conn reuses the buffers of earlier calls,
 // but not their state.
-func (c *directConn) begin(ctx context.Context, from net.Addr) *conn {
+func (c *inProcessConn) begin(ctx context.Context, from net.Addr) *conn {
 	c.ctx, c.from = ctx, from
 	old := &c.conn
 	c.conn = conn{
 		s: old.s, nc: c, w: old.w, in: old.in, ctx: old.ctx, cancel: old.cancel, memory: old.memory, out: old.out[:0],
-		async: old.async, local: true, direct: true, outSize: minBuffer, flushAt: busyBuffer, clock: old.s.now(),
+		async: old.async, isInMemory: true, madeByExecute: true, chargedOutSize: minBufferSize, flushThreshold: busyBufferSize, cachedNow: old.s.now(),
 	}
 	return &c.conn
 }
 
 // collectReply waits for the reply to an asynchronous call, if one is in flight. It returns false if the
 // client disconnects or the server is closed first.
-func (c *directConn) collectReply() bool {
+func (c *inProcessConn) collectReply() bool {
 	reply, ok := c.conn.async.takeReplies(c.ctx.Done())
 	if len(reply) > 0 {
 		c.reply = reply
@@ -134,7 +134,7 @@ func (c *directConn) collectReply() bool {
 }
 
 // abandon waits for the reply to a call whose client has disconnected, discards it, and ends c.
-func (c *directConn) abandon() {
+func (c *inProcessConn) abandon() {
 	c.conn.async.callerLeft.Store(true)
 	c.conn.async.takeReplies(nil)
 	c.conn.async.close()
@@ -143,34 +143,34 @@ func (c *directConn) abandon() {
 
 // release caches c in the HTTP connection web for its next call. It closes c instead if web is nil or has already
 // cached another.
-func (c *directConn) release(web *httpConn) {
+func (c *inProcessConn) release(web *httpConn) {
 	c.conn.memory.Close()
 	c.ctx, c.reply, c.conn.req = nil, nil, Request{}
-	if cap(c.conn.out) > minBuffer {
+	if cap(c.conn.out) > minBufferSize {
 		c.conn.out = nil
 	}
-	if web == nil || c.conn.ctx.Err() != nil || !web.direct.CompareAndSwap(nil, c) {
+	if web == nil || c.conn.ctx.Err() != nil || !web.cachedCallConn.CompareAndSwap(nil, c) {
 		c.conn.cancel()
 	}
 }
 
 // Read never returns data, and serves only to detect a disconnected client. It returns io.EOF once the call's context
 // has ended, and a timeout until then.
-func (c *directConn) Read([]byte) (int, error) {
+func (c *inProcessConn) Read([]byte) (int, error) {
 	if c.ctx.Err() != nil {
 		return 0, io.EOF
 	}
 	return 0, os.ErrDeadlineExceeded
 }
 
-func (c *directConn) Write(b []byte) (int, error) {
+func (c *inProcessConn) Write(b []byte) (int, error) {
 	c.reply = append(c.reply, b...)
 	return len(b), nil
 }
 
-func (c *directConn) Close() error                     { return nil }
-func (c *directConn) LocalAddr() net.Addr              { return c.from }
-func (c *directConn) RemoteAddr() net.Addr             { return c.from }
-func (c *directConn) SetDeadline(time.Time) error      { return nil }
-func (c *directConn) SetReadDeadline(time.Time) error  { return nil }
-func (c *directConn) SetWriteDeadline(time.Time) error { return nil }
+func (c *inProcessConn) Close() error                     { return nil }
+func (c *inProcessConn) LocalAddr() net.Addr              { return c.from }
+func (c *inProcessConn) RemoteAddr() net.Addr             { return c.from }
+func (c *inProcessConn) SetDeadline(time.Time) error      { return nil }
+func (c *inProcessConn) SetReadDeadline(time.Time) error  { return nil }
+func (c *inProcessConn) SetWriteDeadline(time.Time) error { return nil }

@@ -82,8 +82,8 @@ var fixedLengths = func() (t [256]uint8) {
 // the first elements of the message start. It examines every byte only once,
 // but does not store any: scan receives all bytes of the message so far.
 type scanner struct {
-	// left counts the objects still to come in each open container.
-	left [mpack.MaxDepth + 1]uint64
+	// objectsLeft counts the objects still to come in each open container.
+	objectsLeft [mpack.MaxDepth + 1]uint64
 
 	// depth is the number of open containers.
 	depth int
@@ -91,20 +91,20 @@ type scanner struct {
 	// pos is the number of bytes scanned so far.
 	pos int
 
-	// skip is the number of bytes still to come of the current string or binary.
-	skip uint64
+	// rawBytesLeft is the number of bytes still to come of the current string or binary.
+	rawBytesLeft uint64
 
-	// elem has the offsets of the message's first elements.
-	elem [5]int
+	// elemOffsets has the offsets of the message's first elements.
+	elemOffsets [5]int
 
-	// n counts the top-level elements of the message whose first byte has been scanned.
-	n int
+	// elemCount counts the top-level elements of the message whose first byte has been scanned.
+	elemCount int
 }
 
 // reset prepares s for the next message.
 func (s *scanner) reset() {
-	s.depth, s.pos, s.skip, s.n = 0, 0, 0, 0
-	s.left[0] = 1
+	s.depth, s.pos, s.rawBytesLeft, s.elemCount = 0, 0, 0, 0
+	s.objectsLeft[0] = 1
 }
 
 // scan reports whether b starts with a complete message, whose length is then
@@ -112,17 +112,17 @@ func (s *scanner) reset() {
 // called again with the same or more bytes.
 func (s *scanner) scan(b []byte) (done bool, err error) {
 	pos, d := s.pos, s.depth
-	n := s.left[d]
+	n := s.objectsLeft[d]
 	for {
-		if s.skip > 0 {
+		if s.rawBytesLeft > 0 {
 			have := uint64(len(b) - pos)
-			if have < s.skip {
-				s.skip -= have
+			if have < s.rawBytesLeft {
+				s.rawBytesLeft -= have
 				pos = len(b)
 				break
 			}
-			pos += int(s.skip)
-			s.skip = 0
+			pos += int(s.rawBytesLeft)
+			s.rawBytesLeft = 0
 		}
 		// Inside the message's elements, skip small objects in a tight loop. This is the path of most objects.
 		if d > 1 {
@@ -145,11 +145,11 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		}
 		for n == 0 {
 			if d == 0 {
-				s.pos, s.depth, s.left[0] = pos, 0, 0
+				s.pos, s.depth, s.objectsLeft[0] = pos, 0, 0
 				return true, nil
 			}
 			d--
-			n = s.left[d]
+			n = s.objectsLeft[d]
 		}
 		if pos >= len(b) {
 			break
@@ -163,10 +163,10 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			break
 		}
 		if d == 1 {
-			if s.n < len(s.elem) {
-				s.elem[s.n] = pos
+			if s.elemCount < len(s.elemOffsets) {
+				s.elemOffsets[s.elemCount] = pos
 			}
-			s.n++
+			s.elemCount++
 		}
 		n--
 		if c.class == classFixed {
@@ -196,7 +196,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			if d == 0 {
 				return false, errBadMessage
 			}
-			s.skip = size
+			s.rawBytesLeft = size
 		case classArray, classMap:
 			if d == 0 && c.class != classArray {
 				return false, errBadMessage
@@ -204,7 +204,7 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			if d == mpack.MaxDepth {
 				return false, errBadMessage
 			}
-			s.left[d] = n
+			s.objectsLeft[d] = n
 			d++
 			n = size
 			if c.class == classMap {
@@ -214,19 +214,19 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 			return false, errBadMessage
 		}
 	}
-	s.pos, s.depth, s.left[d] = pos, d, n
+	s.pos, s.depth, s.objectsLeft[d] = pos, d, n
 	return false, nil
 }
 
 // minSize returns a lower bound of the message's length, assuming one byte for each object that has not arrived. The
 // message's type and id are not counted, because a proxy may replace the id by a longer one.
 func (s *scanner) minSize() uint64 {
-	n := uint64(s.pos) + s.skip
-	for _, left := range s.left[:s.depth+1] {
+	n := uint64(s.pos) + s.rawBytesLeft
+	for _, left := range s.objectsLeft[:s.depth+1] {
 		n += left
 	}
-	if s.n > 2 {
-		n -= uint64(s.elem[2])
+	if s.elemCount > 2 {
+		n -= uint64(s.elemOffsets[2])
 	}
 	return n
 }
@@ -270,14 +270,14 @@ func pairLength(b []byte) int {
 // element returns the k-th element (k < 4) of the complete message b, and nil
 // if the message has fewer.
 func (s *scanner) element(b []byte, k int) []byte {
-	if k >= s.n {
+	if k >= s.elemCount {
 		return nil
 	}
 	end := s.pos
-	if k+1 < s.n {
-		end = s.elem[k+1]
+	if k+1 < s.elemCount {
+		end = s.elemOffsets[k+1]
 	}
-	return b[s.elem[k]:end:end]
+	return b[s.elemOffsets[k]:end:end]
 }
 
 // parseRequest reads the envelope of the complete message b into r, as leniently as
@@ -317,7 +317,7 @@ func (s *scanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
 	if typ == typeNotify {
 		params = 2
 	}
-	if !ok || s.n <= params {
+	if !ok || s.elemCount <= params {
 		return false
 	}
 	ok = s.parseRequest(b, r)
@@ -342,7 +342,7 @@ func readUint32(b []byte) (uint32, bool) {
 // incomplete.
 func (s *scanner) responseID(b []byte) (id uint32, ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
-	if !ok || typ != typeResponse || s.n < 3 {
+	if !ok || typ != typeResponse || s.elemCount < 3 {
 		return 0, false
 	}
 	return readUint32(s.element(b, 1))

@@ -135,7 +135,7 @@ func TestFramesInPieces(t *testing.T) {
 				}
 			}
 			if rapid.Bool().Draw(t, "detach") {
-				in.detach()
+				in.replaceBuffer()
 				if !bytes.Equal(got, msgs[i]) {
 					t.Fatal("detached message changed")
 				}
@@ -185,7 +185,7 @@ func TestInputGrowsWithMessages(t *testing.T) {
 		}
 		fills++
 	}
-	if len(in.buf) != busyBuffer || fills > 50 {
+	if len(in.buf) != busyBufferSize || fills > 50 {
 		t.Errorf("1.5 MB were read %d times, into %d bytes at last", fills, len(in.buf))
 	}
 }
@@ -193,17 +193,17 @@ func TestInputGrowsWithMessages(t *testing.T) {
 // A client receives a large raw in one buffer, which the caller keeps.
 func TestEagerInputFitsRaws(t *testing.T) {
 	in := newMessageReader(DefaultMaxFrame)
-	in.eager = true
+	in.mayPreallocate = true
 	var sent, kept [][]byte
-	for i, size := range []int{300_000, 10, largeBuffer - 1000, 100_000} {
+	for i, size := range []int{300_000, 10, largeBufferSize - 1000, 100_000} {
 		sent = append(sent, request(1, "part", mpack.AppendRaw(nil, bytes.Repeat([]byte{byte(i)}, size))...))
 	}
 	stream, fills := bytes.NewReader(bytes.Join(sent, nil)), 0
 	for len(kept) < len(sent) {
 		msg, err := in.next()
 		if msg != nil {
-			kept = append(kept, in.keep(msg))
-			if copied := &kept[len(kept)-1][0] != &msg[0]; copied != (len(msg) < busyBuffer) {
+			kept = append(kept, in.retainBytes(msg))
+			if copied := &kept[len(kept)-1][0] != &msg[0]; copied != (len(msg) < busyBufferSize) {
 				t.Errorf("a message of %d bytes: copied = %v", len(msg), copied)
 			}
 		} else {
@@ -245,7 +245,7 @@ func TestInputShrinks(t *testing.T) {
 		for range 2 * smallReadsUntilShrink {
 			feed(small)
 		}
-		if len(in.buf) > busyBuffer {
+		if len(in.buf) > busyBufferSize {
 			t.Errorf("after a message of %d bytes and many small ones: a buffer of %d", size, len(in.buf))
 		}
 	}

@@ -93,9 +93,9 @@ func (g *threadGroup) hasWaiters() bool {
 	return waiting > 0
 }
 
-// isAlone reports whether no other call competes with the call that has the given serial number: a thread is free, and
-// no later call has begun to execute.
-func (g *threadGroup) isAlone(serial uint64) bool {
+// isUncontended reports whether no other call competes with the call that has the given serial number: a thread is
+// free, and no later call has begun to execute.
+func (g *threadGroup) isUncontended(serial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.free > 0 && g.serial == serial
@@ -117,9 +117,9 @@ func (g *threadGroup) load() (running, waiting int) {
 
 // A fairQueue holds waiting calls. It serves their clients round-robin, however many calls each has.
 type fairQueue struct {
-	n     int
-	next  []any // clients with waiting calls, in the order of their turns
-	calls map[any][]chan struct{}
+	n           int
+	clientOrder []any // clients with waiting calls, in the order of their turns
+	calls       map[any][]chan struct{}
 }
 
 func (q *fairQueue) push(client any, wake chan struct{}) {
@@ -128,7 +128,7 @@ func (q *fairQueue) push(client any, wake chan struct{}) {
 	}
 	calls := q.calls[client]
 	if len(calls) == 0 {
-		q.next = append(q.next, client)
+		q.clientOrder = append(q.clientOrder, client)
 	}
 	q.calls[client] = append(calls, wake)
 	q.n++
@@ -139,13 +139,13 @@ func (q *fairQueue) pop() (wake chan struct{}) {
 	if q.n == 0 {
 		return nil
 	}
-	client := q.next[0]
-	q.next[0] = nil
-	q.next = q.next[1:]
+	client := q.clientOrder[0]
+	q.clientOrder[0] = nil
+	q.clientOrder = q.clientOrder[1:]
 	calls := q.calls[client]
 	if len(calls) > 1 {
 		q.calls[client] = calls[1:]
-		q.next = append(q.next, client)
+		q.clientOrder = append(q.clientOrder, client)
 	} else {
 		delete(q.calls, client)
 	}
@@ -166,6 +166,6 @@ func (q *fairQueue) remove(client any, wake chan struct{}) bool {
 		return true
 	}
 	delete(q.calls, client)
-	q.next = slices.DeleteFunc(q.next, func(c any) bool { return c == client })
+	q.clientOrder = slices.DeleteFunc(q.clientOrder, func(c any) bool { return c == client })
 	return true
 }

@@ -85,13 +85,13 @@ type httpConn struct {
 	conn  *conn
 	stats *counters
 
-	// first holds the bytes that were read before the connection was recognized as HTTP.
-	first []byte
-	state atomic.Int32 // an http.ConnState
-	ended chan struct{}
+	// sniffedBytes holds the bytes that were read before the connection was recognized as HTTP.
+	sniffedBytes []byte
+	state        atomic.Int32 // an http.ConnState
+	ended        chan struct{}
 
-	// direct keeps the connection of Server.Execute between calls, for reuse.
-	direct atomic.Pointer[directConn]
+	// cachedCallConn keeps the connection of Server.Execute between calls, for reuse.
+	cachedCallConn atomic.Pointer[inProcessConn]
 }
 
 // httpConnOf returns the connection of the HTTP request whose context is ctx, or nil for other contexts.
@@ -105,9 +105,9 @@ func httpConnOf(ctx context.Context) *httpConn {
 
 // Read implements net.Conn.
 func (c *httpConn) Read(b []byte) (int, error) {
-	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
+	if len(c.sniffedBytes) > 0 {
+		n := copy(b, c.sniffedBytes)
+		c.sniffedBytes = c.sniffedBytes[n:]
 		c.stats.received.Add(uint64(n))
 		return n, nil
 	}
@@ -150,7 +150,7 @@ func (c *httpConn) limitRead() {
 // serveHTTP passes the connection to the HTTP server and waits for its end.
 func (c *conn) serveHTTP() {
 	port := c.s.http
-	hc := &httpConn{Conn: c.nc, conn: c, stats: &c.s.stats, first: c.in.buf[c.in.r:c.in.w], ended: make(chan struct{})}
+	hc := &httpConn{Conn: c.nc, conn: c, stats: &c.s.stats, sniffedBytes: c.in.buf[c.in.r:c.in.w], ended: make(chan struct{})}
 	c.in = nil
 	c.s.mu.Lock()
 	c.http = hc
@@ -162,7 +162,7 @@ func (c *conn) serveHTTP() {
 	select {
 	case port.conns <- hc:
 		<-hc.ended
-		if d := hc.direct.Swap(nil); d != nil {
+		if d := hc.cachedCallConn.Swap(nil); d != nil {
 			d.release(nil)
 		}
 	case <-port.closed:

@@ -12,16 +12,16 @@ import (
 // Sizes of buffers. They start small, since most connections are idle, grow with
 // what arrives, and shrink again after large messages.
 const (
-	// minBuffer is the size of an idle connection's buffer.
-	minBuffer = 4 << 10
+	// minBufferSize is the size of an idle connection's buffer.
+	minBufferSize = 4 << 10
 
-	// busyBuffer is the size up to which a buffer grows whenever a read fills it. Output is flushed at this size.
-	busyBuffer = 64 << 10
+	// busyBufferSize is the size up to which a buffer grows whenever a read fills it. Output is flushed at this size.
+	busyBufferSize = 64 << 10
 
-	// largeBuffer is the size above which a buffer is released as soon as it is empty.
-	largeBuffer = 1 << 20
+	// largeBufferSize is the size above which a buffer is released as soon as it is empty.
+	largeBufferSize = 1 << 20
 
-	// smallReadsUntilShrink is the number of reads without a large message after which a buffer above busyBuffer is
+	// smallReadsUntilShrink is the number of reads without a large message after which a buffer above busyBufferSize is
 	// released.
 	smallReadsUntilShrink = 64
 )
@@ -41,28 +41,28 @@ type messageReader struct {
 	buf  []byte
 	r, w int // buf[r:w] is received and not consumed
 
-	// returned is set after next has returned a message, which the scanner s still describes. The following call of
-	// next resets the scanner.
-	returned bool
+	// messageHandedOut is set after next has returned a message, which the scanner s still describes. The following
+	// call of next resets the scanner.
+	messageHandedOut bool
 
-	// full is set if the last read filled a buffer smaller than busyBuffer.
-	full bool
+	// lastReadFilledBuffer is set if the last read filled a buffer smaller than busyBufferSize.
+	lastReadFilledBuffer bool
 
-	// smallReadCount counts the reads since the last message above busyBuffer.
+	// smallReadCount counts the reads since the last message above busyBufferSize.
 	smallReadCount int
 
-	// eager allows buf to grow at once to the size that a string's header declares, up to largeBuffer, before the
-	// string's bytes have arrived.
-	eager bool
+	// mayPreallocate allows buf to grow at once to the size that a string's header declares, up to largeBufferSize,
+	// before the string's bytes have arrived.
+	mayPreallocate bool
 
-	// fitted is set if buf was enlarged in advance to the declared size of a string; see eager.
-	fitted bool
+	// bufPreallocated is set if buf was enlarged in advance to the declared size of a string; see mayPreallocate.
+	bufPreallocated bool
 
-	// max is the size limit for messages.
-	max uint64
+	// defaultLimit is the size limit for messages.
+	defaultLimit uint64
 
-	// limit is the size limit for the present message, which may be higher than max.
-	limit uint64
+	// currentLimit is the size limit for the present message, which may be higher than defaultLimit.
+	currentLimit uint64
 
 	// skipping is set while the present message is being discarded, and skipped counts its bytes so far.
 	skipping bool
@@ -75,22 +75,22 @@ type messageReader struct {
 }
 
 func newMessageReader(max uint64) *messageReader {
-	in := &messageReader{max: max, limit: max, ctx: context.Background()}
+	in := &messageReader{defaultLimit: max, currentLimit: max, ctx: context.Background()}
 	in.s.reset()
 	return in
 }
 
-// errTooLarge means that the present message is larger than in.limit. It can be skipped,
-// or accepted with a higher limit.
+// errTooLarge means that the present message is larger than in.currentLimit. It can be skipped, or accepted with a
+// higher limit.
 var errTooLarge = errors.New("message exceeds the size limit")
 
 // next returns the next complete message, or nil if more bytes must be read
 // first. The message is valid until the next fill, and in.s describes it
 // until the next call of next.
 func (in *messageReader) next() ([]byte, error) {
-	if in.returned {
-		in.returned = false
-		in.limit = in.max
+	if in.messageHandedOut {
+		in.messageHandedOut = false
+		in.currentLimit = in.defaultLimit
 		in.s.reset()
 	}
 	for in.r < in.w || in.skipping {
@@ -103,11 +103,11 @@ func (in *messageReader) next() ([]byte, error) {
 			if !done {
 				return nil, nil
 			}
-			in.skipping, in.skipped, in.limit = false, 0, in.max
+			in.skipping, in.skipped, in.currentLimit = false, 0, in.defaultLimit
 			in.s.reset()
 			continue
 		}
-		if (!done || uint64(in.s.pos) > in.limit) && in.s.minSize() > in.limit {
+		if (!done || uint64(in.s.pos) > in.currentLimit) && in.s.minSize() > in.currentLimit {
 			return nil, errTooLarge
 		}
 		if !done {
@@ -116,8 +116,8 @@ func (in *messageReader) next() ([]byte, error) {
 		end := in.r + in.s.pos
 		msg := in.buf[in.r:end:end]
 		in.r = end
-		in.returned = true
-		if len(msg) > busyBuffer {
+		in.messageHandedOut = true
+		if len(msg) > busyBufferSize {
 			in.smallReadCount = 0
 		}
 		return msg, nil
@@ -130,7 +130,7 @@ func (in *messageReader) next() ([]byte, error) {
 func (in *messageReader) skip() {
 	in.skipping = true
 	in.skipScanned()
-	in.detach()
+	in.replaceBuffer()
 }
 
 func (in *messageReader) skipScanned() {
@@ -139,8 +139,8 @@ func (in *messageReader) skipScanned() {
 	in.skipped += n
 }
 
-// received returns how many bytes of the present message have arrived.
-func (in *messageReader) received() int { return in.skipped + in.w - in.r }
+// receivedBytes returns how many bytes of the present message have arrived.
+func (in *messageReader) receivedBytes() int { return in.skipped + in.w - in.r }
 
 // hasPartialMessage reports whether a message has begun to arrive. It must only be called after
 // next returned nil.
@@ -154,7 +154,7 @@ func (in *messageReader) fill(r io.Reader) error {
 	}
 	n, err := r.Read(in.buf[in.w:])
 	in.w += n
-	in.full = in.w == len(in.buf) && in.w < busyBuffer
+	in.lastReadFilledBuffer = in.w == len(in.buf) && in.w < busyBufferSize
 	if n > 0 {
 		return nil
 	}
@@ -166,29 +166,29 @@ func (in *messageReader) makeRoom() error {
 	size := len(in.buf)
 	if in.r == in.w {
 		in.r, in.w = 0, 0
-		if size > busyBuffer {
-			if in.smallReadCount++; size > largeBuffer || in.smallReadCount > smallReadsUntilShrink {
+		if size > busyBufferSize {
+			if in.smallReadCount++; size > largeBufferSize || in.smallReadCount > smallReadsUntilShrink {
 				in.smallReadCount = 0
 				size = 0
 			}
 		}
 	}
 	if size == 0 {
-		return in.resize(minBuffer)
+		return in.resize(minBufferSize)
 	}
-	if end := uint64(in.s.pos) + in.s.skip; in.eager && end > uint64(max(2*size, busyBuffer)) && end <= largeBuffer {
-		err := in.resize(min(int(end)+minBuffer, largeBuffer))
-		in.fitted = err == nil
+	if end := uint64(in.s.pos) + in.s.rawBytesLeft; in.mayPreallocate && end > uint64(max(2*size, busyBufferSize)) && end <= largeBufferSize {
+		err := in.resize(min(int(end)+minBufferSize, largeBufferSize))
+		in.bufPreallocated = err == nil
 		return err
 	}
-	if free := size - in.w; !in.full && (free >= size/4 || free > 0 && in.r == 0) {
+	if free := size - in.w; !in.lastReadFilledBuffer && (free >= size/4 || free > 0 && in.r == 0) {
 		return nil
 	}
-	if in.full || in.w-in.r > size/2 {
+	if in.lastReadFilledBuffer || in.w-in.r > size/2 {
 		// Double the buffer, but not far beyond the message's end: most of a large message is often one string, whose
 		// size is known.
-		end := in.s.pos + int(min(in.s.skip, uint64(size))) + minBuffer
-		if size *= 2; size > busyBuffer && end > size*5/8 {
+		end := in.s.pos + int(min(in.s.rawBytesLeft, uint64(size))) + minBufferSize
+		if size *= 2; size > busyBufferSize && end > size*5/8 {
 			size = min(size, end)
 		}
 	}
@@ -199,7 +199,7 @@ func (in *messageReader) makeRoom() error {
 func (in *messageReader) resize(size int) error {
 	to, released := in.buf, 0
 	if size != len(to) {
-		if size > max(minBuffer, len(to)) {
+		if size > max(minBufferSize, len(to)) {
 			if err := in.memory.Acquire(in.ctx, budgetedSize(size)); err != nil {
 				return err
 			}
@@ -210,7 +210,7 @@ func (in *messageReader) resize(size int) error {
 		released += budgetedSize(len(to))
 		to = make([]byte, size)
 	}
-	in.full, in.fitted = false, false
+	in.lastReadFilledBuffer, in.bufPreallocated = false, false
 	in.r, in.w = 0, copy(to, in.buf[in.r:in.w])
 	in.buf = to
 	if released != 0 {
@@ -219,26 +219,26 @@ func (in *messageReader) resize(size int) error {
 	return nil
 }
 
-// budgetedSize returns how many bytes a buffer of size bytes counts against the memory budget. The first minBuffer
+// budgetedSize returns how many bytes a buffer of size bytes counts against the memory budget. The first minBufferSize
 // bytes are free.
-func budgetedSize(size int) int { return max(0, size-minBuffer) }
+func budgetedSize(size int) int { return max(0, size-minBufferSize) }
 
-// keep returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A small
-// part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
-func (in *messageReader) keep(part []byte) []byte {
-	if len(part) <= largeBuffer && (!in.fitted || len(part) <= len(in.buf)/2) {
+// retainBytes returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A
+// small part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
+func (in *messageReader) retainBytes(part []byte) []byte {
+	if len(part) <= largeBufferSize && (!in.bufPreallocated || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
 	}
-	in.detach()
+	in.replaceBuffer()
 	return part
 }
 
-// detach moves the unread bytes to a new buffer, so that later reads do not overwrite the message that was returned
-// last.
-func (in *messageReader) detach() {
+// replaceBuffer moves the unread bytes to a new buffer, so that later reads do not overwrite the message that was
+// returned last.
+func (in *messageReader) replaceBuffer() {
 	rest := in.buf[in.r:in.w]
-	size := max(minBuffer, len(rest))
+	size := max(minBufferSize, len(rest))
 	in.memory.Add(budgetedSize(size) - budgetedSize(len(in.buf)))
-	in.buf, in.fitted = make([]byte, size), false
+	in.buf, in.bufPreallocated = make([]byte, size), false
 	in.r, in.w = 0, copy(in.buf, rest)
 }

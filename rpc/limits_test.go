@@ -393,7 +393,7 @@ func TestTooManyConnections(t *testing.T) {
 		t.Errorf("logged %d times:\n%s", n, log.String())
 	}
 	s.Close()
-	if s.open.served+s.open.excess+len(s.open.from) > 0 {
-		t.Errorf("still counted: %+v", s.open)
+	if s.connCounts.served+s.connCounts.excess+len(s.connCounts.countByAddr) > 0 {
+		t.Errorf("still counted: %+v", s.connCounts)
 	}
 }

@@ -18,7 +18,7 @@ func (s *Server) Call(ctx context.Context, method string, params []byte) ([]byte
 		return nil, &RemoteError{Object: mpack.AppendUint(nil, codeMethodNotFound), Result: mpack.AppendRaw(nil, method)}
 	}
 	req := Request{Method: []byte(method), Params: params}
-	defer req.detach()
+	defer req.releaseAttachment()
 	result, err := m.sync(ctx, &req, nil)
 	if err != nil {
 		reply := mpack.NewReader(appendError(nil, err))

@@ -30,8 +30,8 @@ type Pool struct {
 	opt  PoolOptions
 	stop chan struct{}
 
-	// used wakes expireIdle when there is a new connection.
-	used chan struct{}
+	// connAdded wakes expireIdle when there is a new connection.
+	connAdded chan struct{}
 
 	// wg counts expireIdle and every client.
 	wg sync.WaitGroup
@@ -53,11 +53,11 @@ func NewPool(opt PoolOptions) *Pool {
 		opt.Expire = time.Second
 	}
 	p := &Pool{
-		opt:   opt,
-		stop:  make(chan struct{}),
-		used:  make(chan struct{}, 1),
-		hosts: make(map[string][]*Client),
-		all:   make(map[*Client]struct{}),
+		opt:       opt,
+		stop:      make(chan struct{}),
+		connAdded: make(chan struct{}, 1),
+		hosts:     make(map[string][]*Client),
+		all:       make(map[*Client]struct{}),
 	}
 	p.wg.Go(p.expireIdle)
 	return p
@@ -94,7 +94,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	c := newClient(addr, p.opt.Client, p)
 	conns[i] = c
 	p.all[c] = struct{}{}
-	wait.Wake(p.used)
+	wait.Wake(p.connAdded)
 	return c, nil
 }
 
@@ -186,7 +186,7 @@ func (p *Pool) expireIdle() {
 			select {
 			case <-p.stop:
 				return
-			case <-p.used:
+			case <-p.connAdded:
 			}
 		}
 		select {

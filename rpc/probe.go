@@ -13,13 +13,13 @@ func (s *Server) HandleProbe(name string, probe func(context.Context) uint64) {
 	handler := func(ctx context.Context, _ *Request, out []byte) ([]byte, error) {
 		return mpack.AppendUint(out, probe(ctx)), nil
 	}
-	s.register(&method{name: name, sync: handler, probe: true})
+	s.register(&method{name: name, sync: handler, isProbe: true})
 }
 
 // lookupMethod returns the method of the current request, or nil.
 func (c *conn) lookupMethod() *method {
 	m := (*c.s.methods.Load())[string(c.req.Method)]
-	if m != nil && m.probe && c.role == role.None {
+	if m != nil && m.isProbe && c.role == role.None {
 		return nil
 	}
 	return m
@@ -27,10 +27,10 @@ func (c *conn) lookupMethod() *method {
 
 // answerProbe executes a method from HandleProbe, and appends error and result to c.out.
 func (c *conn) answerProbe(m *method) {
-	if !c.local {
+	if !c.isInMemory {
 		c.s.probers.add(c.nc.RemoteAddr())
 	}
 
 	c.out, _ = m.sync(c.ctx, &c.req, mpack.AppendNil(c.out)) // the handler of a probe cannot fail
-	c.clock = c.s.now()
+	c.cachedNow = c.s.now()
 }

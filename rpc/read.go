@@ -39,9 +39,9 @@ func (c *conn) read() (more bool, err error) {
 		err := c.in.fill(c.r)
 		switch {
 		case err == nil:
-			c.clock = c.s.now()
+			c.cachedNow = c.s.now()
 			if !incomplete {
-				c.messageBegan = c.clock
+				c.messageBegan = c.cachedNow
 			}
 			if c.s.opt.RawSyscalls {
 				c.s.waker.Active()
@@ -55,7 +55,7 @@ func (c *conn) read() (more bool, err error) {
 			if incomplete && now >= c.messageDeadline() {
 				return false, nil
 			}
-			if c.idleTimeout > 0 && now >= c.closeAt() && !c.async.isBusy() {
+			if c.idleTimeout > 0 && now >= c.idleCloseTime() && !c.async.isBusy() {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -72,7 +72,9 @@ func (c *conn) read() (more bool, err error) {
 
 // messageDeadline returns when the present message must be complete, unless more of it arrives
 // until then.
-func (c *conn) messageDeadline() time.Duration { return c.messageBegan + Allowance(c.in.received()) }
+func (c *conn) messageDeadline() time.Duration {
+	return c.messageBegan + Allowance(c.in.receivedBytes())
+}
 
 // setReadDeadline sets the read deadline to when the idle timeout expires, or an incomplete message is overdue if that
 // is earlier. To save a timer update for each request, the read loop only calls it when the deadline has passed, or is
@@ -80,7 +82,7 @@ func (c *conn) messageDeadline() time.Duration { return c.messageBegan + Allowan
 func (c *conn) setReadDeadline() {
 	c.readDeadline = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
-		c.readDeadline = c.closeAt()
+		c.readDeadline = c.idleCloseTime()
 		// The idle time has passed, but calls are in flight, so check again after another timeout.
 		if now := c.s.now(); c.readDeadline <= now {
 			c.readDeadline = now + t
@@ -89,18 +91,18 @@ func (c *conn) setReadDeadline() {
 	if c.in.hasPartialMessage() {
 		c.readDeadline = min(c.readDeadline, c.messageDeadline())
 	}
-	if c.local || c.readDeadline == math.MaxInt64 {
+	if c.isInMemory || c.readDeadline == math.MaxInt64 {
 		c.nc.SetReadDeadline(time.Time{})
 	} else {
-		c.nc.SetReadDeadline(c.s.base.Add(c.readDeadline))
+		c.nc.SetReadDeadline(c.s.clockStart.Add(c.readDeadline))
 	}
 	if c.s.draining.Load() || c.memory.Refused() {
 		c.interruptRead()
 	}
 }
 
-// closeAt returns when the connection is closed if it stays idle, by the server's clock.
-func (c *conn) closeAt() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
+// idleCloseTime returns when the connection is closed if it stays idle, by the server's clock.
+func (c *conn) idleCloseTime() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
 // extendIdleForRelay extends the idle timeout if the caller is a proxy or another server, so that the caller closes an
 // idle connection first. Otherwise its next call could race with the server closing the connection.
@@ -129,11 +131,11 @@ func (c *conn) drain() (more bool) {
 	defer c.interruptRead()
 	// Clear the deadline that interruptRead has set, or reading would fail at once.
 	c.nc.SetReadDeadline(time.Time{})
-	if !c.refusing && now < c.drainUntil && c.in.fill(sock.Available{Conn: c.nc}) == nil {
-		c.clock = now
+	if !c.refusingRequests && now < c.drainUntil && c.in.fill(sock.Available{Conn: c.nc}) == nil {
+		c.cachedNow = now
 		return true
 	}
-	return c.s.opt.Stopping != nil && c.pipelines && c.awaitLateRequests()
+	return c.s.opt.Stopping != nil && c.clientPipelines && c.awaitLateRequests()
 }
 
 // awaitLateRequests waits briefly for further requests to a stopping server, and reports whether any arrived. They are
@@ -142,14 +144,14 @@ func (c *conn) drain() (more bool) {
 func (c *conn) awaitLateRequests() (more bool) {
 	if c.async.isBusy() {
 		c.async.waitUntilIdle()
-		c.clock = c.s.now()
+		c.cachedNow = c.s.now()
 	}
-	if !c.refusing {
-		c.refusing, c.drainUntil = true, c.s.now()+drainTimeout
+	if !c.refusingRequests {
+		c.refusingRequests, c.drainUntil = true, c.s.now()+drainTimeout
 	}
-	c.nc.SetReadDeadline(c.s.base.Add(min(c.clock+drainQuietPeriod, c.drainUntil)))
+	c.nc.SetReadDeadline(c.s.clockStart.Add(min(c.cachedNow+drainQuietPeriod, c.drainUntil)))
 	more = c.in.fill(c.r) == nil
-	c.clock = c.s.now()
+	c.cachedNow = c.s.now()
 	return more
 }
 
@@ -157,7 +159,7 @@ func (c *conn) awaitLateRequests() (more bool) {
 // connections are closed by the other end, when the HTTP request has been
 // answered.
 func (c *conn) interruptRead() {
-	if !c.local {
+	if !c.isInMemory {
 		c.nc.SetReadDeadline(time.Unix(1, 0))
 	}
 }

@@ -28,19 +28,19 @@ func (c *conn) handleTooLarge() error {
 		return errBadMessage
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
-	if m != nil && m.role == role.Node && c.in.limit < c.s.maxFrame() {
+	if m != nil && m.role == role.Node && c.in.currentLimit < c.s.maxFrame() {
 		if !c.mayCall(m) {
 			m = c.permitOrDeny(m)
 		}
 		if c.role == role.Node {
-			c.in.limit = c.s.maxFrame()
+			c.in.currentLimit = c.s.maxFrame()
 			return nil
 		}
 		_, err := m.sync(c.ctx, &c.req, nil)
 		return c.refuseMessage(err)
 	}
 	c.s.stats.tooLargeRequests.Add(1)
-	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.limit))))
+	return c.refuseMessage(fmt.Errorf("%w: it may have %s", ErrTooLarge, budget.Size(int64(c.in.currentLimit))))
 }
 
 // refuseMessage answers the present message with reason, and skips the rest of it. Closing the connection would lose
@@ -54,13 +54,13 @@ func (c *conn) refuseMessage(reason error) error {
 	c.req.Method = bytes.Clone(c.req.Method)
 	if c.async != nil {
 		c.async.waitUntilIdle()
-		c.clock = c.s.now()
+		c.cachedNow = c.s.now()
 	}
 	c.stopReading = c.role == role.None
 	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
 		c.out = appendError(appendHead(c.out, c.req.ID), reason)
-		c.resetIdle(c.clock)
+		c.resetIdle(c.cachedNow)
 	}
 	return nil
 }
@@ -70,8 +70,8 @@ func (c *conn) refuseMessage(reason error) error {
 func (c *conn) releaseBuffers() error {
 	c.out = nil
 	c.chargeOutBuffer(0)
-	if c.in.w-c.in.r > minBuffer/2 {
+	if c.in.w-c.in.r > minBufferSize/2 {
 		return c.memory.Refusal()
 	}
-	return c.in.resize(minBuffer)
+	return c.in.resize(minBufferSize)
 }

@@ -129,30 +129,30 @@ type Server struct {
 	// threads is nil if the number of concurrent calls is unlimited.
 	threads *threads
 
-	// base is the zero point of the server's monotonic clock, which the method now reads.
-	base time.Time
+	// clockStart is the zero point of the server's monotonic clock, which Server.now reads.
+	clockStart time.Time
 
-	methods   atomic.Pointer[map[string]*method]
-	draining  atomic.Bool
-	executing atomic.Int32 // calls of Execute in progress
-	stats     counters
-	waker     sock.Waker
-	gate      overload.Gate
-	probers   probers
+	methods            atomic.Pointer[map[string]*method]
+	draining           atomic.Bool
+	activeExecuteCalls atomic.Int32 // calls of Execute in progress
+	stats              counters
+	waker              sock.Waker
+	gate               overload.Gate
+	probers            probers
 
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc
 	stop      chan struct{} // closed when draining
-	connected chan struct{} // wakes the goroutine that closes connections with invalid credentials
+	connAdded chan struct{} // wakes the goroutine that closes connections with invalid credentials
 
 	// http is set by HandleHTTP. While it is nil, connections that speak HTTP are closed.
 	http *httpPort
 
-	mu        sync.Mutex
-	listeners map[net.Listener]struct{}
-	conns     map[*conn]struct{}
-	serial    uint64
-	open      connections
+	mu             sync.Mutex
+	listeners      map[net.Listener]struct{}
+	conns          map[*conn]struct{}
+	lastConnSerial uint64
+	connCounts     connections
 
 	// excessLogged has the addresses that were recently logged for exceeding a limit.
 	excessLogged access.Recent
@@ -165,11 +165,11 @@ type method struct {
 	sync  Handler
 	async AsyncHandler
 
-	// probe is set if HandleProbe has registered the method.
-	probe bool
+	// isProbe is set if HandleProbe has registered the method.
+	isProbe bool
 
-	// bounded is set if its calls count against Options.Threads.
-	bounded bool
+	// needsThread is set if the method's calls count against Options.Threads.
+	needsThread bool
 
 	// audited is set if its calls are written to the audit file.
 	audited bool
@@ -177,11 +177,11 @@ type method struct {
 	// role is the role that a caller needs.
 	role role.Role
 
-	// query is set if callers with the role query may call it too.
-	query bool
+	// allowsQueryRole is set if callers with the role query may call the method, too.
+	allowsQueryRole bool
 
-	// slow is set if its last call took longer than slowCallThreshold.
-	slow atomic.Bool
+	// lastCallSlow is set if the method's last call took longer than slowCallThreshold.
+	lastCallSlow atomic.Bool
 
 	// latency has the durations of all calls that have ended.
 	latency                     atomicHistogram
@@ -191,14 +191,14 @@ type method struct {
 // NewServer returns a Server without methods.
 func NewServer(opt Options) *Server {
 	s := &Server{
-		opt:       opt,
-		log:       opt.Logger,
-		base:      time.Now(),
-		stop:      make(chan struct{}),
-		connected: make(chan struct{}, 1),
-		listeners: make(map[net.Listener]struct{}),
-		conns:     make(map[*conn]struct{}),
-		open:      connections{from: make(map[netip.Addr]int)},
+		opt:        opt,
+		log:        opt.Logger,
+		clockStart: time.Now(),
+		stop:       make(chan struct{}),
+		connAdded:  make(chan struct{}, 1),
+		listeners:  make(map[net.Listener]struct{}),
+		conns:      make(map[*conn]struct{}),
+		connCounts: connections{countByAddr: make(map[netip.Addr]int)},
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -217,7 +217,7 @@ func NewServer(opt Options) *Server {
 // Handle registers a method. It panics if there is already one with this name.
 // Methods may be added while the server runs.
 func (s *Server) Handle(name string, h Handler) {
-	s.register(&method{name: name, sync: h, bounded: true})
+	s.register(&method{name: name, sync: h, needsThread: true})
 }
 
 // HandleUnbounded registers a method whose calls do not count against
@@ -230,7 +230,7 @@ func (s *Server) HandleUnbounded(name string, h Handler) {
 // HandleAsync registers a method of which a connection may have several calls
 // in flight. Only starting them counts against Options.Threads.
 func (s *Server) HandleAsync(name string, h AsyncHandler) {
-	s.register(&method{name: name, async: h, bounded: true})
+	s.register(&method{name: name, async: h, needsThread: true})
 }
 
 func (s *Server) register(m *method) {
@@ -316,10 +316,10 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 			return false
 		}
 	}
-	s.serial++
-	c := newConn(s, nc, s.serial, as, excess)
+	s.lastConnSerial++
+	c := newConn(s, nc, s.lastConnSerial, as, excess)
 	s.conns[c] = struct{}{}
-	wait.Wake(s.connected)
+	wait.Wake(s.connAdded)
 	s.wg.Add(1)
 	s.mu.Unlock()
 	if !local {
@@ -407,4 +407,4 @@ func (s *Server) abort() {
 }
 
 // now returns the time since the server was created.
-func (s *Server) now() time.Duration { return time.Since(s.base) }
+func (s *Server) now() time.Duration { return time.Since(s.clockStart) }

@@ -68,25 +68,25 @@ func (r *Request) Check(mayWait bool) error {
 	if err := c.checkCall(now, clientCheckInterval); err != nil || c.s.threads == nil {
 		return err
 	}
-	t, threads := &c.turn, c.s.threads
-	ran := now - t.since
+	t, threads := &c.schedule, c.s.threads
+	ran := now - t.runningSince
 	switch {
 	case ran < maxShortCallTime:
 		return nil
 	case t.group == &threads.long && (ran < longCallTimeSlice || !threads.long.hasWaiters()):
 		return nil
-	case t.group == &threads.short && threads.short.isAlone(t.serial):
+	case t.group == &threads.short && threads.short.isUncontended(t.serial):
 		// No other call needs the thread, so this one keeps it.
 		return nil
 	case !mayWait:
 		if t.group == &threads.short {
 			c.releaseThread()
 			threads.long.forceEnter()
-			t.group, t.since = &threads.long, now
+			t.group, t.runningSince = &threads.long, now
 		}
 		return nil
 	}
-	return c.continueLong()
+	return c.continueAsLongCall()
 }
 
 // Long must be called before a step that cannot be interrupted and may take very long. It gives the call's thread to
@@ -97,42 +97,42 @@ func (r *Request) Long() error {
 		return nil
 	}
 	err := c.checkCall(c.s.now(), 0)
-	if err != nil || c.s.threads == nil || c.turn.group == &c.s.threads.long {
+	if err != nil || c.s.threads == nil || c.schedule.group == &c.s.threads.long {
 		return err
 	}
-	return c.continueLong()
+	return c.continueAsLongCall()
 }
 
 // Pause calls wait, which waits for something other than a thread, and gives the call's thread
 // to others until that returns. It returns an error if the call should end.
 func (r *Request) Pause(wait func()) error {
 	c := r.conn
-	if c == nil || c.turn.group == nil {
+	if c == nil || c.schedule.group == nil {
 		wait()
 		return nil
 	}
 	c.releaseThread()
 	wait()
-	if c.turn.failed = c.waitForTurn(&c.s.threads.short); c.turn.failed != nil {
-		return c.turn.failed
+	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.short); c.schedule.abortErr != nil {
+		return c.schedule.abortErr
 	}
-	return c.checkCall(c.turn.since, clientCheckAfterWait)
+	return c.checkCall(c.schedule.runningSince, clientCheckAfterWait)
 }
 
-// continueLong moves the call to the threads for long calls, and waits for its turn there.
-func (c *conn) continueLong() error {
+// continueAsLongCall moves the call to the threads for long calls, and waits for its turn there.
+func (c *conn) continueAsLongCall() error {
 	c.releaseThread()
-	if c.turn.failed = c.waitForTurn(&c.s.threads.long); c.turn.failed != nil {
-		return c.turn.failed
+	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.long); c.schedule.abortErr != nil {
+		return c.schedule.abortErr
 	}
-	return c.checkCall(c.turn.since, clientCheckAfterWait)
+	return c.checkCall(c.schedule.runningSince, clientCheckAfterWait)
 }
 
 // GiveWay lets long calls of other clients continue while the handler with this
 // context waits for another server. That server could otherwise be waiting for this
 // one. It must be called on the handler's goroutine.
 func GiveWay(ctx context.Context) {
-	if c, ok := ctx.Value(callConnKey{}).(*conn); ok && c.s.threads != nil && c.turn.group == &c.s.threads.long {
+	if c, ok := ctx.Value(callConnKey{}).(*conn); ok && c.s.threads != nil && c.schedule.group == &c.s.threads.long {
 		c.releaseThread()
 	}
 }
@@ -146,10 +146,10 @@ type callSchedule struct {
 	group *threadGroup
 
 	// serial is the call's serial number in that group.
-	serial uint64
-	wake   chan struct{} // receives a value when it is the call's turn; nil until it first waits
-	began  time.Duration // when the call was read
-	since  time.Duration // when it began to run, or to run as a long call
+	serial       uint64
+	wake         chan struct{} // receives a value when it is the call's turn; nil until it first waits
+	receivedAt   time.Duration // when the call was read
+	runningSince time.Duration // when it began to run, or to run as a long call
 
 	// lastConnected is when the client was last known to be connected.
 	lastConnected time.Duration
@@ -157,8 +157,8 @@ type callSchedule struct {
 	// clientGone is set once the client has disconnected.
 	clientGone bool
 
-	// failed says why the call must end early, or is nil.
-	failed error
+	// abortErr says why the call must end early, or is nil.
+	abortErr error
 
 	// cancelable is set if the call is a query: its method needs at most the role read.
 	cancelable bool
@@ -168,11 +168,11 @@ type callSchedule struct {
 // Options.Threads other calls execute. It returns false if the server is closed by
 // force.
 func (c *conn) acquireThread(m *method) bool {
-	t := &c.turn
-	t.began, t.since, t.lastConnected, t.failed = c.clock, c.clock, c.clock, nil
+	t := &c.schedule
+	t.receivedAt, t.runningSince, t.lastConnected, t.abortErr = c.cachedNow, c.cachedNow, c.cachedNow, nil
 	t.cancelable = role.Read.Includes(m.role)
 	c.checkCanceled()
-	if !m.bounded || c.s.threads == nil || t.failed != nil {
+	if !m.needsThread || c.s.threads == nil || t.abortErr != nil {
 		return true
 	}
 	short := &c.s.threads.short
@@ -189,15 +189,15 @@ func (c *conn) acquireThread(m *method) bool {
 		c.broken.Store(true)
 		return false
 	}
-	c.clock = t.since
-	t.failed = c.checkCall(c.clock, clientCheckAfterWait)
+	c.cachedNow = t.runningSince
+	t.abortErr = c.checkCall(c.cachedNow, clientCheckAfterWait)
 	return true
 }
 
 // releaseThread lets another call execute instead of this one.
 func (c *conn) releaseThread() {
-	if g := c.turn.group; g != nil {
-		c.turn.group = nil
+	if g := c.schedule.group; g != nil {
+		c.schedule.group = nil
 		g.leave()
 	}
 }
@@ -205,7 +205,7 @@ func (c *conn) releaseThread() {
 // waitForTurn waits until the call may execute in g. It fails if the connection is closed or, for a long call, if the
 // call should end.
 func (c *conn) waitForTurn(g *threadGroup) error {
-	t := &c.turn
+	t := &c.schedule
 	if t.wake == nil {
 		t.wake = make(chan struct{}, 1)
 	}
@@ -221,7 +221,7 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 		var err error
 		select {
 		case <-t.wake:
-			t.group, t.since, t.serial = g, c.s.now(), g.lastSerial()
+			t.group, t.runningSince, t.serial = g, c.s.now(), g.lastSerial()
 			return nil
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
@@ -238,26 +238,26 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 // checkCall returns why the current call should end, or nil. It checks whether the client is still connected only if at
 // least minInterval has passed since the last such check.
 func (c *conn) checkCall(now, minInterval time.Duration) error {
-	t := &c.turn
-	if t.failed == nil {
+	t := &c.schedule
+	if t.abortErr == nil {
 		c.checkCanceled()
 	}
-	if t.failed != nil {
-		return t.failed
+	if t.abortErr != nil {
+		return t.abortErr
 	}
-	if limit := c.s.callTimeout(); limit > 0 && now-t.began > limit {
+	if limit := c.s.callTimeout(); limit > 0 && now-t.receivedAt > limit {
 		c.s.stats.timedOut.Add(1)
-		t.failed = fmt.Errorf("%w %v (--call_timeout)", outcome.CallTimeout, limit)
-		return t.failed
+		t.abortErr = fmt.Errorf("%w %v (--call_timeout)", outcome.CallTimeout, limit)
+		return t.abortErr
 	}
 	if !t.clientGone && now-t.lastConnected >= minInterval {
 		t.clientGone, t.lastConnected = c.isDisconnected(), now
 	}
 	if t.clientGone && !c.req.Notify {
 		c.s.stats.disconnected.Add(1)
-		t.failed = errDisconnected
+		t.abortErr = errDisconnected
 	}
-	return t.failed
+	return t.abortErr
 }
 
 // callTimeout returns the limit for the duration of calls, or 0 if there is none.
@@ -268,7 +268,7 @@ func (s *Server) callTimeout() time.Duration {
 // isDisconnected reports whether the client has ended the connection or its sending
 // side: TCP has the same message for both.
 func (c *conn) isDisconnected() bool {
-	if !c.local {
+	if !c.isInMemory {
 		return sock.Ended(c.nc)
 	}
 	// With a deadline in the past, a read from a pipe only shows whether the other end is closed.
@@ -281,7 +281,7 @@ func (c *conn) isDisconnected() bool {
 // fairnessKey returns the key by which waiting calls are grouped as one client. That is the connection, or the host for
 // calls through HTTP, whose clients open a connection for each call in flight.
 func (c *conn) fairnessKey() any {
-	if c.local {
+	if c.isInMemory {
 		if host, _, err := net.SplitHostPort(c.req.Remote.String()); err == nil {
 			return host
 		}

@@ -276,7 +276,7 @@ func TestQueue(t *testing.T) {
 		t.Errorf("order: %s, then %d calls", got, q.n)
 	}
 	pop(95)
-	if q.pop() != nil || len(q.calls)+len(q.next) > 0 {
+	if q.pop() != nil || len(q.calls)+len(q.clientOrder) > 0 {
 		t.Error("the queue is not empty")
 	}
 }
@@ -338,7 +338,7 @@ func TestPause(t *testing.T) {
 			close(paused)
 			<-resume
 		})
-		if req.conn.turn.group == nil {
+		if req.conn.schedule.group == nil {
 			t.Error("the call continues without a thread")
 		}
 		return mpack.AppendBool(out, true), err
