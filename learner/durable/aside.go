@@ -51,8 +51,8 @@ func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (asid
 		return aside, nil
 	}
 	c.flushForAside(ctx)
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 	return c.setAsideUpTo(keep, func() (checkpointInfo, error) { return c.cut(ctx) })
 }
 
@@ -71,15 +71,15 @@ func (c *checkpointer) flushForAside(ctx context.Context) {
 }
 
 // setAsideUpTo links the last checkpoint and the journal into a new subdirectory. cut ends the journal's present
-// segment. If that fails, the segment is linked while it still grows. The caller holds writing.
+// segment. If that fails, the segment is linked while it still grows. The caller holds c.writeLock.
 func (c *checkpointer) setAsideUpTo(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
 	x, err := cut()
 	if err != nil {
 		aside.Shared = true
-		x.next = c.rec.journal.Stats().Next
+		x.nextRecord = c.rec.journal.Stats().Next
 	}
 	kind := asideKinds[keep]
-	if aside.Dir, err = c.linkState(kind.prefix+formatDirTime(c.Now()), x.next); err != nil {
+	if aside.Dir, err = c.linkState(kind.prefix+formatDirTime(c.Now()), x.nextRecord); err != nil {
 		return replica.Aside{}, fmt.Errorf("set the model aside: %w", err)
 	}
 	return aside, c.pruneAsides(kind.prefix, kind.kept, filepath.Base(aside.Dir))
@@ -112,7 +112,7 @@ func (c *checkpointer) linkState(name string, next uint64) (string, error) {
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
 		return "", err
 	}
-	if err := errors.Join(journal.Link(c.Dir, 0, next, temporary), checkpoint.Link(c.Dir, c.last.Load().next, temporary)); err != nil {
+	if err := errors.Join(journal.Link(c.Dir, 0, next, temporary), checkpoint.Link(c.Dir, c.last.Load().nextRecord, temporary)); err != nil {
 		return "", err
 	}
 	return dir, errors.Join(os.RemoveAll(dir), os.Rename(temporary, dir), files.SyncDir(c.Dir))

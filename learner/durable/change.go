@@ -120,7 +120,7 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 		err = old.checkpoints.writeCheckpointAt(next)
 	}
 	if err == nil {
-		r.origin, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
+		r.originCluster, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
 	}
 	if err != nil {
 		return 0, err

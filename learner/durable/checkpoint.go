@@ -35,7 +35,7 @@ type snapshot struct {
 
 // cutAndCopy starts a new segment of the journal, and copies the model as of that point. The gate is shut.
 func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
-	x, err := c.rec.cut(c.last.Load().next)
+	x, err := c.rec.cut(c.last.Load().nextRecord)
 	if err != nil {
 		return snapshot{}, err
 	}
@@ -63,7 +63,7 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 	s.state = engine.AppendState(o.append(nil), c.Engine)
 	s.model = c.Engine.Pack(b)
 	s.config = c.rec.declarations.Present().Text
-	s.size, s.mixed, s.paused = int64(len(s.model)+len(s.state)), o.Shared.Changes, x.paused+time.Since(s.start)
+	s.size, s.mixedChanges, s.updatePause = int64(len(s.model)+len(s.state)), o.Shared.Changes, x.updatePause+time.Since(s.start)
 	return s, nil
 }
 
@@ -79,7 +79,7 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 	}
 	s.at = c.Now()
 	system := modelfile.System{Time: s.at.Unix(), Type: c.Service.Type, ID: "checkpoint", Config: s.config}
-	if err := checkpoint.Write(c.Dir, s.next, system, s.model, s.state); err != nil {
+	if err := checkpoint.Write(c.Dir, s.nextRecord, system, s.model, s.state); err != nil {
 		return err
 	}
 	s.took = time.Since(s.start)
@@ -92,7 +92,7 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
 		x.measureGrowth(last)
-		x.inAllCheckpoints = x.mixed.Intersection(last.mixed)
+		x.inAllCheckpoints = x.mixedChanges.Intersection(last.mixedChanges)
 	}
 	c.last.Store(&x)
 	oldest, err := checkpoint.Keep(c.Dir, keptCheckpoints)
@@ -111,7 +111,7 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 // number, so that the records before and after it are never replayed together. The caller has shut the gate.
 func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
-	s, err := c.copyModel(checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
+	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCut()}, lastMemory())
 	if err == nil {
 		err = c.writeSnapshot(s)
 	}
@@ -124,12 +124,12 @@ func (c *checkpointer) saveWithoutJournal() error {
 // writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store
 // must not be in use.
 func (c *checkpointer) writeCheckpointAt(next uint64) error {
-	s, err := c.copyModel(checkpointInfo{next: next, growth: 1}, lastMemory())
+	s, err := c.copyModel(checkpointInfo{nextRecord: next, growthPerJournalByte: 1}, lastMemory())
 	if err != nil {
 		return err
 	}
 	// The store is not in use, so no call has waited for the copy.
-	s.paused = 0
+	s.updatePause = 0
 	return c.writeSnapshot(s)
 }
 
@@ -160,7 +160,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 			defer c.Model.Unlock()
 			rest := mpack.NewReader(state)
 			if err = o.read(&rest); err == nil {
-				c.rec.reset(commit, o.Shared, o.since)
+				c.rec.reset(commit, o.Shared, o.epochStart)
 				c.rec.declarations.Use(learned)
 				err = engine.ReadState(&rest, c.Engine)
 			}
@@ -172,7 +172,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 
 	// Do not accept a time in the future, which would postpone all further checkpoints until then.
 	at := wallclock.Anchor(time.Unix(f.System.Time, 0), c.Now())
-	c.last.Store(&checkpointInfo{next: next, at: at, size: int64(len(f.User) + len(state)), growth: 1, mixed: c.Shared.Changes})
+	c.last.Store(&checkpointInfo{nextRecord: next, at: at, size: int64(len(f.User) + len(state)), growthPerJournalByte: 1, mixedChanges: c.Shared.Changes})
 	return o.Cluster, nil
 }
 
@@ -208,19 +208,19 @@ type Origin struct {
 	Foreign bool
 	Shared  changes.Model
 
-	// since is the number of the first journal record since the model was last cleared or replaced.
-	since uint64
+	// epochStart is the number of the first journal record since the model was last cleared or replaced.
+	epochStart uint64
 }
 
 func (o *Origin) append(b []byte) []byte {
 	b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), o.Cluster)
-	return o.Shared.Append(mpack.AppendUint(mpack.AppendBool(b, o.Foreign), o.since))
+	return o.Shared.Append(mpack.AppendUint(mpack.AppendBool(b, o.Foreign), o.epochStart))
 }
 
 // read decodes o from the beginning of a checkpoint's state, and leaves r at the engine's state, which follows.
 func (o *Origin) read(r *mpack.Reader) error {
 	d := mpack.Decode(r)
-	d.Tuple(&o.Cluster, &o.Foreign, &o.since, o.Shared.Read)
+	d.Tuple(&o.Cluster, &o.Foreign, &o.epochStart, o.Shared.Read)
 	return d.Err()
 }
 

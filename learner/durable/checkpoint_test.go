@@ -22,8 +22,8 @@ func TestDue(t *testing.T) {
 		{name: "the model is larger", records: checkpointRecords, grown: checkpointBytes, size: 1 << 30},
 		{name: "calls have just waited", age: time.Second, paused: time.Second, records: 5, grown: checkpointBytes},
 	} {
-		last := checkpointInfo{next: 7, journalBytes: 900, at: time.Unix(1000, 0), paused: c.paused, size: c.size}
-		if got := last.isDue(last.at.Add(c.age), checkpointPeriod, last.next+c.records, last.journalBytes+c.grown, c.mixed); got != c.want {
+		last := checkpointInfo{nextRecord: 7, journalBytes: 900, at: time.Unix(1000, 0), updatePause: c.paused, size: c.size}
+		if got := last.isDue(last.at.Add(c.age), checkpointPeriod, last.nextRecord+c.records, last.journalBytes+c.grown, c.mixed); got != c.want {
 			t.Errorf("%s: due is %v", c.name, got)
 		}
 	}

@@ -18,9 +18,9 @@ type checkpointer struct {
 	*Options
 	rec *recorder
 
-	// writing is held while a checkpoint is written, so that there is only one at a time.
-	writing waitlock.Mutex
-	last    atomic.Pointer[checkpointInfo]
+	// writeLock is held while a checkpoint is written, so that there is only one at a time.
+	writeLock waitlock.Mutex
+	last      atomic.Pointer[checkpointInfo]
 
 	// copyBytes is the memory that the copy of the model occupies while it is written.
 	copyBytes atomic.Int64
@@ -35,15 +35,15 @@ type checkpointer struct {
 
 // checkpointInfo describes a checkpoint that has been written, or is about to be.
 type checkpointInfo struct {
-	// next is the number of the first record that the checkpoint does not contain.
-	next uint64
+	// nextRecord is the number of the first record that the checkpoint does not contain.
+	nextRecord uint64
 
 	// journalBytes is journal.Stats.Bytes at the time of the checkpoint.
 	journalBytes int64
 
-	// paused is how long updates waited while the model was copied.
-	paused time.Duration
-	at     time.Time
+	// updatePause is how long updates waited while the model was copied.
+	updatePause time.Duration
+	at          time.Time
 
 	// took is how long it took to copy and write the model.
 	took time.Duration
@@ -52,11 +52,12 @@ type checkpointInfo struct {
 	// heapBytes is the live heap of the process with this model, or 0 if that was not measured.
 	heapBytes int64
 
-	// growth is the ratio of the checkpoint's growth to the journal's growth since the previous checkpoint.
-	growth float64
+	// growthPerJournalByte is the ratio of the checkpoint's growth to the journal's growth since the previous
+	// checkpoint.
+	growthPerJournalByte float64
 
-	// mixed is the set of all servers' changes that the checkpoint has through MIX.
-	mixed changes.Set
+	// mixedChanges is the set of all servers' changes that the checkpoint has through MIX.
+	mixedChanges changes.Set
 
 	// inAllCheckpoints is the set of changes received through MIX that both this checkpoint and the previous one
 	// contain, or nil if that is not known.
@@ -65,8 +66,9 @@ type checkpointInfo struct {
 	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
 	modelName uint64
 
-	// detours is how many of the changes that cannot be replayed (recorder.detours) the checkpoint includes.
-	detours uint64
+	// unreplayableChanges is how many of the changes that cannot be replayed (recorder.unreplayableChanges) the
+	// checkpoint includes.
+	unreplayableChanges uint64
 }
 
 const (
@@ -77,11 +79,11 @@ const (
 	// grown by that many bytes or records. They do not apply while the model is larger than the journal's growth.
 	checkpointBytes   = 256 << 20
 	checkpointRecords = 1_000_000
-	// pauseShare limits the time for which updates wait for checkpoints to 1/pauseShare of all time.
-	pauseShare = 40
-	// idleSlowdown multiplies the worker's polling interval while the last checkpoint has the present model. The next
+	// pauseTimeDivisor limits the time for which updates wait for checkpoints to 1/pauseTimeDivisor of all time.
+	pauseTimeDivisor = 40
+	// idlePollFactor multiplies the worker's polling interval while the last checkpoint has the present model. The next
 	// journal record restores the normal interval.
-	idleSlowdown = 30
+	idlePollFactor = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
 	// memoryRetryPeriod takes the place of retryPeriod if there was no memory, because finding that out costs a garbage
@@ -93,8 +95,8 @@ const (
 // and total bytes. changed is set if MIX has changed the model since c.
 func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
 	age, grown := now.Sub(c.at), written-c.journalBytes
-	long := (grown >= checkpointBytes || next >= c.next+checkpointRecords) && grown >= c.size
-	return (next > c.next || changed) && (age >= period || long) && age >= pauseShare*c.paused
+	long := (grown >= checkpointBytes || next >= c.nextRecord+checkpointRecords) && grown >= c.size
+	return (next > c.nextRecord || changed) && (age >= period || long) && age >= pauseTimeDivisor*c.updatePause
 }
 
 // start writes checkpoints until stop is called.
@@ -108,10 +110,10 @@ func (c *checkpointer) start(ctx context.Context) {
 func (c *checkpointer) stop() error {
 	c.cancel()
 	c.worker.Wait()
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 	err := c.checkpoint(context.Background())
-	if err != nil && !c.rec.mustSave() {
+	if err != nil && !c.rec.needsCheckpoint() {
 		c.Log.Warn("no checkpoint was written before the end: " + err.Error())
 		return nil
 	}
@@ -129,14 +131,14 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case result := <-c.requests:
-			result <- c.writeRequested(ctx)
+			result <- c.writeForSnapshot(ctx)
 		case <-changed:
 			changed = nil
 			tick.Reset(period)
 		case now := <-tick.C:
 			if c.isCurrent() {
-				changed = c.rec.changed
-				tick.Reset(idleSlowdown * period)
+				changed = c.rec.wakeCheckpointer
+				tick.Reset(idlePollFactor * period)
 				continue
 			}
 			if now.Before(retry) || !c.shouldWriteCheckpoint(now) {
@@ -164,20 +166,20 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	}
 	select {
 	case err = <-result:
-		return checkpoint.ModelPath(c.Dir, c.last.Load().next), err
+		return checkpoint.ModelPath(c.Dir, c.last.Load().nextRecord), err
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
 }
 
-// writeRequested writes the checkpoint for Snapshot.
-func (c *checkpointer) writeRequested(ctx context.Context) error {
+// writeForSnapshot writes the checkpoint for Snapshot.
+func (c *checkpointer) writeForSnapshot(ctx context.Context) error {
 	if !c.isCurrent() {
 		if err := c.writeNextCheckpoint(ctx, true); err != nil {
 			return err
 		}
 	}
-	if c.rec.incomplete.Load() {
+	if c.rec.modelLacksChanges.Load() {
 		return errIncomplete
 	}
 	return nil
@@ -187,13 +189,13 @@ var errIncomplete = errors.New("the model lacks changes of this server")
 
 // isCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isCurrent() bool {
-	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.hasMixed() && !c.hasUnreplayableChanges()
+	return !c.rec.needsCheckpoint() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixed() && !c.hasUnreplayableChanges()
 }
 
 // shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.mustSave() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixed()) {
+	if c.rec.needsCheckpoint() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixed()) {
 		return true
 	}
 	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
@@ -202,22 +204,22 @@ func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 
 // hasMixed reports whether MIX has changed the model since the last checkpoint.
 func (c *checkpointer) hasMixed() bool {
-	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixed)
+	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixedChanges)
 }
 
 // hasUnreplayableChanges reports whether the model has changed since the last checkpoint in a way that replaying the
 // journal may not reproduce.
 func (c *checkpointer) hasUnreplayableChanges() bool {
-	return c.last.Load().detours != c.rec.detours.Load()
+	return c.last.Load().unreplayableChanges != c.rec.unreplayableChanges.Load()
 }
 
-// checkpoint writes a checkpoint if anything has changed since the last one. The caller holds writing.
+// checkpoint writes a checkpoint if anything has changed since the last one. The caller holds c.writeLock.
 func (c *checkpointer) checkpoint(ctx context.Context) error {
 	switch {
-	case c.rec.incomplete.Load():
+	case c.rec.modelLacksChanges.Load():
 		return nil
-	case c.rec.mustSave():
-		return c.rec.gate.exclude(ctx, c.saveWithoutJournal)
+	case c.rec.needsCheckpoint():
+		return c.rec.gate.runWhileShut(ctx, c.saveWithoutJournal)
 	case c.isCurrent():
 		return nil
 	}
@@ -237,33 +239,33 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
 	}
-	return c.rec.gate.exclude(ctx, do)
+	return c.rec.gate.runWhileShut(ctx, do)
 }
 
 // cut begins a new segment of the journal, and describes a checkpoint that would have all changes before that segment.
 func (c *checkpointer) cut(ctx context.Context) (x checkpointInfo, err error) {
-	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.cut(c.last.Load().next); return err })
+	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.cut(c.last.Load().nextRecord); return err })
 	return x, err
 }
 
 // runExclusively calls do while no checkpoint is being written, and no call changes the model.
 func (c *checkpointer) runExclusively(ctx context.Context, do func() error) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	return c.rec.gate.exclude(ctx, do)
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
+	return c.rec.gate.runWhileShut(ctx, do)
 }
 
 // adoptAndCheckpoint calls adopt, which installs another server's model, while no checkpoint is being written and no
 // call changes the model. The journal cannot reproduce the new model, so it is copied at once, and written as a
 // checkpoint in the background.
 func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() error) error {
-	c.writing.Lock()
+	c.writeLock.Lock()
 	var s snapshot
 	var failed error
 	defer func() {
-		// This goroutine takes over the lock c.writing, so c.stop waits until it has finished.
+		// This goroutine takes over the lock c.writeLock, so c.stop waits until it has finished.
 		go func() {
-			defer c.writing.Unlock()
+			defer c.writeLock.Unlock()
 			if s.model != nil {
 				failed = c.writeSnapshot(s)
 			}
@@ -272,7 +274,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 			}
 		}()
 	}()
-	return c.rec.gate.exclude(ctx, func() error {
+	return c.rec.gate.runWhileShut(ctx, func() error {
 		if err := adopt(); err != nil {
 			return err
 		}
@@ -288,10 +290,10 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 // Flush makes the present model durable. Once it has returned nil, the server would restore that model even after a
 // power failure.
 func (c *checkpointer) Flush(ctx context.Context) error {
-	needed := c.hasUnreplayableChanges() || c.rec.mustSave()
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	if c.rec.incomplete.Load() {
+	needed := c.hasUnreplayableChanges() || c.rec.needsCheckpoint()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
+	if c.rec.modelLacksChanges.Load() {
 		return errIncomplete
 	}
 	if needed {

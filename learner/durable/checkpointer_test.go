@@ -140,10 +140,10 @@ func TestJournalIsKeptForTheFloor(t *testing.T) {
 		var s *server
 		s = openServer(t, newDir(t), inCluster, func(o *Options) {
 			o.Floor = func(context.Context) (changes.Floor, error) {
-				return changes.Floor{Clears: test.clears, Changes: changes.Set{s.run: test.demanded}}, test.failure
+				return changes.Floor{Clears: test.clears, Changes: changes.Set{s.runID: test.demanded}}, test.failure
 			}
 		})
-		s.locked(func() { s.Shared.Changes = changes.Set{s.run: test.mixed} })
+		s.locked(func() { s.Shared.Changes = changes.Set{s.runID: test.mixed} })
 		for range updates {
 			s.push("a")
 			s.snapshot()

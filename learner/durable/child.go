@@ -48,7 +48,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 
 	// A checkpoint from a child process is verified by its model version. A model from the original Jubatus (Foreign)
 	// has no version, so it cannot use a child process.
-	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign {
+	if child && c.Checkpoint != nil && !c.rec.needsCheckpoint() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChild(ctx, last, m)
 			switch {
@@ -62,8 +62,8 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 			c.awaitMix(ctx)
 		}
 	}
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 
 	// Stop if another checkpoint was written meanwhile. It may be that of a model adopted from another server, which
 	// may be too large to copy a second time.
@@ -80,7 +80,7 @@ const maxMixWait = 30 * time.Second
 // result of that MIX could not be replayed after it.
 func (c *checkpointer) awaitMix(ctx context.Context) {
 	limit := time.Now().Add(maxMixWait)
-	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.mustSave() {
+	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.needsCheckpoint() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
@@ -104,8 +104,8 @@ func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointIn
 // adoptChildCheckpoint verifies the checkpoint that the child process has written, and links it into the state
 // directory. x describes the cut of the journal, and start is when the work began.
 func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 	if c.last.Load() != last {
 		return errModelReplaced
 	}
@@ -114,23 +114,23 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 	if err != nil {
 		return err
 	}
-	x.next = list[0]
-	origin, err := ReadOrigin(dir, x.next)
+	x.nextRecord = list[0]
+	origin, err := ReadOrigin(dir, x.nextRecord)
 	if err != nil {
 		return err
 	}
-	info, err := checkpoint.Describe(dir, x.next)
+	info, err := checkpoint.Describe(dir, x.nextRecord)
 	switch {
 	case err != nil:
 		return err
-	case x.next == last.next || origin.Shared.Name != x.modelName:
+	case x.nextRecord == last.nextRecord || origin.Shared.Name != x.modelName:
 		return errors.New("the journal does not lead to the present model")
 	}
-	if err = checkpoint.Link(dir, x.next, c.Dir); err == nil {
+	if err = checkpoint.Link(dir, x.nextRecord, c.Dir); err == nil {
 		x.at = wallclock.Anchor(time.Unix(info.Time, 0), c.Now())
 		x.took = time.Since(start)
 		x.size = info.Size
-		x.mixed = origin.Shared.Changes
+		x.mixedChanges = origin.Shared.Changes
 		c.recordCheckpoint(x)
 	}
 	return err
@@ -139,8 +139,8 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 // prepareChildDir starts a new segment of the journal, and links the checkpoint last and the segments since then into
 // childDir.
 func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 	if c.last.Load() != last {
 		return x, errModelReplaced
 	}
@@ -151,10 +151,10 @@ func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return x, fmt.Errorf("prepare a checkpoint: %w", err)
 	}
-	if err := checkpoint.Link(c.Dir, last.next, dir); err != nil {
+	if err := checkpoint.Link(c.Dir, last.nextRecord, dir); err != nil {
 		return x, err
 	}
-	return x, journal.Link(c.Dir, last.next, x.next, dir)
+	return x, journal.Link(c.Dir, last.nextRecord, x.nextRecord, dir)
 }
 
 // runChild runs the child process and waits for it. It stops the child if the journal grows too much meanwhile, or if
@@ -174,7 +174,7 @@ func (c *checkpointer) runChild(ctx context.Context, last *checkpointInfo) error
 			if c.rec.journal.Stats().Bytes-last.journalBytes > max(maxChildBacklog, 2*last.size) {
 				cancel(errors.New("it is too slow"))
 			}
-			if c.last.Load() != last || c.rec.mustSave() {
+			if c.last.Load() != last || c.rec.needsCheckpoint() {
 				cancel(errModelReplaced)
 			}
 		}

@@ -203,7 +203,7 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 
 			last := s.last.Load()
 			if err := s.checkpointInChild(t.Context(), last, lastMemory()); err == nil || s.last.Load() != last {
-				t.Errorf("checkpoint %d is adopted, with the error %v", s.last.Load().next, err)
+				t.Errorf("checkpoint %d is adopted, with the error %v", s.last.Load().nextRecord, err)
 			}
 		})
 	}
@@ -221,7 +221,7 @@ func TestAdoptedCheckpoint(t *testing.T) {
 	s.Sent()
 
 	succeed(t, s.checkpointInChild(t.Context(), s.last.Load(), lastMemory()))
-	if next := s.last.Load().next; next != open || !maps.Equal(s.Kept(), mixed) {
+	if next := s.last.Load().nextRecord; next != open || !maps.Equal(s.Kept(), mixed) {
 		t.Errorf("checkpoint %d is adopted, and the changes %v are kept", next, s.Kept())
 	}
 }

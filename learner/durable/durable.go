@@ -127,9 +127,9 @@ func New(o Options) *Store {
 	o.Engine = stored
 	s := &Store{Options: o}
 	s.directory = directory{Options: &s.Options}
-	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), changed: make(chan struct{}, 1)}
+	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), wakeCheckpointer: make(chan struct{}, 1)}
 	s.recorder.declarations = stored.Declarations
-	s.recorder.dependent, _ = stored.Engine.(owning.Dependent)
+	s.recorder.ringDependentEngine, _ = stored.Engine.(owning.Dependent)
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.recorder, requests: make(chan chan<- error)}
 	s.restorer = restorer{Options: &s.Options, rec: &s.recorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {
@@ -183,7 +183,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		err = s.restorer.applyColumnDeclarations(next)
 	}
 	if err == nil {
-		err = s.recorder.open(next, s.restorer.sent, s.restorer.imported)
+		err = s.recorder.open(next, s.restorer.diffSent, s.restorer.imported)
 	}
 	if err != nil {
 		return errors.Join(err, s.directory.lock.Close())

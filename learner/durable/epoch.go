@@ -65,9 +65,9 @@ func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
 
 // resetFlags clears the flags that describe the model from before it was cleared or replaced.
 func (r *recorder) resetFlags() {
-	r.imported.Store(false)
+	r.modelImported.Store(false)
 	r.diffSent.Store(false)
-	r.incomplete.Store(false)
+	r.modelLacksChanges.Store(false)
 }
 
 // clear empties the model for the given epoch, and journals that. The gate is shut.
@@ -97,22 +97,22 @@ func (r *recorder) replace(commit func()) {
 // it then calls replay, and returns the number of replayed changes. The gate is shut.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
 	// Flush first, because the replay reads the journal from its files and would miss buffered records.
-	if err := r.unlessBestEffort(r.journal.Flush()); err != nil {
+	if err := r.ignoreIfBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
 	}
 	clears := r.Shared.Clears
 
 	// Until the replay has succeeded, a checkpoint would store a model that lacks acknowledged changes.
-	r.incomplete.Store(true)
-	r.detours.Add(1)
-	r.imported.Store(false)
+	r.modelLacksChanges.Store(true)
+	r.unreplayableChanges.Add(1)
+	r.modelImported.Store(false)
 	r.replica.Adopt(replace)
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil:
 		// Nothing is replayed or cleared here: the engine keeps its data, and finds out what was cleared when it
 		// compares them with those of other servers.
-	case rejoin.Keeps && r.bestEffort && r.joined.Load():
+	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
 		// Nothing is replayed or cleared here: this server has been running, so it has missed no clear. If the epoch
 		// differs, another server has only loaded its own part of the model.
 	case r.Shared.Clears != clears:
@@ -123,7 +123,7 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	if err != nil {
 		return replayed, fmt.Errorf("replay what the model lacks: %w", err)
 	}
-	r.incomplete.Store(false)
+	r.modelLacksChanges.Store(false)
 	return replayed, nil
 }
 
@@ -134,7 +134,7 @@ func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)
 		r.Model.Unlock()
-		return r.unlessBestEffort(r.journal.Commit())
+		return r.ignoreIfBestEffort(r.journal.Commit())
 	}
 	version, adopted := r.replica.Current(), r.declarations.Present()
 	err := r.replica.Clear(ctx, version.Clears, func() {
@@ -145,7 +145,7 @@ func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.unlessBestEffort(r.journal.Commit())
+	return r.ignoreIfBestEffort(r.journal.Commit())
 }
 
 // Updated reports whether this server may have executed an update since the model was cleared or loaded.
@@ -157,4 +157,4 @@ func (r *recorder) Updated() bool {
 
 // Imported reports whether the model is still the one that a standalone server, or one of another
 // cluster, has left in the directory. No journal of the cluster has its changes.
-func (r *recorder) Imported() bool { return r.imported.Load() }
+func (r *recorder) Imported() bool { return r.modelImported.Load() }

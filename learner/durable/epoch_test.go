@@ -135,7 +135,7 @@ func TestTakeAfterRestarts(t *testing.T) {
 	third := openServer(t, second.crash(), inCluster)
 	third.push("e", "f")
 
-	succeed(t, third.takeOther(changes.Model{Changes: changes.Set{first.run: 1, second.run: 2, third.run: 1}}))
+	succeed(t, third.takeOther(changes.Model{Changes: changes.Set{first.runID: 1, second.runID: 2, third.runID: 1}}))
 	third.expectText("other:bf")
 }
 
@@ -304,7 +304,7 @@ func TestStateOfAReplacedModel(t *testing.T) {
 		"a take":  func(s *server) error { return s.takeOther(changes.Model{}) },
 	} {
 		s := openServer(t, newDir(t), mixing)
-		s.imported.Store(true)
+		s.modelImported.Store(true)
 		s.Sent()
 
 		succeed(t, replace(s))

@@ -20,8 +20,8 @@ type gate struct {
 	// inside is read-locked by each call that is inside, and write-locked while the gate is shut.
 	inside sync.RWMutex
 
-	// closer is held by the goroutine that is closing the gate, or has shut it.
-	closer waitlock.Mutex
+	// closeLock is held by the goroutine that is closing the gate, or has shut it.
+	closeLock waitlock.Mutex
 
 	// closing is the attempt to close the gate that is in progress or has succeeded. It is nil while the gate is open.
 	closing atomic.Pointer[closeAttempt]
@@ -32,11 +32,11 @@ type closeAttempt struct {
 	// opened is closed when the gate is open again.
 	opened chan struct{}
 
-	// limit is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
-	limit time.Time
+	// deadline is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
+	deadline time.Time
 
-	// betweenParts is set if a call that is executed in parts should leave the gate between two parts.
-	betweenParts bool
+	// yieldBetweenParts is set if a call that is executed in parts should leave the gate between two parts.
+	yieldBetweenParts bool
 }
 
 const (
@@ -72,7 +72,7 @@ func (g *gate) leave() { g.inside.RUnlock() }
 // yieldBetweenParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves, waits,
 // and enters again.
 func (g *gate) yieldBetweenParts() {
-	if c := g.closing.Load(); c != nil && c.betweenParts {
+	if c := g.closing.Load(); c != nil && c.yieldBetweenParts {
 		g.leave()
 		c.wait()
 		g.inside.RLock()
@@ -81,7 +81,7 @@ func (g *gate) yieldBetweenParts() {
 
 // wait blocks until the gate is open again, or the attempt has reached its time limit.
 func (c *closeAttempt) wait() {
-	limit := time.NewTimer(time.Until(c.limit))
+	limit := time.NewTimer(time.Until(c.deadline))
 	defer limit.Stop()
 	select {
 	case <-c.opened:
@@ -103,8 +103,8 @@ func (g *gate) shut(ctx context.Context, parts bool) error {
 	}
 }
 
-// exclude calls do while the gate is shut.
-func (g *gate) exclude(ctx context.Context, do func() error) error {
+// runWhileShut calls do while the gate is shut.
+func (g *gate) runWhileShut(ctx context.Context, do func() error) error {
 	if err := g.shut(ctx, false); err != nil {
 		return err
 	}
@@ -113,25 +113,25 @@ func (g *gate) exclude(ctx context.Context, do func() error) error {
 }
 
 func (g *gate) tryShut(attempt time.Duration, parts bool) bool {
-	g.closer.Lock()
+	g.closeLock.Lock()
 	c := &closeAttempt{make(chan struct{}), time.Now().Add(attempt), parts}
 	g.closing.Store(c)
-	for time.Now().Before(c.limit) {
+	for time.Now().Before(c.deadline) {
 		if g.inside.TryLock() {
 			return true
 		}
 		time.Sleep(closePollInterval)
 	}
-	g.reopen()
-	g.closer.Unlock()
+	g.endCloseAttempt()
+	g.closeLock.Unlock()
 	return false
 }
 
 // open lets calls enter again.
 func (g *gate) open() {
 	g.inside.Unlock()
-	g.reopen()
-	g.closer.Unlock()
+	g.endCloseAttempt()
+	g.closeLock.Unlock()
 }
 
-func (g *gate) reopen() { close(g.closing.Swap(nil).opened) }
+func (g *gate) endCloseAttempt() { close(g.closing.Swap(nil).opened) }

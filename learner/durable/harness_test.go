@@ -158,8 +158,8 @@ func (s *server) snapshot() string {
 // crash returns a copy of the state directory, as the end of the process would leave it now.
 func (s *server) crash() (dir string) {
 	s.t.Helper()
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeLock.Lock()
+	defer s.writeLock.Unlock()
 
 	dir = newDir(s.t)
 	succeed(s.t, os.CopyFS(dir, os.DirFS(s.Dir)))

@@ -54,9 +54,11 @@ func readMetric(name string) int64 {
 
 func (m memoryUsage) limited() bool { return m.limit < math.MaxInt64 }
 
-// fits reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary memory besides
-// the model and its copy.
-func (m memoryUsage) fits(size int64) bool { return m.used+size+max(m.used/2, size/4) <= m.limit }
+// fitsCheckpoint reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary
+// memory besides the model and its copy.
+func (m memoryUsage) fitsCheckpoint(size int64) bool {
+	return m.used+size+max(m.used/2, size/4) <= m.limit
+}
 
 // fitsChild reports whether there is memory for a child process that writes a checkpoint of size bytes. The child
 // builds the whole model again.
@@ -73,7 +75,7 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
 	byHeap := grown * max(float64(c.size)/float64(before), 1)
-	byJournal := min(c.growth*float64(written-c.journalBytes), maxGrowth*grown)
+	byJournal := min(c.growthPerJournalByte*float64(written-c.journalBytes), maxGrowth*grown)
 	return c.size + int64(max(byHeap, byJournal))
 }
 
@@ -81,21 +83,21 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 // the memory limit. Writing it reveals the true size, which must happen while a copy of the model still fits.
 func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 	size := c.estimateNextSize(written, m)
-	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
+	return m.fitsCheckpoint(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
 // shouldUseChildProcess reports whether a child process should write the checkpoint after c: the model is large, and
 // there is enough memory.
 func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) bool {
-	likely := min(c.size+int64(c.growth*float64(written-c.journalBytes)), m.used)
+	likely := min(c.size+int64(c.growthPerJournalByte*float64(written-c.journalBytes)), m.used)
 	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))
 }
 
-// measureGrowth sets c.growth from the difference to last, the previous checkpoint.
+// measureGrowth sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
 func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
-	c.growth = last.growth
+	c.growthPerJournalByte = last.growthPerJournalByte
 	if c.journalBytes > last.journalBytes {
-		c.growth = min(max(float64(c.size-last.size)/float64(c.journalBytes-last.journalBytes), 0), maxGrowth)
+		c.growthPerJournalByte = min(max(float64(c.size-last.size)/float64(c.journalBytes-last.journalBytes), 0), maxGrowth)
 	}
 }
 
@@ -121,7 +123,7 @@ func (c *checkpointer) CheckMemory() error {
 func (c *checkpointer) checkMemory() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)
-	if !m.fits(size) {
+	if !m.fitsCheckpoint(size) {
 		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
 			errNoMemoryForCopy, size>>20, m.used>>20, m.limit>>20)
 	}

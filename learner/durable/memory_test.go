@@ -24,21 +24,21 @@ func TestMemoryForCheckpoint(t *testing.T) {
 		{name: "the journal shows long names", growth: 1, journal: 100, used: 20},
 		{name: "cleared model", size: 30, before: 60, used: 3, fits: true, apart: true},
 	} {
-		last := checkpointInfo{size: c.size * mb, heapBytes: c.before * mb, growth: c.growth}
+		last := checkpointInfo{size: c.size * mb, heapBytes: c.before * mb, growthPerJournalByte: c.growth}
 		m := memoryUsage{limit: 115 * mb, used: c.used * mb}
 		size := last.estimateNextSize(c.journal*mb, m)
-		if m.fits(size) != c.fits || m.fitsChild(size) != c.apart || last.isMemoryTight(c.journal*mb, m) != c.pressing {
-			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fits(size), m.fitsChild(size), last.isMemoryTight(c.journal*mb, m))
+		if m.fitsCheckpoint(size) != c.fits || m.fitsChild(size) != c.apart || last.isMemoryTight(c.journal*mb, m) != c.pressing {
+			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fitsCheckpoint(size), m.fitsChild(size), last.isMemoryTight(c.journal*mb, m))
 		}
 		m.limit = math.MaxInt64
-		if !m.fits(size) || last.isMemoryTight(c.journal*mb, m) {
+		if !m.fitsCheckpoint(size) || last.isMemoryTight(c.journal*mb, m) {
 			t.Errorf("%s: memory matters without a limit", c.name)
 		}
 	}
 }
 
 func TestGrowthOfCheckpoints(t *testing.T) {
-	last := checkpointInfo{size: 100, journalBytes: 100, growth: 3}
+	last := checkpointInfo{size: 100, journalBytes: 100, growthPerJournalByte: 3}
 	for name, test := range map[string]struct {
 		size, written int64
 		want          float64
@@ -46,12 +46,12 @@ func TestGrowthOfCheckpoints(t *testing.T) {
 		"the model has grown":           {120, 110, 2},
 		"it has grown out of all scale": {10_000, 110, maxGrowth},
 		"it has shrunk":                 {50, 110, 0},
-		"the journal has not grown":     {100, 100, last.growth},
+		"the journal has not grown":     {100, 100, last.growthPerJournalByte},
 	} {
 		next := checkpointInfo{size: test.size, journalBytes: test.written}
 		next.measureGrowth(&last)
-		if next.growth != test.want {
-			t.Errorf("%s: got %v, want %v", name, next.growth, test.want)
+		if next.growthPerJournalByte != test.want {
+			t.Errorf("%s: got %v, want %v", name, next.growthPerJournalByte, test.want)
 		}
 	}
 }

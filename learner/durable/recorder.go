@@ -26,16 +26,17 @@ type recorder struct {
 	replica      *replica.Replica
 	declarations *declarations.State
 
-	// dependent is the engine if its changes depend on the ring, and otherwise nil.
-	dependent owning.Dependent
-	ring      replay.RingTracker
-	gate      gate
+	// ringDependentEngine is the engine if its changes depend on the ring, and otherwise nil.
+	ringDependentEngine owning.Dependent
+	ring                replay.RingTracker
+	gate                gate
 
-	// calls is the number of the last call. It starts at a random value, so that numbers are unique across restarts.
-	calls atomic.Uint64
+	// lastCallID is the number of the last call. It starts at a random value, so that numbers are unique across
+	// restarts.
+	lastCallID atomic.Uint64
 
-	// changed wakes an idle checkpointer.
-	changed chan struct{}
+	// wakeCheckpointer wakes an idle checkpointer.
+	wakeCheckpointer chan struct{}
 
 	// bestEffort is set for a directory that an agent has provided. While that cannot be written, changes are accepted
 	// without records, and a later checkpoint catches up with them.
@@ -44,16 +45,16 @@ type recorder struct {
 	// journal and the following three fields are set by open.
 	journal *journal.Log
 
-	// runs are the earlier lifetimes of the server's process whose records are still in the journal.
-	runs []run
+	// earlierRuns are the earlier lifetimes of the server's process whose records are still in the journal.
+	earlierRuns []run
 
-	// run is the id of the present run, and runStart the number of its first record.
-	run      uint64
+	// runID is the id of the present run, and runStart the number of its first record.
+	runID    uint64
 	runStart uint64
 
-	// head, clock and epochStart are guarded by Model. head is a buffer that record reuses.
-	head  []byte
-	clock batchClock
+	// headerBuf, clock and epochStart are guarded by Model. headerBuf is a buffer that record reuses.
+	headerBuf []byte
+	clock     batchClock
 
 	// epochStart is the number of the first record since the model was last cleared or replaced.
 	epochStart uint64
@@ -64,36 +65,36 @@ type recorder struct {
 	// diffSent is set from sending a diff until the result of that MIX is in the model.
 	diffSent atomic.Bool
 
-	// joined is set once this run has received the result of a MIX.
-	joined atomic.Bool
+	// receivedMixResult is set once this run has received the result of a MIX.
+	receivedMixResult atomic.Bool
 
-	// imported is set while the model is one that a standalone server, or one of another cluster, has left in the
+	// modelImported is set while the model is one that a standalone server, or one of another cluster, has left in the
 	// directory.
-	imported atomic.Bool
-	// detours counts the changes of the model that cannot be replayed from the previous checkpoint. Each makes a new
-	// one necessary.
-	detours atomic.Uint64
-	// incomplete is set if the replay into an adopted model has not succeeded. The model then lacks acknowledged
+	modelImported atomic.Bool
+	// unreplayableChanges counts the changes of the model that cannot be replayed from the previous checkpoint. Each
+	// makes a new one necessary.
+	unreplayableChanges atomic.Uint64
+	// modelLacksChanges is set if the replay into an adopted model has not succeeded. The model then lacks acknowledged
 	// changes, so no checkpoint is written until another model replaces it.
-	incomplete atomic.Bool
+	modelLacksChanges atomic.Bool
 
-	// unsaved is the error for changes while the present model is not on disk, or nil; see setUnsaved.
-	unsaved atomic.Pointer[error]
+	// unsavedModelErr is the error for changes while the present model is not on disk, or nil; see setUnsaved.
+	unsavedModelErr atomic.Pointer[error]
 }
 
 // open continues the journal of a restored model with the record next. sent and imported are the initial values of
-// r.diffSent and r.imported.
+// r.diffSent and r.modelImported.
 func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	r.runStart = next
 	r.diffSent.Store(sent)
-	r.imported.Store(imported)
-	r.calls.Store(rand.Uint64())
-	if r.runs, err = runsBefore(r.Dir, next); err == nil {
+	r.modelImported.Store(imported)
+	r.lastCallID.Store(rand.Uint64())
+	if r.earlierRuns, err = runsBefore(r.Dir, next); err == nil {
 		r.journal, err = journal.Open(r.Dir, next, r.Sync)
 	}
 	if err == nil {
-		r.run = r.journal.Run()
-		r.Writes.Committed(r.run, 0)
+		r.runID = r.journal.Run()
+		r.Writes.Committed(r.runID, 0)
 	}
 	return err
 }
@@ -104,12 +105,12 @@ func (r *recorder) Fresh() bool { return r.runStart <= 1 }
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *recorder) Begin(call Pauser) error {
 	// Check the journal before the gate, so that a full disk refuses calls at once even while the gate is shut.
-	if err := r.unlessBestEffort(r.journal.Err()); err != nil {
+	if err := r.ignoreIfBestEffort(r.journal.Err()); err != nil {
 		return notExecutedError(err)
 	}
 	err := r.gate.enter(call)
 	if err == nil {
-		if err = r.unlessBestEffort(r.failure()); err == nil {
+		if err = r.ignoreIfBestEffort(r.failure()); err == nil {
 			return nil
 		}
 		err = notExecutedError(err)
@@ -118,9 +119,9 @@ func (r *recorder) Begin(call Pauser) error {
 	return err
 }
 
-// unlessBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server continues
-// in spite of disk errors.
-func (r *recorder) unlessBestEffort(err error) error {
+// ignoreIfBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server
+// continues in spite of disk errors.
+func (r *recorder) ignoreIfBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
 	}
@@ -133,7 +134,7 @@ func (r *recorder) suspend(reason error) bool {
 	if !r.bestEffort || reason == nil {
 		return false
 	}
-	if r.unsaved.Load() == nil {
+	if r.unsavedModelErr.Load() == nil {
 		r.Log.Warn("a crash would lose updates, because " + r.setUnsaved(reason).Error())
 	}
 	return true
@@ -147,7 +148,7 @@ func notExecutedError(err error) error {
 
 // failure returns why changes cannot be recorded, or nil.
 func (r *recorder) failure() error {
-	if p := r.unsaved.Load(); p != nil {
+	if p := r.unsavedModelErr.Load(); p != nil {
 		return *p
 	}
 	return r.journal.Err()
@@ -157,21 +158,23 @@ func (r *recorder) failure() error {
 // journal. It returns the error with which they are refused. If reason is nil, changes are accepted again.
 func (r *recorder) setUnsaved(reason error) error {
 	if reason == nil {
-		r.unsaved.Store(nil)
+		r.unsavedModelErr.Store(nil)
 		return nil
 	}
 	err := fmt.Errorf("the present model is not in the state directory yet: %w", reason)
-	r.unsaved.Store(&err)
-	wait.Wake(r.changed)
+	r.unsavedModelErr.Store(&err)
+	wait.Wake(r.wakeCheckpointer)
 	return err
 }
 
-// mustSave reports whether a checkpoint is needed because the journal does not lead to the
-// present model: another one was loaded, or records may have been lost.
-func (r *recorder) mustSave() bool { return r.unsaved.Load() != nil || r.journal.Broken() }
+// needsCheckpoint reports whether a checkpoint is needed because replaying the journal would not reproduce the present
+// model: another model was loaded, or records may have been lost.
+func (r *recorder) needsCheckpoint() bool {
+	return r.unsavedModelErr.Load() != nil || r.journal.Broken()
+}
 
 // NextCall returns a number that identifies a call.
-func (r *recorder) NextCall() uint64 { return max(r.calls.Add(1), 1) }
+func (r *recorder) NextCall() uint64 { return max(r.lastCallID.Add(1), 1) }
 
 // End must follow each successful Begin. The call's reply must not be sent before Commit has returned, or a crash could
 // lose an acknowledged update.
@@ -199,9 +202,9 @@ func (r *recorder) record(c engine.Change) {
 		return
 	}
 
-	wait.Wake(r.changed)
+	wait.Wake(r.wakeCheckpointer)
 	// A change without a method, such as the end of a call in parts, is recorded without the model's lock. It must
-	// therefore not use r.head and r.clock, which that lock guards.
+	// therefore not use r.headerBuf and r.clock, which that lock guards.
 	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendHead(nil, &c), c.Args)
@@ -211,13 +214,13 @@ func (r *recorder) record(c engine.Change) {
 		c.Time = r.clock.read(r.Now, r.journal.Committed())
 	}
 	r.recordRing(c.Time)
-	r.head = appendHead(r.head[:0], &c)
-	r.journal.Append(r.head, c.Args, c.Outside)
+	r.headerBuf = appendHead(r.headerBuf[:0], &c)
+	r.journal.Append(r.headerBuf, c.Args, c.Outside)
 }
 
 // recordRing journals the hash ring if the next change depends on it, and a replay would not know the ring yet.
 func (r *recorder) recordRing(now int64) {
-	if r.dependent == nil || r.Ring == nil {
+	if r.ringDependentEngine == nil || r.Ring == nil {
 		return
 	}
 	if content := r.ring.Next(r.Ring()); content != nil {
@@ -229,7 +232,7 @@ func (r *recorder) recordRing(now int64) {
 func (r *recorder) Sent() {
 	r.diffSent.Store(true)
 	if r.failure() != nil {
-		r.detours.Add(1)
+		r.unreplayableChanges.Add(1)
 		return
 	}
 	r.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
@@ -245,11 +248,11 @@ func (r *recorder) Mixed(result []byte, includesOwnDiff bool, before changes.Mod
 // with it. The calls go into the same record, because the model's new version counts them as applied.
 func (r *recorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
-	r.joined.Store(true)
+	r.receivedMixResult.Store(true)
 
 	// While the journal cannot be written, drop the record: buffered results of MIX would fill the memory.
 	if r.failure() != nil {
-		r.detours.Add(1)
+		r.unreplayableChanges.Add(1)
 		return
 	}
 	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), includesOwnDiff)
@@ -268,15 +271,15 @@ func (r *recorder) Between() { r.gate.yieldBetweenParts() }
 type batchClock struct {
 	time int64
 
-	// reads is how many more records may reuse the cached time before the system's clock is read again.
-	reads int
+	// reusesLeft is how many more records may reuse the cached time before the system's clock is read again.
+	reusesLeft int
 }
 
 func (c *batchClock) read(now func() time.Time, committed bool) int64 {
-	if committed || c.reads == 0 {
-		c.time, c.reads = now().UnixNano(), 32
+	if committed || c.reusesLeft == 0 {
+		c.time, c.reusesLeft = now().UnixNano(), 32
 	}
-	c.reads--
+	c.reusesLeft--
 	return c.time
 }
 
@@ -286,10 +289,10 @@ func (r *recorder) Commit() error {
 	updated := r.afterLastUpdate.Load()
 	files.Await(r.Dir)
 
-	if err := r.unlessBestEffort(r.journal.Commit()); err != nil {
+	if err := r.ignoreIfBestEffort(r.journal.Commit()); err != nil {
 		return notLearningError(err)
 	}
-	r.Writes.Committed(r.run, max(updated, r.runStart)-r.runStart)
+	r.Writes.Committed(r.runID, max(updated, r.runStart)-r.runStart)
 	return nil
 }
 
@@ -318,21 +321,21 @@ func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	}
 	r.Model.RLock()
 	write := r.Writes.Begin()
-	x.next, err = r.journal.Cut()
+	x.nextRecord, err = r.journal.Cut()
 	r.Writes.End(write)
-	x.modelName, x.detours = r.Shared.Name, r.noteCut()
+	x.modelName, x.unreplayableChanges = r.Shared.Name, r.noteCut()
 	r.Model.RUnlock()
-	x.journalBytes, x.paused = r.journal.Stats().Bytes, time.Since(start)
+	x.journalBytes, x.updatePause = r.journal.Stats().Bytes, time.Since(start)
 	return x, err
 }
 
-// noteCut is called at the point of a checkpoint, and returns how many changes that cannot be replayed (r.detours) the
-// checkpoint includes. A checkpoint does not record that a diff was sent, so the result of a MIX in progress cannot be
-// replayed after it, and counts as one more such change.
+// noteCut is called at the point of a checkpoint, and returns how many changes that cannot be replayed
+// (r.unreplayableChanges) the checkpoint includes. A checkpoint does not record that a diff was sent, so the result of
+// a MIX in progress cannot be replayed after it, and counts as one more such change.
 func (r *recorder) noteCut() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {
-		return r.detours.Add(1) - 1
+		return r.unreplayableChanges.Add(1) - 1
 	}
-	return r.detours.Load()
+	return r.unreplayableChanges.Load()
 }

@@ -179,21 +179,21 @@ func TestOwnChanges(t *testing.T) {
 				t.Errorf("%s are %v, want %v", what, got, want)
 			}
 		}
-		expect("the changes after a restart", s.Own(), changes.Set{first.run: 2})
+		expect("the changes after a restart", s.Own(), changes.Set{first.runID: 2})
 
 		s.push("c")
 		s.Sent()
 		s.mix("+")
 		s.Changed(engine.Change{Call: 7})
-		expect("the changes", s.Own(), changes.Set{first.run: 2, s.run: 4})
-		expect("the updates", s.Updates(), changes.Set{first.run: 2, s.run: 1})
+		expect("the changes", s.Own(), changes.Set{first.runID: 2, s.runID: 4})
+		expect("the updates", s.Updates(), changes.Set{first.runID: 2, s.runID: 1})
 
 		resume := disktest.Hang(s.Dir)
 		pushed := background(func() error { return s.tryPush("d", 0) })
-		expect("the acknowledged updates on a hung disk", writes.Acknowledged(s.Updates()), changes.Set{first.run: 2, s.run: 1})
+		expect("the acknowledged updates on a hung disk", writes.Acknowledged(s.Updates()), changes.Set{first.runID: 2, s.runID: 1})
 		resume()
 		succeed(t, <-pushed)
-		expect("the acknowledged updates", writes.Acknowledged(s.Updates()), changes.Set{first.run: 2, s.run: 5})
+		expect("the acknowledged updates", writes.Acknowledged(s.Updates()), changes.Set{first.runID: 2, s.runID: 5})
 	})
 }
 

@@ -24,9 +24,9 @@ type Mixing struct {
 
 // journalSurvey is what a first pass over the journal has found. The replay needs it to know which records to skip.
 type journalSurvey struct {
-	// ended is the set of the calls that were recorded in parts and have ended. The others were never answered, and are
-	// not replayed.
-	ended map[uint64]bool
+	// endedCalls is the set of the calls that were recorded in parts and have ended. The others were never answered,
+	// and are not replayed.
+	endedCalls map[uint64]bool
 	// unfinishedMix is the number of the record at which a diff was sent for a MIX whose result is not in the journal,
 	// or 0.
 	unfinishedMix uint64
@@ -34,7 +34,7 @@ type journalSurvey struct {
 	audit replay.Audit
 }
 
-func newSurvey() *journalSurvey { return &journalSurvey{ended: make(map[uint64]bool)} }
+func newSurvey() *journalSurvey { return &journalSurvey{endedCalls: make(map[uint64]bool)} }
 
 func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) error {
 	c, err := ReadRecord(content)
@@ -42,7 +42,7 @@ func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) e
 	case err != nil:
 		return fmt.Errorf("read record %d of the journal: %w", number, err)
 	case c.Method == "":
-		x.ended[c.Call] = true
+		x.endedCalls[c.Call] = true
 		x.audit.Note(&c)
 	case c.Method == getDiff && x.unfinishedMix == 0:
 		x.unfinishedMix = number
@@ -73,7 +73,7 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 		return err
 	case replay.IsRing(&change):
 		return r.replayRing(&change)
-	case change.Method == "" || change.Call != 0 && !calls.ended[change.Call]:
+	case change.Method == "" || change.Call != 0 && !calls.endedCalls[change.Call]:
 		return nil
 	case IsMix(change.Method):
 		return r.replayMix(change)
@@ -105,27 +105,27 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 func (r *restorer) replayRing(c *engine.Change) error {
 	keys, err := replay.ReadRing(c)
 	if err == nil {
-		r.assumeKeys(keys)
+		r.overrideOwnedKeys(keys)
 	}
 	return err
 }
 
-// assumeKeys makes the engine act as if the server owned the keys in past, so that changes are replayed with the key
-// ownership under which they were recorded. nil restores the present ownership. It does nothing if the engine's changes
-// do not depend on the hash ring.
-func (r *restorer) assumeKeys(past owning.Keys) {
-	if r.rec.dependent == nil {
+// overrideOwnedKeys makes the engine act as if the server owned the keys in past, so that changes are replayed with the
+// key ownership under which they were recorded. nil restores the present ownership. It does nothing if the engine's
+// changes do not depend on the hash ring.
+func (r *restorer) overrideOwnedKeys(past owning.Keys) {
+	if r.rec.ringDependentEngine == nil {
 		return
 	}
 	r.Model.Lock()
 	defer r.Model.Unlock()
-	r.rec.dependent.AssumeKeys(past)
+	r.rec.ringDependentEngine.AssumeKeys(past)
 }
 
 // replayRingBefore applies the last record of the ring in v that precedes the record number. A replay that starts in
 // the middle of the journal needs it.
 func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
-	if r.rec.dependent == nil {
+	if r.rec.ringDependentEngine == nil {
 		return nil
 	}
 	err := readRecordsFrom(v, v.First(), func(n uint64, content []byte, _ journal.Progress) error {
@@ -155,7 +155,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 	defer r.Model.Unlock()
 	if c.Method == getDiff {
 		r.mixing.Send()
-		r.sent = true
+		r.diffSent = true
 		return nil
 	}
 	x, err := readMixRecord(c)
@@ -165,7 +165,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 
 	// Skip the result of the MIX if it was originally added to a different model from the one that the replay has
 	// built. That happens if the server had adopted another server's model in between.
-	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.sent {
+	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.diffSent {
 		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
 		// no catch-up from another server follows.
 		if r.purpose == restoreToRead {
@@ -185,7 +185,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 		}
 		return ok && err == nil
 	})
-	r.sent = false
+	r.diffSent = false
 	return nil
 }
 
@@ -214,7 +214,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		return 0, err
 	}
 
-	defer r.assumeKeys(nil)
+	defer r.overrideOwnedKeys(nil)
 	if err := r.replayRingBefore(v, from); err != nil {
 		return 0, err
 	}
@@ -271,7 +271,7 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	}
 	// linkState may replace a directory that an earlier replay has preserved for the same checkpoint. Nothing is lost,
 	// because the journal still has all records of that directory.
-	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().next), next)
+	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().nextRecord), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)
 	}

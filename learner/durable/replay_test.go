@@ -36,8 +36,8 @@ func (s *server) addResult(result string) {
 
 // checkpointNow writes a checkpoint without waiting for the end of a MIX.
 func (s *server) checkpointNow() {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeLock.Lock()
+	defer s.writeLock.Unlock()
 	succeed(s.t, s.checkpoint(s.t.Context()))
 }
 

@@ -28,11 +28,11 @@ type restorer struct {
 	// call is reused for each replayed call.
 	call engine.Call
 
-	// origin is the cluster that has written the loaded checkpoint.
-	origin string
+	// originCluster is the cluster that has written the loaded checkpoint.
+	originCluster string
 
-	// sent and imported are the values with which recorder.diffSent and recorder.imported start.
-	sent, imported bool
+	// diffSent and imported are the initial values of recorder.diffSent and recorder.modelImported.
+	diffSent, imported bool
 
 	// progress is nil until a record has been read, so its Total is never 0.
 	progress atomic.Pointer[journal.Progress]
@@ -50,8 +50,8 @@ const (
 	restoreToCheckpoint                       // Store.Repeat writes a checkpoint of the model
 )
 
-// reportPeriod is the time between two log lines about the progress of a replay.
-const reportPeriod = 5 * time.Second
+// progressLogPeriod is the time between two log lines about the progress of a replay.
+const progressLogPeriod = 5 * time.Second
 
 // restore loads the last intact checkpoint, replays the journal after it, and returns the number of the next record. In
 // a new directory, it writes the first checkpoint.
@@ -89,7 +89,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 		return 0, err
 	}
 
-	defer r.assumeKeys(nil)
+	defer r.overrideOwnedKeys(nil)
 	reported, read := start, int64(0)
 	end, err := journal.Read(r.Dir, next, func(number uint64, content []byte, p journal.Progress) error {
 		if r.purpose == restoreToCheckpoint && number == calls.unfinishedMix {
@@ -97,7 +97,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 		}
 		r.progress.Store(&p)
 		read = p.Done
-		if now := time.Now(); now.Sub(reported) >= reportPeriod {
+		if now := time.Now(); now.Sub(reported) >= progressLogPeriod {
 			reported = now
 			r.Log.Info(r.progressError().Error())
 		}
@@ -143,7 +143,7 @@ func (r *restorer) progressError() error {
 // from the newest to the oldest, and is not empty.
 func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
 	for i := 0; ; i++ {
-		r.origin, err = r.checkpoints.load(list[i], r.Text)
+		r.originCluster, err = r.checkpoints.load(list[i], r.Text)
 		switch {
 		case err == nil || errors.As(err, new(*configError)):
 			return list[:i], err
@@ -164,7 +164,7 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 	if err := r.checkpoints.removeIncompleteCheckpoints(); err != nil {
 		return 0, err
 	}
-	r.origin = r.Cluster
+	r.originCluster = r.Cluster
 	if r.First != nil {
 		if err := r.resetVersion(ctx, 0); err != nil {
 			return 0, err
@@ -191,14 +191,14 @@ func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 // checkpoint before the record next, in which the whole model counts as this server's own. It does nothing if the model
 // is from this cluster.
 func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
-	if r.origin == r.Cluster {
+	if r.originCluster == r.Cluster {
 		return nil
 	}
 	place := "a standalone server"
-	if r.origin != "" {
-		place = "a server of the cluster " + strconv.Quote(r.origin)
+	if r.originCluster != "" {
+		place = "a server of the cluster " + strconv.Quote(r.originCluster)
 	}
-	if r.checkpoints.last.Load().next != next {
+	if r.checkpoints.last.Load().nextRecord != next {
 		return fmt.Errorf("the state directory %s belongs to %s, which did not stop properly: start it there again and stop it first", r.Dir, place)
 	}
 	r.Log.Info("the model is that of " + place)

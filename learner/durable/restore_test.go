@@ -133,7 +133,7 @@ func TestTake(t *testing.T) {
 				s.Model.Lock()
 				defer s.Model.Unlock()
 				s.notes.text = "other:"
-				*s.Shared = changes.Model{Name: 1, Clears: test.clears, Changes: changes.Set{s.run: test.has}}
+				*s.Shared = changes.Model{Name: 1, Clears: test.clears, Changes: changes.Set{s.runID: test.has}}
 			})
 			succeed(t, errors.Join(err, s.Flush(t.Context())))
 

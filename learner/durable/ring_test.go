@@ -82,7 +82,7 @@ func (s rowServer) receive(from rowServer) {
 }
 
 func (s rowServer) index() *similar.Index {
-	return s.dependent.(recommender.Recommender).Model.Index
+	return s.ringDependentEngine.(recommender.Recommender).Model.Index
 }
 
 // content returns the ids of the rows whose original features the server has, and their times and marks.

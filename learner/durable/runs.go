@@ -61,7 +61,7 @@ func changesOf(runs []run) changes.Set {
 
 // runsUpToRecord returns the earlier runs, and the present one up to the record next.
 func (r *recorder) runsUpToRecord(next uint64) []run {
-	return append(slices.Clip(r.runs), run{r.journal.Run(), r.runStart, next})
+	return append(slices.Clip(r.earlierRuns), run{r.journal.Run(), r.runStart, next})
 }
 
 // Own returns the changes that this server has made. The model is locked.

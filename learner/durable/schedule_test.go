@@ -141,7 +141,7 @@ func TestNoMemoryForACheckpoint(t *testing.T) {
 func TestCheckpointLeavesTheReserve(t *testing.T) {
 	unopened := newServer(t, t.TempDir())
 	for _, s := range []*server{openServer(t, newDir(t)), unopened} {
-		err := s.writeSnapshot(snapshot{checkpointInfo: checkpointInfo{next: 7, size: beyondAnyDisk}})
+		err := s.writeSnapshot(snapshot{checkpointInfo: checkpointInfo{nextRecord: 7, size: beyondAnyDisk}})
 		if !errors.As(err, new(*modelfile.Error)) {
 			t.Errorf("write returns %v", err)
 		}

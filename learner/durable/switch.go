@@ -39,7 +39,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 			return nil
 		}
 		var failed error
-		if aside, failed = c.setAsideUpTo(s.Keep, func() (checkpointInfo, error) { return c.rec.cut(c.last.Load().next) }); failed != nil {
+		if aside, failed = c.setAsideUpTo(s.Keep, func() (checkpointInfo, error) { return c.rec.cut(c.last.Load().nextRecord) }); failed != nil {
 			c.Log.Error("the model that is being replaced cannot be kept: " + failed.Error())
 			aside.Shared = aside.Shared || aside.Dir == ""
 		}
@@ -49,20 +49,20 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 }
 
 func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before func() error) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeLock.Lock()
+	defer c.writeLock.Unlock()
 	if s.File == "" {
-		if err := c.rec.unlessBestEffort(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
+		if err := c.rec.ignoreIfBestEffort(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
 			return err
 		}
 	}
-	return c.rec.gate.exclude(ctx, func() error {
+	return c.rec.gate.runWhileShut(ctx, func() error {
 		if err := before(); err != nil {
 			return err
 		}
 		c.rec.replace(s.Commit)
 		if s.File == "" {
-			return c.rec.unlessBestEffort(c.saveWithoutJournal())
+			return c.rec.ignoreIfBestEffort(c.saveWithoutJournal())
 		}
 		return c.rec.setUnsaved(c.adoptFile(s.File))
 	})
@@ -76,16 +76,16 @@ func (c *checkpointer) adoptFile(path string) error {
 		return err
 	}
 	stats := c.rec.journal.Stats()
-	x := checkpointInfo{next: stats.Next + 1, journalBytes: stats.Bytes, detours: c.rec.noteCut(), at: c.Now()}
+	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCut(), at: c.Now()}
 	c.Model.RLock()
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
 	state := engine.AppendState(o.append(nil), c.Engine)
 	c.Model.RUnlock()
-	if err := checkpoint.Adopt(c.Dir, x.next, path, state); err != nil {
+	if err := checkpoint.Adopt(c.Dir, x.nextRecord, path, state); err != nil {
 		return err
 	}
 	x.size = info.Size() + int64(len(state))
-	x.mixed = o.Shared.Changes
+	x.mixedChanges = o.Shared.Changes
 	c.recordCheckpoint(x)
 	return c.rec.journal.Skip()
 }
