@@ -13,11 +13,11 @@ const maxShareDelay = 10 * time.Second
 type backlog struct {
 	mu sync.Mutex
 
-	// oldest is the time of the oldest update that is not shared yet, or zero if there is none.
-	oldest time.Time
+	// oldestUnshared is the time of the oldest update that is not shared yet, or zero if there is none.
+	oldestUnshared time.Time
 
-	// unsent is the time of the oldest update since the last noteSent, or zero.
-	unsent time.Time
+	// oldestUnsent is the time of the oldest update since the last noteSent, or zero.
+	oldestUnsent time.Time
 
 	// recentDelays has how long the oldest update of each of the latest rounds has waited. It has three entries,
 	// because a single stall can delay two rounds.
@@ -31,11 +31,11 @@ type backlog struct {
 func (b *backlog) noteUpdate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.unsent.IsZero() {
-		b.unsent = time.Now()
+	if b.oldestUnsent.IsZero() {
+		b.oldestUnsent = time.Now()
 	}
-	if b.oldest.IsZero() {
-		b.oldest = b.unsent
+	if b.oldestUnshared.IsZero() {
+		b.oldestUnshared = b.oldestUnsent
 	}
 }
 
@@ -43,17 +43,17 @@ func (b *backlog) noteUpdate() {
 func (b *backlog) noteSent() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.unsent = time.Time{}
+	b.oldestUnsent = time.Time{}
 }
 
 // noteShared records that the round has succeeded, so that the updates before the last noteSent are shared.
 func (b *backlog) noteShared() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.oldest.Equal(b.unsent) {
+	if !b.oldestUnshared.Equal(b.oldestUnsent) {
 		b.lastShared = time.Now()
-		b.recentDelays = [...]time.Duration{b.lastShared.Sub(b.oldest), b.recentDelays[0], b.recentDelays[1]}
-		b.oldest = b.unsent
+		b.recentDelays = [...]time.Duration{b.lastShared.Sub(b.oldestUnshared), b.recentDelays[0], b.recentDelays[1]}
+		b.oldestUnshared = b.oldestUnsent
 	}
 }
 
@@ -61,7 +61,7 @@ func (b *backlog) noteShared() {
 func (b *backlog) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.oldest, b.unsent = time.Time{}, time.Time{}
+	b.oldestUnshared, b.oldestUnsent = time.Time{}, time.Time{}
 }
 
 // delays returns the age of the oldest unshared update, and the sustained delay: the least time that the oldest update
@@ -70,8 +70,8 @@ func (b *backlog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	idle := time.Since(b.lastShared)
-	if !b.oldest.IsZero() {
-		age, idle = time.Since(b.oldest), b.oldest.Sub(b.lastShared)
+	if !b.oldestUnshared.IsZero() {
+		age, idle = time.Since(b.oldestUnshared), b.oldestUnshared.Sub(b.lastShared)
 	}
 	if idle > maxShareDelay {
 		return age, 0

@@ -39,7 +39,7 @@ func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil
 
 // NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
 func NewClientWithDial(certs *cert.Folder, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
-	c := &Client{certs: certs, dial: dial, transfers: transfers{size: partSize}}
+	c := &Client{certs: certs, dial: dial, transfers: transfers{partSize: partSize}}
 	c.pool = c.newPool(clientTimeout)
 	return c
 }

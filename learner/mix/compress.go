@@ -26,8 +26,9 @@ func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 type encoder struct {
 	// zstd returns the compressor. It is created on first use, because it needs half a megabyte.
 	zstd func() *zstd.Encoder
-	// dense is set if diffs are arrays that can be read in place. Compressing them would take much of a round's time.
-	dense bool
+	// diffsAreDense is set if diffs are arrays that can be read in place. Compressing them would take much of a round's
+	// time.
+	diffsAreDense bool
 }
 
 // maxCompressedDenseBytes is the size up to which even a dense result is compressed. Every server writes every result
@@ -40,7 +41,7 @@ func newEncoder(mixables []engine.Mixable) encoder {
 		_, ok := m.(interface{ Dense() })
 		return ok
 	}
-	return encoder{zstd: sync.OnceValue(newZstd), dense: slices.ContainsFunc(mixables, isDense)}
+	return encoder{zstd: sync.OnceValue(newZstd), diffsAreDense: slices.ContainsFunc(mixables, isDense)}
 }
 
 func newZstd() *zstd.Encoder {
@@ -53,7 +54,7 @@ func newZstd() *zstd.Encoder {
 
 // encodeDiff returns the payload for b, one node's diff. It is compressed unless it is dense.
 func (e encoder) encodeDiff(b []byte) []byte {
-	if e.dense {
+	if e.diffsAreDense {
 		return b
 	}
 	return e.compress(b)
@@ -61,7 +62,7 @@ func (e encoder) encodeDiff(b []byte) []byte {
 
 // encodeResult returns the payload for b, the mixed diff of a round. It is compressed unless it is dense and large.
 func (e encoder) encodeResult(b []byte) []byte {
-	if e.dense && len(b) > maxCompressedDenseBytes {
+	if e.diffsAreDense && len(b) > maxCompressedDenseBytes {
 		return b
 	}
 	return e.compress(b)

@@ -113,7 +113,7 @@ func TestCompress(t *testing.T) {
 // Of a dense model, only small results are compressed.
 func TestDenseResults(t *testing.T) {
 	e := newEncoder(nil)
-	e.dense = true
+	e.diffsAreDense = true
 	small, large := make([]byte, maxCompressedDenseBytes), make([]byte, maxCompressedDenseBytes+1)
 	if isCompressed(e.encodeDiff(small)) || isCompressed(e.encodeResult(large)) {
 		t.Error("a diff or a large result is compressed")

@@ -49,7 +49,7 @@ func (m *linear) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()
 	unshared := func() bool {
-		updates, _ := m.counter.unsharedUpdates()
+		updates, _ := m.scheduler.unsharedUpdates()
 		return updates > 0 && (m.isCurrent() || m.State != nil)
 	}
 	share := func(ctx context.Context) error {

@@ -77,8 +77,8 @@ type accumulator struct {
 	// folds has the sum for each of mixables.
 	folds []engine.Fold
 
-	// largest is the size of the largest diff so far.
-	largest int
+	// largestDiffSize is the size of the largest diff so far.
+	largestDiffSize int
 
 	// positions has the furthest position in each topic that any diff has reported.
 	positions positions.Map
@@ -116,7 +116,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 		}
 	}
 	a.positions.Merge(reached)
-	a.largest = max(a.largest, len(diff))
+	a.largestDiffSize = max(a.largestDiffSize, len(diff))
 	return false, nil
 }
 

@@ -12,9 +12,9 @@ import (
 // round without new updates. This file makes sure that there is such a round, so that all nodes end up with the same
 // model.
 
-// followUpDelay is how long after the last round a node requests another one, to share what was left out of the diffs.
-// Updates that come more often postpone it.
-const followUpDelay = 5 * time.Second
+// followUpRoundDelay is how long after the last round a node requests another one, to share what was left out of the
+// diffs. Updates that come more often postpone it.
+const followUpRoundDelay = 5 * time.Second
 
 // anyHeldBack reports whether, according to any of mixables, some node may have left changes out of its last diff, so
 // that they still have to be shared. The model is locked.

@@ -30,8 +30,8 @@ type linear struct {
 	rounds      *roundRunner
 	participant *participant
 
-	// sessions signals changes of the coordination session. Only the mixer's goroutine reads it.
-	sessions <-chan struct{}
+	// sessionChanged signals changes of the coordination session. Only the mixer's goroutine reads it.
+	sessionChanged <-chan struct{}
 
 	// tenure is the latest period in which this node has kept the master lock between rounds, or nil.
 	tenure atomic.Pointer[tenure]
@@ -43,7 +43,7 @@ type linear struct {
 
 func newLinear(s Settings, n Node) *linear {
 	base := newMixer(s, n)
-	base.counter.prompt = s.Prompt
+	base.scheduler.sharesPromptly = s.Prompt
 	p := newParticipant(base)
 	m := &linear{mixer: base, participant: p}
 	m.master = &master{mixer: base, lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name))}
@@ -56,7 +56,7 @@ func newLinear(s Settings, n Node) *linear {
 	parts := member.Mixer{
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
 		Running: m.running.Load, Changed: m.onStateChange, FinishUpdates: n.FinishUpdates,
-		Exchange: &m.exchange, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.reset,
+		Exchange: &m.diffLock, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.reset,
 		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
 		Master:        m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
 	}
@@ -75,9 +75,9 @@ func newLinear(s Settings, n Node) *linear {
 // onStateChange is called after the node's membership state has changed. It wakes the mixer if something may have
 // become due, or in any case if the flag check is set.
 func (m *linear) onStateChange(check bool) {
-	m.master.recheckNeed()
+	m.master.stopWaitingIfUnneeded()
 	if check || !m.isIdle() {
-		m.counter.wake()
+		m.scheduler.wake()
 	}
 }
 
@@ -105,7 +105,7 @@ func (m *linear) Start(ctx context.Context) error {
 		m.backlog.noteUpdate()
 	}
 	if m.hasHeldBackChanges() {
-		m.counter.planRound(followUpDelay)
+		m.scheduler.planRound(followUpRoundDelay)
 	}
 	m.start(m.run)
 	m.wg.Go(func() { wait.Each(m.ctx, m.participant.stragglers.changed, m.awaitStragglers) })
@@ -129,13 +129,13 @@ func (m *linear) hasRestoredUpdates() (found bool) {
 // Stats implements Mixer.
 func (m *linear) Stats() Stats {
 	s := m.mixer.Stats()
-	s.Copies = m.participant.copies.Size()
+	s.Copies = m.participant.modelCopies.Size()
 	return s
 }
 
 // Status implements Mixer.
 func (m *linear) Status(set func(key, value string)) {
-	updates, last := m.counter.unsharedUpdates()
+	updates, last := m.scheduler.unsharedUpdates()
 	flag := map[bool]string{false: "0", true: "1"}
 	set("linear_mixer.count", fmt.Sprint(updates))
 	set("linear_mixer.ticktime", fmt.Sprint(last.Unix()))
@@ -154,7 +154,7 @@ func (m *linear) Status(set func(key, value string)) {
 // run mixes when a MIX is due, and copies the model of another node if this
 // node's is not current.
 func (m *linear) run() {
-	m.sessions = m.Coordinator.SessionChanges(m.ctx)
+	m.sessionChanged = m.Coordinator.SessionChanges(m.ctx)
 	// A closed channel stands for "due now". A timer of zero duration would do, but under testing/synctest, Go 1.26
 	// runs all such timers in one context of the race detector, which crashes if two nodes select at the same time.
 	now := make(chan time.Time)
@@ -163,13 +163,13 @@ func (m *linear) run() {
 		select {
 		case <-m.ctx.Done():
 			return
-		case <-m.sessions:
+		case <-m.sessionChanged:
 			m.server.Status.Report(membership.SessionChanged)
 		case <-due:
-		case <-m.counter.wakeups:
+		case <-m.scheduler.wakeups:
 		}
 		due = now
-		if pause := m.step(); pause > 0 {
+		if pause := m.lockAndDoDueWork(); pause > 0 {
 			if !wait.Sleep(m.ctx, pause) {
 				return
 			}
@@ -179,7 +179,7 @@ func (m *linear) run() {
 			due = nil
 			continue
 		}
-		pause := m.counter.timeUntilCheck()
+		pause := m.scheduler.timeUntilCheck()
 		// A MIX can be due although this loop must not lead it, as in a draining node, whose last MIX is led by Drain.
 		// Wait then, or this loop would spin.
 		if pause <= 0 && !m.needsLock() {
@@ -195,19 +195,19 @@ func (m *linear) run() {
 // woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
 func (m *linear) isIdle() bool {
 	s := m.server.Status.State()
-	return !m.counter.wantsRound() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
+	return !m.scheduler.hasPendingWork() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
-// step takes the master lock and does the work that is due: a commit, a MIX, or copying another node's model. If that
-// fails, it returns how long to wait before the next attempt.
-func (m *linear) step() time.Duration {
+// lockAndDoDueWork takes the master lock and does the work that is due: a commit, a MIX, or copying another node's
+// model. If that fails, it returns how long to wait before the next attempt.
+func (m *linear) lockAndDoDueWork() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return checkInterval
 	}
 	if m.roundLock.LockContext(m.ctx) != nil {
 		return 0
 	}
-	err := m.master.try(m.ctx, m.ctx, task{needed: m.needsLock, do: m.doWhatIsDue, delegable: m.needsOnlyRounds()})
+	err := m.master.tryWithLock(m.ctx, m.ctx, task{needed: m.needsLock, do: m.doWhatIsDue, anyMasterSuffices: m.needsOnlyRounds()})
 	m.roundLock.Unlock()
 
 	switch {
@@ -234,11 +234,11 @@ func (m *linear) doWhatIsDue(ctx context.Context) error {
 	}
 
 	began := time.Now()
-	followsClosely := began.Sub(m.counter.lastRound()) < tenureIdle
+	followsClosely := began.Sub(m.scheduler.lastRound()) < maxTenureIdleTime
 	if m.isMixDue() {
 		err := m.mix(ctx)
 		if err == nil && followsClosely && m.isCurrent() {
-			return m.keepLock(ctx, began)
+			return m.holdLockAcrossRounds(ctx, began)
 		}
 		// If the MIX only failed because all models are below the low-water mark, a node that is not current continues
 		// with catching up.
@@ -256,13 +256,13 @@ func (m *linear) doWhatIsDue(ctx context.Context) error {
 func (m *linear) isCurrent() bool { return m.server.Status.State().Current }
 
 // isMixDue reports whether it is time for a MIX.
-func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.counter.isDue() }
+func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
 
 // needsLock reports whether this node has a reason to become the master, apart from do_mix and its last MIX before it
 // stops.
 func (m *linear) needsLock() bool {
 	s := m.server.Status.State()
-	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.isDue() || m.server.Protocol.CommitDue())
+	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.scheduler.isDue() || m.server.Protocol.CommitDue())
 }
 
 // mixOnce handles do_mix. It waits for the lock until ctx is done.
@@ -281,7 +281,7 @@ func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.C
 		return r, err
 	}
 	m.logRoutine("got ZooKeeper lock, starting mix")
-	defer m.counter.noteLed(time.Now())
+	defer m.scheduler.noteLed(time.Now())
 	err = m.leadRound(ctx, &r, seal)
 	m.history.countLed(err)
 	var vs []uint64
@@ -302,7 +302,7 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	p := roundPlan{modelFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
 	if seal != nil {
 		p.seal = func(o roundResult) []engine.Change {
-			r.From, r.Result = o.from, o.result
+			r.From, r.Result = o.contributors, o.result
 			return seal(*r)
 		}
 	}

@@ -15,11 +15,11 @@ import (
 // The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
 // give up its lock. As in a call by another node, limit only applies until the method has locked the model.
 func (t *transfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
-	x := &transfer{working: make(chan struct{}), done: make(chan struct{})}
+	x := &transfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
 	started := t.inBackground(func() {
 		defer close(x.done)
 		defer recoverAsError(&x.panicked)
-		x.result, x.err = t.services[method].do(argument, sync.OnceFunc(func() { close(x.working) }))
+		x.result, x.err = t.services[method].do(argument, sync.OnceFunc(func() { close(x.modelLocked) }))
 	})
 	if !started {
 		return nil, rpc.ErrClosed
@@ -29,7 +29,7 @@ func (t *transfers) callLocal(ctx context.Context, method string, argument []byt
 	if limit > 0 {
 		timeout = time.After(limit)
 	}
-	for working := x.working; ; {
+	for working := x.modelLocked; ; {
 		select {
 		case <-x.done:
 			return x.result.bytes, cmp.Or(x.panicked, x.err)

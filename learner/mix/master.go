@@ -27,8 +27,8 @@ type master struct {
 	// loggedMissing is set once the log says that this node waits for others to register again.
 	loggedMissing bool
 
-	// recheck is set while this node waits for the lock. It ends the wait if the lock is no longer needed.
-	recheck func()
+	// cancelWaitIfUnneeded is set while this node waits for the lock. It ends the wait if the lock is no longer needed.
+	cancelWaitIfUnneeded func()
 }
 
 // Try implements member.Master.
@@ -36,7 +36,7 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	// The mixer's goroutine may be keeping the master lock between rounds. Count as a contender and wake it, so that it
 	// releases the lock.
 	m.contenders.Add(1)
-	m.counter.wake()
+	m.scheduler.wake()
 	err := m.roundLock.LockContext(waiting)
 	m.contenders.Add(-1)
 	if err != nil {
@@ -44,23 +44,23 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	}
 	defer m.roundLock.Unlock()
 
-	return m.try(waiting, working, task{needed: needed, do: do})
+	return m.tryWithLock(waiting, working, task{needed: needed, do: do})
 }
 
 // task is work for which a node needs the master lock. needed reports whether it still has to be done.
 type task struct {
 	needed func() bool
 	do     func(ctx context.Context) error
-	// delegable is set if a round that another master leads would do as well.
-	delegable bool
+	// anyMasterSuffices is set if a round that another master leads would do as well.
+	anyMasterSuffices bool
 }
 
-// try acquires the master lock and runs t, unless t is no longer needed. The context waiting limits the wait for the
-// lock, and working limits the task. The lock is released even if the task panics. The caller holds roundLock.
-func (m *master) try(waiting, working context.Context, t task) (err error) {
+// tryWithLock acquires the master lock and runs t, unless t is no longer needed. The context waiting limits the wait
+// for the lock, and working limits the task. The lock is released even if the task panics. The caller holds roundLock.
+func (m *master) tryWithLock(waiting, working context.Context, t task) (err error) {
 	defer recoverAsError(&err)
 	if m.Prompt && t.needed() {
-		m.askKeeper(waiting, t.delegable)
+		m.askKeeper(waiting, t.anyMasterSuffices)
 	}
 	if !t.needed() {
 		return m.lock.Clean(waiting)
@@ -119,7 +119,7 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 		if err := m.lock.Unlock(free); err != nil {
 			m.Log.Warn("error in mix thread: " + err.Error())
 			// Wake the mixer, which then tries again to release the lock.
-			m.counter.wake()
+			m.scheduler.wake()
 		}
 	}()
 	return do(ctx)
@@ -130,19 +130,19 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	m.setRecheck(func() {
+	m.setWaitCanceler(func() {
 		if !needed() {
 			cancel(errNotNeeded)
 		}
 	})
-	defer m.setRecheck(nil)
+	defer m.setWaitCanceler(nil)
 	got, err := m.lock.Lock(ctx, coord.NoLimit)
 	if err != nil && context.Cause(ctx) == errNotNeeded {
 		err = nil
 	}
 	if !got {
 		// Wake the mixer, which then deletes the entry that this attempt may have left in the lock's queue.
-		m.counter.wake()
+		m.scheduler.wake()
 	}
 	return got, err
 }
@@ -150,16 +150,16 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 // errNotNeeded ends the wait for the lock if another master has done the work.
 var errNotNeeded = errors.New("the lock is no longer needed")
 
-func (m *master) setRecheck(f func()) {
+func (m *master) setWaitCanceler(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.recheck = f
+	m.cancelWaitIfUnneeded = f
 }
 
-// recheckNeed ends the wait for the lock if that is no longer needed.
-func (m *master) recheckNeed() {
+// stopWaitingIfUnneeded ends the wait for the lock if that is no longer needed.
+func (m *master) stopWaitingIfUnneeded() {
 	m.mu.Lock()
-	recheck := m.recheck
+	recheck := m.cancelWaitIfUnneeded
 	m.mu.Unlock()
 	if recheck != nil {
 		recheck()

@@ -169,7 +169,7 @@ type mixer struct {
 	Node
 	replica   *replica.Replica
 	server    *member.Server
-	counter   *mixScheduler
+	scheduler *mixScheduler
 	backlog   backlog
 	history   history
 	transfers *transfers
@@ -189,9 +189,9 @@ type mixer struct {
 	wg      sync.WaitGroup
 	stopped sync.Once
 
-	// exchange is held while a diff is read from the model or put into it. It
+	// diffLock is held while a diff is read from the model or put into it. It
 	// is always locked before the model.
-	exchange waitlock.Mutex
+	diffLock waitlock.Mutex
 }
 
 func newMixer(s Settings, n Node) *mixer {
@@ -204,10 +204,10 @@ func newMixer(s Settings, n Node) *mixer {
 		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
 		m.server = &member.Server{Member: member.New(member.Options{Store: store, Identity: n.Self, Log: n.Log}), Life: lifecycle.New()}
 	}
-	m.counter = newMixScheduler(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
+	m.scheduler = newMixScheduler(trigger{minUpdates: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.transfers = newTransfers()
-	m.transfers.watched = m.server.Watched
+	m.transfers.callWatcher = m.server.Watched
 	m.conns.newPool = m.newPool
 	return m
 }
@@ -224,7 +224,7 @@ func (m *mixer) Stop() {
 		m.running.Store(false)
 		m.cancel()
 		m.wg.Wait()
-		m.counter.planRound(0)
+		m.scheduler.planRound(0)
 		m.transfers.close()
 		m.conns.close()
 		// Wait for the current round, and never unlock, so that no other round starts.
@@ -235,7 +235,7 @@ func (m *mixer) Stop() {
 // Updated implements Mixer.
 func (m *mixer) Updated(examples int) {
 	m.backlog.noteUpdate()
-	m.counter.noteUpdate(uint64(examples))
+	m.scheduler.noteUpdate(uint64(examples))
 }
 
 // Replaced implements Mixer.
@@ -244,7 +244,7 @@ func (m *mixer) Replaced() { m.modelChanges.Add(1) }
 // Stats implements Mixer.
 func (m *mixer) Stats() Stats {
 	s := m.history.stats()
-	s.Unshared = m.counter.unsharedExamples()
+	s.Unshared = m.scheduler.unsharedExamples()
 	s.Delay, s.Sustained = m.backlog.delays()
 	return s
 }
@@ -289,7 +289,7 @@ func (m *mixer) newPool() *rpc.Pool {
 	client := rpc.ClientOptions{
 		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.Server.Certs().Client, Relay: true,
 	}
-	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(tenureIdle, client.TLS)})
+	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(maxTenureIdleTime, client.TLS)})
 }
 
 // skipIntegerArgument checks that req has an integer argument, which the original's methods require and do not use.

@@ -30,13 +30,13 @@ type participant struct {
 	journal  replica.Journal
 	encoder  encoder
 
-	// copies caches the packed copies of the model that other nodes fetch.
-	copies packed.Copies
+	// modelCopies caches the packed copies of the model that other nodes fetch.
+	modelCopies packed.Copies
 
 	stragglers stragglers
 
-	// sentIDs has the ids of the diffs that were sent since the last result. The lock exchange guards sentIDs and the
-	// following two fields.
+	// sentIDs has the ids of the diffs that were sent since the last result. diffLock guards sentIDs and the following
+	// two fields.
 	sentIDs []uint64
 
 	// sentChanges is the set of this node's changes that were in the model or in the diff when the last diff was sent.
@@ -57,7 +57,7 @@ func newParticipant(m *mixer) *participant {
 	}
 	// A cached copy may lack what this node has learned since the last MIX. That is harmless, because this node shares
 	// those changes in a later MIX.
-	p.copies = packed.Copies{
+	p.modelCopies = packed.Copies{
 		Model: m.Model, Pack: func(b []byte) []byte { return m.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
 		Max: 2, Stamp: m.modelChanges.Load,
 	}
@@ -103,14 +103,14 @@ func (p *participant) registerMethods() {
 	if p.server.Member.Epochs {
 		services["sync_model"] = &partsMethod{do: p.syncModel}
 		services["get_previous"] = &partsMethod{do: p.getPrevious}
-		services["get_previous"].long.Store(true)
-		services["stage_backup"].long.Store(true)
-		services["stage_model"].long.Store(true)
-		services["stage_saved"].long.Store(true)
-		services["sync_model"].long.Store(true)
+		services["get_previous"].mayRunLong.Store(true)
+		services["stage_backup"].mayRunLong.Store(true)
+		services["stage_model"].mayRunLong.Store(true)
+		services["stage_saved"].mayRunLong.Store(true)
+		services["sync_model"].mayRunLong.Store(true)
 	}
-	services["get_model"].long.Store(true)
-	services["get_checkpoint"].long.Store(true)
+	services["get_model"].mayRunLong.Store(true)
+	services["get_checkpoint"].mayRunLong.Store(true)
 
 	// Register the chunked methods (put_part and get_part) before the original's methods. transfers.fetch relies on
 	// that order to distinguish a starting node from one that lacks them.
@@ -150,15 +150,15 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		return nil, errConfigNotSet
 	}
 	began := time.Now()
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
+	p.diffLock.Lock()
+	defer p.diffLock.Unlock()
 	if err := p.checkReady(); err != nil {
 		return nil, err
 	}
 	defer p.journal.Pause(p.ctx)()
 	p.withReadLock(func() {
 		working()
-		p.counter.noteSent(began)
+		p.scheduler.noteSent(began)
 		p.backlog.noteSent()
 		p.journal.Sent()
 		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
@@ -177,7 +177,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	// nodes have missed the last round that this node led. It leads a new round anyway once they answer pings, and two
 	// nodes that cannot deliver results to each other would otherwise trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
-		p.counter.planRound(p.CallTimeout())
+		p.scheduler.planRound(p.CallTimeout())
 	}
 	return b, nil
 }
@@ -239,8 +239,8 @@ var errDiffAlreadyApplied = errors.New("the model has this diff already")
 // applyResult adds parts, the split mixed diff, to the model unless they do not fit it. It returns the resulting change
 // of the node's membership, and the versions of the mixables.
 func (p *participant) applyResult(diff, message []byte, parts [][]byte, from diffOrigin, working func()) (t member.Transition, vs []uint64, err error) {
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
+	p.diffLock.Lock()
+	defer p.diffLock.Unlock()
 	var accepted, touched, again, incomplete bool
 	var verdict changes.Verdict
 	p.changeModel(func() {
@@ -266,16 +266,16 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 				p.server.Protocol.Executed(p.replica.Version().Name, outcomes)
 			}
 		}
-		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, isUnsettled)
+		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, needsAnotherMix)
 		incomplete = anyHeldBack(p.mixables)
 	})
 	if err != nil && !touched {
 		return t, nil, err
 	}
 	p.sentIDs = nil
-	p.counter.planRound(0)
+	p.scheduler.planRound(0)
 	p.stragglers.noteResult()
-	examples, took := p.counter.noteMixed(verdict == changes.AddOwn)
+	examples, took := p.scheduler.noteMixed(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.noteShared()
 	}
@@ -295,16 +295,16 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
 	if again && !t.After.Draining {
-		p.counter.noteUpdate(0)
+		p.scheduler.noteUpdate(0)
 	}
 	if incomplete && !t.After.Draining {
-		p.counter.planRound(followUpDelay)
+		p.scheduler.planRound(followUpRoundDelay)
 	}
 	return t, vs, err
 }
 
-// isUnsettled reports whether m would gain from another MIX even without further updates.
-func isUnsettled(m engine.Mixable) bool {
+// needsAnotherMix reports whether m would gain from another MIX even without further updates.
+func needsAnotherMix(m engine.Mixable) bool {
 	s, ok := m.(interface{ Unsettled() bool })
 	return ok && s.Unsettled()
 }
@@ -316,7 +316,7 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	if from.result != nil {
 		verdict = p.replica.Version().Judge(*from.result, p.sentIDs)
 	}
-	if verdict == changes.Add && p.hasEarlierDiff(from) {
+	if verdict == changes.Add && p.includesPreRestartDiff(from) {
 		return changes.Refuse
 	}
 	// The master lists this node as a contributor, although Judge has not found the node's diff in the result. That
@@ -327,9 +327,9 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	return verdict
 }
 
-// hasEarlierDiff reports whether a mixed diff, which from describes, contains a diff that this node sent before it was
-// restarted. Replaying the journal has marked those changes as unshared again, so they would count twice.
-func (p *participant) hasEarlierDiff(from diffOrigin) bool {
+// includesPreRestartDiff reports whether a mixed diff, which from describes, contains a diff that this node sent before
+// it was restarted. Replaying the journal has marked those changes as unshared again, so they would count twice.
+func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
@@ -361,8 +361,8 @@ func (p *participant) syncModel(argument []byte, working func()) (payload, error
 	if err := p.checkReady(); err != nil {
 		return payload{}, err
 	}
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
+	p.diffLock.Lock()
+	defer p.diffLock.Unlock()
 	if own := p.replica.Current(); !p.server.Status.State().Current || own.Name != want.Name || own.Clears != want.Clears {
 		return payload{}, errors.New("it has another model")
 	}

@@ -56,10 +56,10 @@ const (
 	maxTransfers = 64
 	// transferExpiry is how long a node waits for the next request of a transfer.
 	transferExpiry = 30 * time.Second
-	// transferPause is the longest time that a caller lets pass between two requests of a transfer.
-	transferPause = 3 * time.Second
-	// workingInterval is how often a node answers a waiting caller that the method is still running.
-	workingInterval = 500 * time.Millisecond
+	// maxTransferPause is the longest time that a caller lets pass between two requests of a transfer.
+	maxTransferPause = 3 * time.Second
+	// keepaliveInterval is how often a node answers a waiting caller that the method is still running.
+	keepaliveInterval = 500 * time.Millisecond
 )
 
 // payload is the result of a method that another node has called. release, unless it is nil, must be called once when
@@ -77,10 +77,10 @@ type partsMethod struct {
 	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
 	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
-	// long is set if a call may take longer than the time limit of a request, for example because an earlier call was
-	// slow. Only then does the method run in a goroutine of its own, which makes a MIX with small diffs a tenth more
-	// expensive (BenchmarkRound).
-	long atomic.Bool
+	// mayRunLong is set if a call may take longer than the time limit of a request, for example because an earlier call
+	// was slow. Only then does the method run in a goroutine of its own, which makes a MIX with small diffs a tenth
+	// more expensive (BenchmarkRound).
+	mayRunLong atomic.Bool
 }
 
 // transfers makes and answers calls in parts: calls whose argument and result are split into chunks, so that they can
@@ -88,19 +88,19 @@ type partsMethod struct {
 type transfers struct {
 	services map[string]*partsMethod
 
-	// size is the size of a part, and expiry how long a transfer waits for its next request. Tests change both.
-	size    int
-	expiry  time.Duration
-	watched member.Watcher
+	// partSize is the size of a part, and expiry how long a transfer waits for its next request. Tests change both.
+	partSize    int
+	expiry      time.Duration
+	callWatcher member.Watcher
 
 	mu sync.Mutex
 
 	// open has the transfers that wait for their next request, by the caller's id.
 	open map[uint64]*transfer
 
-	// sweep removes the open transfers that have waited for too long.
-	sweep  *time.Timer
-	closed bool
+	// expiryTimer removes the open transfers that have waited for too long.
+	expiryTimer *time.Timer
+	closed      bool
 
 	// wg tracks the methods that run in the background.
 	wg sync.WaitGroup
@@ -111,13 +111,13 @@ type transfers struct {
 type transfer struct {
 	argument partBuffer
 
-	// working is closed when the method has locked the model, and done is closed when it has returned. Both are nil
+	// modelLocked is closed when the method has locked the model, and done is closed when it has returned. Both are nil
 	// until the whole argument has arrived.
-	working, done chan struct{}
-	result        payload
+	modelLocked, done chan struct{}
+	result            payload
 
-	// rest is the part of the result that has not been sent yet.
-	rest          []byte
+	// unsentResult is the part of the result that has not been sent yet.
+	unsentResult  []byte
 	err, panicked error
 
 	// lastRequest is when the latest request was answered.
@@ -131,7 +131,7 @@ var (
 )
 
 func newTransfers() *transfers {
-	return &transfers{size: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
+	return &transfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
 }
 
 // serve registers put_part and get_part with s, through which other nodes then call services. s may be running, so
@@ -148,8 +148,8 @@ func (t *transfers) close() {
 	t.closed = true
 	open := t.open
 	t.open = nil
-	if t.sweep != nil {
-		t.sweep.Stop()
+	if t.expiryTimer != nil {
+		t.expiryTimer.Stop()
 	}
 	t.mu.Unlock()
 	t.wg.Wait()
@@ -191,7 +191,7 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 		return mpack.AppendNil(out), t.keepOpen(id, x)
 	}
 	t.start(x, s)
-	return t.appendNextPart(req, id, x, uint64(t.size), out)
+	return t.appendNextPart(req, id, x, uint64(t.partSize), out)
 }
 
 // getPart handles the method get_part: the next part of the result, of at most the given
@@ -218,16 +218,16 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 
 // start runs the method s for x, whose argument is complete. A method that may take long runs in the background.
 func (t *transfers) start(x *transfer, s *partsMethod) {
-	x.working, x.done = make(chan struct{}), make(chan struct{})
-	long := s.long.Load() || len(x.argument.bytes) > t.size
+	x.modelLocked, x.done = make(chan struct{}), make(chan struct{})
+	long := s.mayRunLong.Load() || len(x.argument.bytes) > t.partSize
 	run := func() {
 		defer close(x.done)
 		defer recoverAsError(&x.panicked)
 		began := time.Now()
-		x.result, x.err = s.do(x.argument.bytes, sync.OnceFunc(func() { close(x.working) }))
-		x.rest, x.argument = x.result.bytes, partBuffer{}
-		if time.Since(began) > workingInterval {
-			s.long.Store(true)
+		x.result, x.err = s.do(x.argument.bytes, sync.OnceFunc(func() { close(x.modelLocked) }))
+		x.unsentResult, x.argument = x.result.bytes, partBuffer{}
+		if time.Since(began) > keepaliveInterval {
+			s.mayRunLong.Store(true)
 		}
 	}
 	if !long || !t.inBackground(run) {
@@ -250,10 +250,10 @@ func (t *transfers) inBackground(run func()) bool {
 func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, size uint64, out []byte) ([]byte, error) {
 	if x.isRunning() {
 		select {
-		case <-x.working:
+		case <-x.modelLocked:
 			select {
 			case <-x.done:
-			case <-time.After(workingInterval):
+			case <-time.After(keepaliveInterval):
 				return mpack.AppendNil(out), t.keepOpen(id, x)
 			}
 		case <-x.done:
@@ -265,15 +265,15 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	case x.err != nil:
 		return nil, x.err
 	}
-	part := x.rest[:min(uint64(len(x.rest)), uint64(t.size), size)]
-	x.rest = x.rest[len(part):]
+	part := x.unsentResult[:min(uint64(len(x.unsentResult)), uint64(t.partSize), size)]
+	x.unsentResult = x.unsentResult[len(part):]
 	// Copy the part, because the transfer may expire and unmap the file while the part is being sent.
 	if x.result.mapped {
 		part = slices.Clone(part)
 	}
 	out = mpack.AppendUint(mpack.AppendArrayHeader(out, 2), uint64(len(x.result.bytes)))
 	sent := func() {}
-	if len(x.rest) == 0 {
+	if len(x.unsentResult) == 0 {
 		sent = x.release
 	} else if err := t.keepOpen(id, x); err != nil {
 		return nil, err
@@ -306,8 +306,8 @@ func (t *transfers) keepOpen(id uint64, x *transfer) error {
 	defer t.mu.Unlock()
 	x.lastRequest = time.Now()
 	t.open[id] = x
-	if t.sweep == nil {
-		t.sweep = time.AfterFunc(t.expiry, t.expire)
+	if t.expiryTimer == nil {
+		t.expiryTimer = time.AfterFunc(t.expiry, t.expire)
 	}
 	return nil
 }
@@ -322,9 +322,9 @@ func (t *transfers) expire() {
 			x.release()
 		}
 	}
-	t.sweep = nil
+	t.expiryTimer = nil
 	if len(t.open) > 0 {
-		t.sweep = time.AfterFunc(t.expiry/4, t.expire)
+		t.expiryTimer = time.AfterFunc(t.expiry/4, t.expire)
 	}
 }
 
@@ -372,7 +372,7 @@ func (b *partBuffer) add(part []byte) error {
 // part of the result. A nil turn means no waiting. Nodes of the original and of the first release return
 // rpc.ErrMethodNotFound.
 func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
-	return t.watched.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
+	return t.callWatcher.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
 	})
 }
@@ -382,7 +382,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 	id := rand.Uint64()
 	var reply []byte
 	for offset, end := 0, -1; end < len(argument); offset = end {
-		end = min(offset+t.size, len(argument))
+		end = min(offset+t.partSize, len(argument))
 		params := mpack.AppendUint(mpack.AppendArrayHeader(nil, 5), id)
 		params = mpack.AppendRaw(params, method)
 		params = mpack.AppendUint(mpack.AppendUint(params, uint64(len(argument))), uint64(offset))
@@ -413,11 +413,11 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 				return result.bytes, nil
 			}
 		}
-		size := t.size
+		size := t.partSize
 		if turn != nil {
 			select {
 			case <-turn:
-			case <-time.After(transferPause):
+			case <-time.After(maxTransferPause):
 				size = 0
 			case <-ctx.Done():
 			}

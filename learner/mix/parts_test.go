@@ -33,7 +33,7 @@ func startAnswering(t testing.TB) *answering {
 	l := nettest.Listen(t, 0)
 	n := &answering{server: rpc.NewServer(rpc.Options{}), addr: l.Addr().String()}
 	n.transfers = newTransfers()
-	n.size = 4
+	n.partSize = 4
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
 	n.serve(n.server, map[string]*partsMethod{
@@ -43,7 +43,7 @@ func startAnswering(t testing.TB) *answering {
 		"fail": {do: func([]byte, func()) (payload, error) { return payload{}, errors.New("no") }},
 		"slow": {do: func(b []byte, working func()) (payload, error) {
 			working()
-			time.Sleep(3 * workingInterval)
+			time.Sleep(3 * keepaliveInterval)
 			return payload{bytes: b, release: release}, nil
 		}},
 		"stuck": {do: func([]byte, func()) (payload, error) {
@@ -79,14 +79,14 @@ func TestCallInParts(t *testing.T) {
 	n := startAnswering(t)
 	calls := int32(0)
 	rapid.Check(t, func(rt *rapid.T) {
-		n.size = rapid.IntRange(1, 9).Draw(rt, "size")
+		n.partSize = rapid.IntRange(1, 9).Draw(rt, "size")
 		argument := rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(rt, "argument")
 		before := n.server.Stats().Requests
 		got, err := n.call(t.Context(), n.pool, n.addr, "echo", argument, nil)
 		if err != nil || !bytes.Equal(got, argument) {
 			rt.Fatalf("got %x, %v", got, err)
 		}
-		parts := uint64(max(1, (len(argument)+n.size-1)/n.size))
+		parts := uint64(max(1, (len(argument)+n.partSize-1)/n.partSize))
 		if requests := n.server.Stats().Requests - before; requests != 2*parts-1 {
 			rt.Fatalf("%d requests for %d parts in each direction", requests, parts)
 		}
@@ -112,7 +112,7 @@ func TestCallFails(t *testing.T) {
 		t.Run(tt.method, func(t *testing.T) {
 			nettest.Simulate(t, func(t *testing.T) {
 				n := startAnswering(t)
-				pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: 2 * workingInterval, Dial: nettest.Dialer(t)}})
+				pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: 2 * keepaliveInterval, Dial: nettest.Dialer(t)}})
 				defer pool.Close()
 				_, err := n.call(t.Context(), pool, n.addr, tt.method, []byte("argument"), nil)
 				if fmt.Sprint(err) != tt.want {
@@ -212,7 +212,7 @@ func TestWrongParts(t *testing.T) {
 func TestOtherNodeStops(t *testing.T) {
 	for _, after := range []uint64{1, 2, 4, 5} { // of 3 requests with the argument and 2 more for the result
 		n := startAnswering(t)
-		n.size = 3
+		n.partSize = 3
 		stopped := make(chan struct{})
 		go func() {
 			defer close(stopped)
@@ -252,7 +252,7 @@ func BenchmarkTransfer(b *testing.B) {
 		"put": {do: func([]byte, func()) (payload, error) { return payload{}, nil }},
 	}
 	for _, size := range []int{1<<20 - 100, 2 << 20, 4 << 20} {
-		n.size = size
+		n.partSize = size
 		for method, argument := range map[string][]byte{"get": nil, "put": model} {
 			b.Run(fmt.Sprint(method, size), func(b *testing.B) {
 				b.SetBytes(int64(len(model)))

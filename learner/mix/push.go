@@ -40,7 +40,7 @@ func newPush(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 		return nil, config.RuntimeError(s.Mixer + " does not support this configuration")
 	}
 	m := &pushMixer{mixer: newMixer(s, n), pushers: pushers, peers: peers}
-	m.counter.trigger.evenIfIdle = true
+	m.scheduler.trigger.evenIfIdle = true
 	m.Server.HandleUnbounded("get_pull_argument", m.getPullArgument)
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
@@ -83,7 +83,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
 	if err == nil && len(otherNodes(list, m.Self)) > 0 {
 		m.FinishUpdates(ctx)
-		if updates, _ := m.counter.unsharedUpdates(); updates > 0 {
+		if updates, _ := m.scheduler.unsharedUpdates(); updates > 0 {
 			err = m.exchangeOnce(ctx)
 		}
 	}
@@ -94,7 +94,7 @@ func (m *pushMixer) Drain(ctx context.Context) {
 
 // Status implements Mixer.
 func (m *pushMixer) Status(set func(key, value string)) {
-	updates, last := m.counter.unsharedUpdates()
+	updates, last := m.scheduler.unsharedUpdates()
 	set("push_mixer.count", fmt.Sprint(updates))
 	set("push_mixer.ticktime", fmt.Sprint(last.Unix()))
 }
@@ -103,7 +103,7 @@ func (m *pushMixer) Status(set func(key, value string)) {
 func (m *pushMixer) run() {
 	first := true
 	for m.ctx.Err() == nil {
-		if (first || m.counter.isDue()) && m.Coordinator.Session().Valid {
+		if (first || m.scheduler.isDue()) && m.Coordinator.Session().Valid {
 			err := m.exchangeOnce(m.ctx)
 			first = first && err != nil
 			if err != nil && m.ctx.Err() == nil {
@@ -115,7 +115,7 @@ func (m *pushMixer) run() {
 		select {
 		case <-m.ctx.Done():
 		case <-time.After(checkInterval):
-		case <-m.counter.wakeups:
+		case <-m.scheduler.wakeups:
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (m *pushMixer) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.counter.reset()
+	m.scheduler.reset()
 	if len(list) == 0 || len(list) == 1 && list[0] == m.Self {
 		m.Log.InfoContext(activity.Routine, "no server exists, skipping mix")
 		m.backlog.clear()

@@ -53,7 +53,7 @@ func (m *pushMixer) receive(rows []byte, working func()) error {
 	if err := m.addRows(rows, working); err != nil {
 		return err
 	}
-	m.counter.reset()
+	m.scheduler.reset()
 	// A peer pulls before it pushes, so it has this node's rows now.
 	m.backlog.noteShared()
 	return nil
@@ -75,8 +75,8 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 
 // pullArgument returns a summary of the rows that this node has, from which a peer can tell which ones it lacks.
 func (m *pushMixer) pullArgument(working func()) []byte {
-	m.exchange.Lock()
-	defer m.exchange.Unlock()
+	m.diffLock.Lock()
+	defer m.diffLock.Unlock()
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	working()
@@ -93,8 +93,8 @@ func (m *pushMixer) rowsMissingFrom(argument []byte, working func()) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	m.exchange.Lock()
-	defer m.exchange.Unlock()
+	m.diffLock.Lock()
+	defer m.diffLock.Unlock()
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	working()
@@ -118,8 +118,8 @@ func (m *pushMixer) addRows(diff []byte, working func()) error {
 	if err := finite.Scan(m.Type, diff); err != nil {
 		return err
 	}
-	m.exchange.Lock()
-	defer m.exchange.Unlock()
+	m.diffLock.Lock()
+	defer m.diffLock.Unlock()
 	m.Model.Lock()
 	defer m.Model.Unlock()
 	working()

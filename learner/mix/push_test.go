@@ -149,9 +149,9 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 	}
 	switch m := n.mixer.(type) {
 	case *linear:
-		m.transfers.size = size
+		m.transfers.partSize = size
 	case *pushMixer:
-		m.transfers.size = size
+		m.transfers.partSize = size
 	}
 	server := serving(n.Server)
 	served := make(chan error, 1)

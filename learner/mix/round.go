@@ -34,8 +34,8 @@ type roundRunner struct {
 	history   *history
 	log       *slog.Logger
 
-	// routine logs a message that occurs in every round, at a level that does not flood the log.
-	routine func(text string)
+	// logRoutine logs a message that occurs in every round, at a level that does not flood the log.
+	logRoutine func(text string)
 
 	self     coord.Identity
 	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
@@ -70,8 +70,8 @@ type roundPlan struct {
 
 // roundResult is the outcome of one round.
 type roundResult struct {
-	// from lists the nodes whose diffs are in the result.
-	from []coord.Identity
+	// contributors lists the nodes whose diffs are in the result.
+	contributors []coord.Identity
 
 	// diffs has the descriptions of the diffs in the result. Diffs of the original and of the first release have none.
 	diffs []changes.Diff
@@ -102,7 +102,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	if mixed == nil {
 		return o, explainNoUsableDiff(described, p.modelFilter)
 	}
-	o.from, o.diffs = from, descriptionsOf(from, described)
+	o.contributors, o.diffs = from, descriptionsOf(from, described)
 	var calls []engine.Change
 	if o.result = describeResult(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
@@ -114,8 +114,8 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	}
 	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
 	o.missed = r.distribute(ctx, p.nodes, described, sent)
-	r.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
-		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.size)))
+	r.logRoutine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
+		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
 }
 
@@ -157,13 +157,13 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 		list = current
 	}
 	if len(from) > 0 {
-		r.routine("success to get_diff from " + formatAddresses(from))
+		r.logRoutine("success to get_diff from " + formatAddresses(from))
 	}
 	return mixed, from, model
 }
 
-// diffsAhead is how many further diffs the master receives while it adds one.
-const diffsAhead = 1
+// prefetchedDiffs is how many further diffs the master receives while it adds one.
+const prefetchedDiffs = 1
 
 // fetchDiffs yields the diff of each of nodes in turn, or the reason why there is none. All nodes make their diffs at
 // once, but send most of the bytes one after another, which bounds the master's memory.
@@ -197,7 +197,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 		}
 		next := 0
 		for i, id := range nodes {
-			for ; next <= min(i+diffsAhead, len(nodes)-1); next++ {
+			for ; next <= min(i+prefetchedDiffs, len(nodes)-1); next++ {
 				close(turns[next])
 			}
 			a := <-answers[i]
@@ -239,15 +239,15 @@ type encodedResult struct {
 	// compact is the mixed diff in the compact format, for the nodes that support it.
 	compact []byte
 
-	// size is the size of the diff in the original's format.
-	size int
+	// originalSize is the size of the diff in the original's format.
+	originalSize int
 
 	// params is the params of the original's put_diff: the diff as a raw, and its origin.
 	params []byte
 
-	// parts is the content of params without the MessagePack headers. It is sent to nodes that need the original's
-	// format, but support calls in parts.
-	parts []byte
+	// chunkedArgument is the content of params without the MessagePack headers. It is sent to nodes that need the
+	// original's format, but support calls in parts.
+	chunkedArgument []byte
 }
 
 // newEncodedResult encodes a mixed diff and its origin in the compact format, in the original's, or in
@@ -258,13 +258,13 @@ func newEncodedResult(e encoder, mixed *accumulator, origin []byte, compact, ori
 	}
 	if original {
 		const header = 6 // the maximum size of the array and raw headers before the diff
-		b := mixed.append(make([]byte, header, header+mixed.largest+mixed.largest/16+len(origin)+64), false)
-		r.size = len(b) - header
+		b := mixed.append(make([]byte, header, header+mixed.largestDiffSize+mixed.largestDiffSize/16+len(origin)+64), false)
+		r.originalSize = len(b) - header
 		b = append(b, origin...)
-		head := mpack.AppendRawHeader(mpack.AppendArrayHeader(nil, 3), r.size)
+		head := mpack.AppendRawHeader(mpack.AppendArrayHeader(nil, 3), r.originalSize)
 		start := header - len(head)
 		copy(b[start:], head)
-		r.params, r.parts = b[start:], b[header:]
+		r.params, r.chunkedArgument = b[start:], b[header:]
 	}
 	return r
 }
@@ -296,7 +296,7 @@ func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, des
 		received = append(received, id)
 	}
 	if len(received) > 0 {
-		r.routine("success to put_diff to " + formatAddresses(received))
+		r.logRoutine("success to put_diff to " + formatAddresses(received))
 	}
 	return missed
 }
@@ -307,12 +307,12 @@ func (r *roundRunner) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string
 		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)
 		return err
 	}
-	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.parts, nil)
+	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.chunkedArgument, nil)
 	switch {
 	case !errors.Is(err, rpc.ErrMethodNotFound):
 		return err
-	case sent.size > math.MaxUint32:
-		return tooLargeError(sent.size)
+	case sent.originalSize > math.MaxUint32:
+		return tooLargeError(sent.originalSize)
 	}
 	_, err = pool.CallBody(ctx, addr, 0, "put_diff", nil, sent.params)
 	return err

@@ -104,7 +104,7 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 	var result []byte
 	s.encodes += used(func() { result = newEncodedResult(m, all, nil, true, false).compact })
 	s.results += float64(len(result))
-	s.originals += float64(newEncodedResult(m, all, nil, false, true).size)
+	s.originals += float64(newEncodedResult(m, all, nil, false, true).originalSize)
 	for _, model := range models {
 		s.applies += used(func() {
 			received, err := decompress(result)

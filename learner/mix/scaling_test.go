@@ -64,10 +64,10 @@ func (c *cluster) round(texts float64) float64 {
 func (c *cluster) delay() float64 {
 	for interval := minRoundGap.Seconds(); ; {
 		round := c.round(c.rate * interval)
-		if roundShare*round < 1.01*interval {
+		if roundTimeDivisor*round < 1.01*interval {
 			return interval/2 + round
 		}
-		interval = roundShare * round // it has more to share then
+		interval = roundTimeDivisor * round // it has more to share then
 	}
 }
 

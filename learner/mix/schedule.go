@@ -14,54 +14,54 @@ const checkInterval = 500 * time.Millisecond
 type mixScheduler struct {
 	mu sync.Mutex
 
-	// updates counts all updates. sent is how many of them were in the last diff, and covered how many a MIX has
-	// shared.
-	updates       uint64
-	covered, sent uint64
-	examples      exampleCounts
+	// updates counts all updates. sentUpdates is how many of them were in the last diff, and sharedUpdates how many a
+	// MIX has shared.
+	updates                    uint64
+	sharedUpdates, sentUpdates uint64
+	examples                   exampleCounts
 
-	// last is when the last MIX ended.
-	last    time.Time
-	trigger trigger
+	// lastMixEnd is when the last MIX ended.
+	lastMixEnd time.Time
+	trigger    trigger
 
-	// prompt is Settings.Prompt. If it is set, the field pace decides when a MIX is due, and otherwise the field
-	// trigger.
-	prompt bool
-	pace   pace
+	// sharesPromptly is Settings.Prompt. If it is set, the field pace decides when a MIX is due, and otherwise the
+	// field trigger.
+	sharesPromptly bool
+	pace           pace
 
-	// began is when this node began to make its diff for the present round.
-	began time.Time
+	// diffStart is when this node began to make its diff for the present round.
+	diffStart time.Time
 
 	// wakeups receives a value when the mixer may have something to do.
 	wakeups chan struct{}
 
-	// requested is set if a round is wanted even without updates.
-	requested bool
+	// roundRequested is set if a round is wanted even without updates.
+	roundRequested bool
 
-	// planned is the timer of planRound. It may be nil.
-	planned *time.Timer
+	// roundTimer is the timer of planRound. It may be nil.
+	roundTimer *time.Timer
 }
 
-// exampleCounts counts the examples that the node has learned: all of them, those that a MIX has shared (covered), and
-// those learned before the last diff was sent (sent).
+// exampleCounts counts the examples that the node has learned: all of them, those that a MIX has shared, and those
+// learned before the last diff was sent.
 type exampleCounts struct {
-	all, covered, sent uint64
+	all, shared, sent uint64
 
-	// atModelStart is the value of all when the present model began.
+	// atModelStart is the total number of examples at the time when the present model began.
 	atModelStart uint64
 }
 
-// isYoung reports whether the unshared examples are a large share of all that the node has added to the model, as they
-// are soon after learning begins. The nodes' models then differ most, and gain most from a MIX. The number of such
-// rounds only grows with the logarithm of the rate of examples.
-func (e exampleCounts) isYoung() bool {
+// hasLargeUnsharedFraction reports whether the unshared examples are a large share of all that the node has added to
+// the model, as they are soon after learning begins. The nodes' models then differ most, and gain most from a MIX. The
+// number of such rounds only grows with the logarithm of the rate of examples.
+func (e exampleCounts) hasLargeUnsharedFraction() bool {
 	const few, share = 64, 4
-	unshared := e.all - e.covered
-	return unshared >= few && unshared >= (e.covered-e.atModelStart)/share
+	unshared := e.all - e.shared
+	return unshared >= few && unshared >= (e.shared-e.atModelStart)/share
 }
 
 func newMixScheduler(t trigger) *mixScheduler {
-	return &mixScheduler{trigger: t, last: time.Now(), wakeups: make(chan struct{}, 1)}
+	return &mixScheduler{trigger: t, lastMixEnd: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
 // noteUpdate counts one update that has the given number of examples, and wakes the mixer if the next MIX may now be
@@ -69,12 +69,12 @@ func newMixScheduler(t trigger) *mixScheduler {
 func (c *mixScheduler) noteUpdate(examples uint64) {
 	c.mu.Lock()
 	c.updates++
-	wasYoung := c.examples.isYoung()
+	wasYoung := c.examples.hasLargeUnsharedFraction()
 	c.examples.all += examples
-	unshared := c.updates - c.covered
+	unshared := c.updates - c.sharedUpdates
 	sooner := c.trigger.hasEnoughUpdates(unshared)
-	if c.prompt {
-		sooner = !wasYoung && c.examples.isYoung()
+	if c.sharesPromptly {
+		sooner = !wasYoung && c.examples.hasLargeUnsharedFraction()
 	}
 	c.mu.Unlock()
 
@@ -88,7 +88,7 @@ func (c *mixScheduler) noteUpdate(examples uint64) {
 func (c *mixScheduler) noteSent(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.sent, c.began = c.updates, began
+	c.sentUpdates, c.diffStart = c.updates, began
 	c.examples.sent = c.examples.all
 }
 
@@ -98,16 +98,16 @@ func (c *mixScheduler) noteMixed(includesOwnDiff bool) (examples uint64, took ti
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if includesOwnDiff {
-		c.covered = c.sent
-		examples = c.examples.sent - c.examples.covered
-		c.examples.covered = c.examples.sent
+		c.sharedUpdates = c.sentUpdates
+		examples = c.examples.sent - c.examples.shared
+		c.examples.shared = c.examples.sent
 	}
-	c.last = time.Now()
-	c.requested = false
+	c.lastMixEnd = time.Now()
+	c.roundRequested = false
 	if !includesOwnDiff {
-		c.began = c.last
+		c.diffStart = c.lastMixEnd
 	}
-	c.pace = pace{began: c.began, took: c.last.Sub(c.began)}
+	c.pace = pace{began: c.diffStart, took: c.lastMixEnd.Sub(c.diffStart)}
 	return examples, c.pace.took
 }
 
@@ -115,7 +115,7 @@ func (c *mixScheduler) noteMixed(includesOwnDiff bool) (examples uint64, took ti
 func (c *mixScheduler) noteLed(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pace = pace{began: began, took: time.Since(began), led: true}
+	c.pace = pace{began: began, took: time.Since(began), wasMaster: true}
 }
 
 // lastRound returns when the latest round began in which this node took part, or the zero time.
@@ -129,7 +129,7 @@ func (c *mixScheduler) lastRound() time.Time {
 func (c *mixScheduler) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.covered, c.sent, c.last = c.updates, c.updates, time.Now()
+	c.sharedUpdates, c.sentUpdates, c.lastMixEnd = c.updates, c.updates, time.Now()
 	all := c.examples.all
 	c.examples = exampleCounts{all, all, all, all}
 }
@@ -138,20 +138,20 @@ func (c *mixScheduler) reset() {
 func (c *mixScheduler) unsharedExamples() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.examples.all - c.examples.covered
+	return c.examples.all - c.examples.shared
 }
 
 // unsharedUpdates returns the number of updates that no MIX has shared yet, and when the last MIX ended.
 func (c *mixScheduler) unsharedUpdates() (updates uint64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.updates - c.covered, c.last
+	return c.updates - c.sharedUpdates, c.lastMixEnd
 }
 
 // requestRound makes a MIX due as one update would.
 func (c *mixScheduler) requestRound() {
 	c.mu.Lock()
-	c.requested = true
+	c.roundRequested = true
 	c.mu.Unlock()
 	c.wake()
 }
@@ -160,57 +160,59 @@ func (c *mixScheduler) requestRound() {
 func (c *mixScheduler) planRound(delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.planned != nil {
-		c.planned.Stop()
+	if c.roundTimer != nil {
+		c.roundTimer.Stop()
 	}
 	if delay > 0 {
-		c.planned = time.AfterFunc(delay, c.requestRound)
+		c.roundTimer = time.AfterFunc(delay, c.requestRound)
 	}
 }
 
-// wantsRound reports whether there are updates that no MIX has shared, or a round has been requested.
-func (c *mixScheduler) wantsRound() bool {
+// hasPendingWork reports whether there are updates that no MIX has shared, or a round has been requested.
+func (c *mixScheduler) hasPendingWork() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.updates != c.covered || c.requested
+	return c.updates != c.sharedUpdates || c.roundRequested
 }
 
 // isDue reports whether it is time for a MIX.
 func (c *mixScheduler) isDue() bool {
-	if c.prompt {
+	if c.sharesPromptly {
 		return c.timeUntilCheck() <= 0
 	}
 	updates, last := c.unsharedUpdates()
-	if c.wantsRound() {
+	if c.hasPendingWork() {
 		updates = max(updates, 1)
 	}
 	return c.trigger.isDue(updates, time.Since(last))
 }
 
 // timeUntilCheck returns how long to wait before the next check whether a MIX is due, at most checkInterval. It is 0 or
-// less only if prompt is set and a MIX is due now.
+// less only if sharesPromptly is set and a MIX is due now.
 func (c *mixScheduler) timeUntilCheck() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	idle := c.updates == c.covered && !c.requested
-	if !c.prompt || idle {
+	idle := c.updates == c.sharedUpdates && !c.roundRequested
+	if !c.sharesPromptly || idle {
 		return checkInterval
 	}
-	return min(checkInterval, c.pace.timeUntilRound(time.Now(), c.examples.isYoung()))
+	return min(checkInterval, c.pace.timeUntilRound(time.Now(), c.examples.hasLargeUnsharedFraction()))
 }
 
 // trigger contains the conditions for a MIX: a number of updates and a time.
 // Zero disables a condition.
 type trigger struct {
-	count    uint64
-	interval time.Duration
+	minUpdates uint64
+	interval   time.Duration
 
 	// evenIfIdle makes a MIX due after interval even without updates.
 	evenIfIdle bool
 }
 
 // hasEnoughUpdates reports whether there are enough updates for a MIX right away.
-func (t trigger) hasEnoughUpdates(updates uint64) bool { return t.count > 0 && updates >= t.count }
+func (t trigger) hasEnoughUpdates(updates uint64) bool {
+	return t.minUpdates > 0 && updates >= t.minUpdates
+}
 
 // isDue reports whether a MIX is due, given the number of updates and the time
 // since the last one.
@@ -221,15 +223,16 @@ func (t trigger) isDue(updates uint64, since time.Duration) bool {
 // These constants pace the rounds of a node that shares its updates promptly.
 const (
 	// minRoundGap is the minimum time between the starts of two rounds, unless a large share of the node's examples is
-	// unshared (see exampleCounts.isYoung).
+	// unshared (see exampleCounts.hasLargeUnsharedFraction).
 	minRoundGap = time.Second
 
-	// roundShare limits the time spent on rounds to 1/roundShare of all time, as far as maxShareDelay allows.
-	roundShare = 5
+	// roundTimeDivisor limits the time spent on rounds to 1/roundTimeDivisor of all time, as far as maxShareDelay
+	// allows.
+	roundTimeDivisor = 5
 
-	// headStart is how much earlier than the others the node that led the last
+	// lastMasterHeadStart is how much earlier than the others the node that led the last
 	// round may start the next one, so that not all of them ask for the lock.
-	headStart = 100 * time.Millisecond
+	lastMasterHeadStart = 100 * time.Millisecond
 )
 
 // pace determines when a node with Settings.Prompt may start its next round. The zero value is for a node that has not
@@ -239,8 +242,8 @@ type pace struct {
 	began time.Time
 	took  time.Duration
 
-	// led is set if this node was the master of the last round.
-	led bool
+	// wasMaster is set if this node was the master of the last round.
+	wasMaster bool
 }
 
 // timeUntilRound returns how long after now a node with updates may start a round. It is 0 or less if it may start at
@@ -252,12 +255,12 @@ func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	// An update that just missed the last round waits for the gap and then for the next round, which may be slower.
 	// Choose the gap so that this fits into maxShareDelay, but spend at most two thirds of the time on rounds.
 	latest := maxShareDelay - time.Second - p.took*5/4
-	gap := min(roundShare*p.took, max(latest, p.took*3/2))
+	gap := min(roundTimeDivisor*p.took, max(latest, p.took*3/2))
 	if !young {
 		gap = max(gap, minRoundGap)
 	}
-	if !p.led {
-		gap += headStart
+	if !p.wasMaster {
+		gap += lastMasterHeadStart
 	}
 	return gap - now.Sub(p.began)
 }

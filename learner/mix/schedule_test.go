@@ -72,8 +72,8 @@ func TestPaceBoundsDelay(t *testing.T) {
 
 // The first update after a MIX wakes the mixer; without updates nothing is due.
 func TestPromptCounter(t *testing.T) {
-	c := newMixScheduler(trigger{count: 1, interval: time.Nanosecond})
-	c.prompt = true
+	c := newMixScheduler(trigger{minUpdates: 1, interval: time.Nanosecond})
+	c.sharesPromptly = true
 	if c.isDue() || c.timeUntilCheck() != checkInterval {
 		t.Error("due without an update")
 	}
@@ -94,7 +94,7 @@ func TestPromptCounter(t *testing.T) {
 func TestYoungModelsMixSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newMixScheduler(trigger{})
-		c.prompt = true
+		c.sharesPromptly = true
 		// rounds counts those in ten seconds with 1,000 examples each. A round takes 10 ms.
 		rounds := func() (n int) {
 			for range 1000 {
@@ -120,7 +120,7 @@ func TestYoungModelsMixSooner(t *testing.T) {
 
 // Updates between get_diff and put_diff are mixed later.
 func TestCounter(t *testing.T) {
-	c := newMixScheduler(trigger{count: 3})
+	c := newMixScheduler(trigger{minUpdates: 3})
 	expect := func(step string, want uint64) {
 		t.Helper()
 		if got, _ := c.unsharedUpdates(); got != want {

@@ -30,15 +30,15 @@ type stragglers struct {
 	mu    sync.Mutex
 	nodes []coord.Identity
 
-	// leading is set while this node leads a round.
-	leading bool
+	// leadingRound is set while this node leads a round.
+	leadingRound bool
 }
 
 // beginRound is called before this node leads a round.
 func (s *stragglers) beginRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leading = true
+	s.leadingRound = true
 }
 
 // endRound is called after a round that this node has led. If the flag sent is set, the round has distributed a result,
@@ -46,7 +46,7 @@ func (s *stragglers) beginRound() {
 func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leading = false
+	s.leadingRound = false
 	if sent {
 		s.nodes = missed
 	}
@@ -60,7 +60,7 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 func (s *stragglers) noteResult() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.leading {
+	if !s.leadingRound {
 		s.nodes = nil
 	}
 }
@@ -106,7 +106,7 @@ func (m *linear) awaitStragglers() {
 			answers = 0
 		}
 		if isRetryDue(answers) {
-			m.counter.requestRound()
+			m.scheduler.requestRound()
 		}
 	}
 }

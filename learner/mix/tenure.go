@@ -13,12 +13,12 @@ import (
 
 // tenure is a period in which this server, the keeper, holds the master lock from one round to the next.
 //
-// The mixer's goroutine leads all of its rounds, within one call of master.try. The data of the lock's node is the
-// keeper's address, at which other servers request rounds instead of queuing; see tenure_request.go.
+// The mixer's goroutine leads all of its rounds, within one call of master.tryWithLock. The data of the lock's node is
+// the keeper's address, at which other servers request rounds instead of queuing; see tenure_request.go.
 type tenure struct {
-	// node is the name of the coordination node by which this server has the lock.
-	node  string
-	began time.Time
+	// lockNodeName is the name of the coordination node by which this server has the lock.
+	lockNodeName string
+	began        time.Time
 
 	// requests carries other servers' requests for a round. The keeper closes each after the next round.
 	requests chan chan<- struct{}
@@ -30,14 +30,14 @@ type tenure struct {
 	contested atomic.Bool
 }
 
-// keepLock begins a tenure after a round that began at the time lastRound, and leads further rounds until it ends. This
-// server has the lock, and must release it afterwards without using it for anything else.
-func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
+// holdLockAcrossRounds begins a tenure after a round that began at the time lastRound, and leads further rounds until
+// it ends. This server has the lock, and must release it afterwards without using it for anything else.
+func (m *linear) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) error {
 	t := &tenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
-	if !m.tenureFacts(t, lastRound).continues() {
+	if !m.tenureFacts(t, lastRound).mayKeepLock() {
 		return nil
 	}
-	if t.node = m.master.soleLockNode(ctx); t.node == "" {
+	if t.lockNodeName = m.master.soleLockNode(ctx); t.lockNodeName == "" {
 		return nil
 	}
 
@@ -46,8 +46,8 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 	m.tenure.Store(t)
 	defer close(t.ended)
 	// Wake the mixer when the tenure ends, because it may have ended so that other work, such as a commit, can be done.
-	defer m.counter.wake()
-	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.node, []byte(m.Self.Addr())); err != nil {
+	defer m.scheduler.wake()
+	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.lockNodeName, []byte(m.Self.Addr())); err != nil {
 		return err
 	}
 
@@ -61,20 +61,20 @@ func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
 func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time) error {
 	for {
 		facts := m.tenureFacts(t, lastRound)
-		if !facts.continues() {
+		if !facts.mayKeepLock() {
 			return nil
 		}
 
 		var requested []chan<- struct{}
-		if pause := m.counter.timeUntilCheck(); pause > 0 {
+		if pause := m.scheduler.timeUntilCheck(); pause > 0 {
 			select {
 			case served := <-t.requests:
 				requested = append(requested, served)
 			case <-time.After(min(pause, facts.timeLeft())):
 				continue
-			case <-m.counter.wakeups:
+			case <-m.scheduler.wakeups:
 				continue
-			case <-m.sessions:
+			case <-m.sessionChanged:
 				m.server.Status.Report(membership.SessionChanged)
 				return nil
 			case <-ctx.Done():
@@ -108,11 +108,11 @@ func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
 
 func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
 	return tenureFacts{
-		plain:     m.needsOnlyRounds(),
-		complete:  m.lastRoundComplete,
-		contested: t.contested.Load() || m.master.contenders.Load() > 0,
-		idle:      time.Since(lastRound),
-		age:       time.Since(t.began),
+		needsOnlyRounds: m.needsOnlyRounds(),
+		allDiffsCurrent: m.lastRoundComplete,
+		contested:       t.contested.Load() || m.master.contenders.Load() > 0,
+		idle:            time.Since(lastRound),
+		age:             time.Since(t.began),
 	}
 }
 
@@ -130,12 +130,12 @@ func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCa
 	dir := m.master.lockPath()
 	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {
 		names, err := m.Coordinator.Children(ctx, dir)
-		if err == nil && !slices.Contains(names, t.node) {
+		if err == nil && !slices.Contains(names, t.lockNodeName) {
 			lost(errLockLost)
 		}
 		if err != nil || len(names) > 1 {
 			t.contested.Store(true)
-			m.counter.wake()
+			m.scheduler.wake()
 		}
 	})
 }

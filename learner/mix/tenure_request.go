@@ -36,16 +36,16 @@ func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []by
 	}
 
 	t := m.tenure.Load()
-	if t == nil || t.node != node {
+	if t == nil || t.lockNodeName != node {
 		return mpack.AppendBool(out, false), nil
 	}
-	keeps, err := t.answer(ctx, round)
+	keeps, err := t.answerAskKeeper(ctx, round)
 	return mpack.AppendBool(out, keeps), err
 }
 
-// answer answers another server's call of ask_keeper: it reports whether this server still keeps the master lock. If
-// the flag round is set, it first waits for the next round.
-func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error) {
+// answerAskKeeper answers another server's call of ask_keeper: it reports whether this server still keeps the master
+// lock. If the flag round is set, it first waits for the next round.
+func (t *tenure) answerAskKeeper(ctx context.Context, round bool) (keeps bool, err error) {
 	if !round {
 		return !wait.Closed(t.ended), nil
 	}

@@ -5,9 +5,9 @@ import "time"
 // Getting and releasing the master lock are two writes to the coordination service, which cost far more than a
 // small round. So a master keeps the lock while rounds follow each other closely. That period is its tenure.
 const (
-	// tenureIdle is the longest time between two rounds of a tenure. If rounds are further apart, the master releases
-	// the lock after each.
-	tenureIdle = 5 * time.Second
+	// maxTenureIdleTime is the longest time between two rounds of a tenure. If rounds are further apart, the master
+	// releases the lock after each.
+	maxTenureIdleTime = 5 * time.Second
 	// maxTenure limits how long a master keeps the lock, for the sake of programs that only try the lock without
 	// queuing, which the master cannot notice.
 	maxTenure = time.Minute
@@ -16,13 +16,13 @@ const (
 // tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
 // a tenure.
 type tenureFacts struct {
-	// plain is set if the server needs the master lock only for ordinary rounds. To commit or to copy a model, it ends
-	// the tenure and takes the lock again, because other servers may break the lock during a tenure.
-	plain bool
-	// complete is set if every registered server has sent a diff with the version of the current model. Servers of the
-	// original and of the first release send no versions. They also do not queue for the lock, so they could not get it
-	// during a tenure.
-	complete bool
+	// needsOnlyRounds is set if the server needs the master lock only for ordinary rounds. To commit or to copy a
+	// model, it ends the tenure and takes the lock again, because other servers may break the lock during a tenure.
+	needsOnlyRounds bool
+	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
+	// of the original and of the first release send no versions. They also do not queue for the lock, so they could not
+	// get it during a tenure.
+	allDiffsCurrent bool
 	// contested is set if another process or another task of this one waits for the lock.
 	contested bool
 
@@ -31,10 +31,10 @@ type tenureFacts struct {
 	age  time.Duration
 }
 
-// continues reports whether the master may keep the lock for another round.
-func (f tenureFacts) continues() bool {
-	return f.plain && f.complete && !f.contested && f.timeLeft() > 0
+// mayKeepLock reports whether the master may keep the lock for another round.
+func (f tenureFacts) mayKeepLock() bool {
+	return f.needsOnlyRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
 }
 
 // timeLeft returns the time after which the tenure ends, unless there is another round.
-func (f tenureFacts) timeLeft() time.Duration { return min(tenureIdle-f.idle, maxTenure-f.age) }
+func (f tenureFacts) timeLeft() time.Duration { return min(maxTenureIdleTime-f.idle, maxTenure-f.age) }

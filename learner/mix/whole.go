@@ -52,7 +52,7 @@ func (p *participant) packedModel(ctx context.Context, described bool, working f
 	p.withReadLock(working)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	model, err := p.copies.Get(ctx)
+	model, err := p.modelCopies.Get(ctx)
 	if err != nil {
 		return payload{}, fmt.Errorf("waiting for a copy of the model: %w", err)
 	}
@@ -125,8 +125,8 @@ func mappedModel(content []byte, release func()) (payload, error) {
 // described is the model's version, or nil if that is not known. If this node has a journal, its changes that the new
 // model lacks are replayed.
 func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
+	p.diffLock.Lock()
+	defer p.diffLock.Unlock()
 	if err := p.server.Floor.Adopt(ctx, described); err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 		})
 	}
 	p.sentIDs = nil
-	p.counter.reset()
+	p.scheduler.reset()
 	// Until the replay is complete, the model equals no other in the cluster, so the node must not count as current.
 	p.server.Status.Report(membership.Copying)
 	replayed, err := p.journal.Take(ctx, replace)
@@ -167,11 +167,10 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 	return nil
 }
 
-// reset forgets the unshared updates and sent diffs of a model that has been replaced. The caller holds the lock
-// p.exchange.
+// reset forgets the unshared updates and sent diffs of a model that has been replaced. The caller holds p.diffLock.
 func (p *participant) reset() {
 	p.sentIDs = nil
-	p.counter.reset()
+	p.scheduler.reset()
 	p.backlog.clear()
 	p.modelChanges.Add(1)
 }
@@ -202,8 +201,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 // loadGeneration loads the model in file, in a cluster without a manifest, and returns its new version. That is based
 // on the requested version as, with the epoch raised if necessary to be later than the old model's.
 func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
-	p.exchange.Lock()
-	defer p.exchange.Unlock()
+	p.diffLock.Lock()
+	defer p.diffLock.Unlock()
 	var failed error
 	err := p.Load(file, func(before changes.Model) changes.Model {
 		failed = markAllShared(p.mixables)
