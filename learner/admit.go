@@ -42,7 +42,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	holdable := named && kind != lifecycle.Status
 	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		n.drain.countCall()
+		n.callTracker.countCall()
 		// A withdrawn node must refuse relayed calls itself, because proxies also call owners that have no session.
 		if needsOwner && req.Relayed() {
 			if err := n.checkWithdrawn(); err != nil {
@@ -74,8 +74,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 		// Count the call before checking whether the manifest suspends calls (a hold). Then either get_status sees the
 		// call and does not confirm the hold, or the call sees the hold and is refused.
 		if holdable && kind != lifecycle.Query {
-			n.drain.changes.Add(1)
-			defer n.drain.changes.Add(-1)
+			n.callTracker.modelChangesInFlight.Add(1)
+			defer n.callTracker.modelChangesInFlight.Add(-1)
 		}
 		if holdable {
 			if err := n.checkCallsSuspended(kind); err != nil {
@@ -86,8 +86,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 		// Count the call before checking whether the node is leaving. Then either the node's last MIX waits for the
 		// call, or the call sees that the node is leaving and is refused.
 		if counted {
-			n.drain.updates.Add(1)
-			defer n.drain.updates.Add(-1)
+			n.callTracker.updatesInFlight.Add(1)
+			defer n.callTracker.updatesInFlight.Add(-1)
 			if n.life.State().Phase >= lifecycle.Leaving {
 				return nil, lifecycle.ErrLeaving
 			}

@@ -60,21 +60,21 @@ type cluster struct {
 	// stopHandover stops the handover. It does nothing until that has started.
 	stopHandover func()
 
-	// losses tracks the servers that have lost their sessions. It is nil until register.
-	losses atomic.Pointer[coord.Losses]
+	// lostSessions tracks the servers that have lost their sessions. It is nil until register.
+	lostSessions atomic.Pointer[coord.Losses]
 
 	// shutdownRequested is closed by requestShutdown when the node must stop.
 	shutdownRequested chan struct{}
 	requestShutdown   func()
 
-	// stopped is closed by shutdown, which then waits for the goroutines in watching.
+	// stopped is closed by shutdown, which then waits for the goroutines in watchers.
 	stopped  chan struct{}
-	watching sync.WaitGroup
+	watchers sync.WaitGroup
 
-	// mu guards lastRing and generation, which counts how often the ring has changed.
-	mu         sync.Mutex
-	lastRing   *coord.Ring
-	generation uint64
+	// mu guards lastRing and ringGeneration, which counts how often the ring has changed.
+	mu             sync.Mutex
+	lastRing       *coord.Ring
+	ringGeneration uint64
 }
 
 func newCluster(o *Options, s *service.Service) *cluster {
@@ -183,7 +183,7 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	c.mixer, err = mix.New(c.Settings, mix.Node{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
-		Engine: n.stored, Model: &n.model, Server: n.server, Shared: &n.version, State: n.durable,
+		Engine: n.storedEngine, Model: &n.model, Server: n.server, Shared: &n.version, State: n.durable,
 		Ready: n.checkMayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
@@ -265,8 +265,8 @@ func (c *cluster) register(ctx context.Context) error {
 	if _, err := c.memberHosts(ctx, false); err != nil {
 		return err
 	}
-	c.losses.Store(coord.FollowLosses(c.coordinator, c.Type, c.Name))
-	c.watching.Go(func() { c.watchOwnEntry(path) })
+	c.lostSessions.Store(coord.FollowLosses(c.coordinator, c.Type, c.Name))
+	c.watchers.Go(func() { c.watchOwnEntry(path) })
 	if c.member.Epochs {
 		c.pinKeys(path)
 	}
@@ -307,10 +307,10 @@ func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, handOv
 // connect has failed.
 func (c *cluster) shutdown() {
 	close(c.stopped)
-	c.watching.Wait()
+	c.watchers.Wait()
 	c.presence.Close(canceledContext)
 	c.pool.Close()
-	if l := c.losses.Load(); l != nil {
+	if l := c.lostSessions.Load(); l != nil {
 		l.Close()
 	}
 	c.view.Close()

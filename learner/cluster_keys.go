@@ -18,8 +18,8 @@ type pinnedKey struct {
 	log         *slog.Logger
 	path, value string
 
-	// server is the path of the server's own entry.
-	server string
+	// serverEntryPath is the path of the server's own entry.
+	serverEntryPath string
 
 	// session is the latest coordination session in which the key had value while the server was registered. The key is
 	// only restored within that session, because a command may change it between two sessions.
@@ -36,8 +36,8 @@ func (c *cluster) pinKeys(own string) {
 		coord.ConfigPath(c.Type, c.Name): c.storedConfig,
 		coord.IDPath(c.Type, c.Name):     c.member.Service(),
 	} {
-		key := &pinnedKey{c: c.coordinator, log: c.Log, path: path, value: value, server: own}
-		c.watching.Go(func() {
+		key := &pinnedKey{c: c.coordinator, log: c.Log, path: path, value: value, serverEntryPath: own}
+		c.watchers.Go(func() {
 			stop := wait.Go(context.Background(), key.run)
 			<-c.stopped
 			stop()
@@ -54,7 +54,7 @@ func (c *cluster) pinKeys(own string) {
 
 // run checks the key after each change, until ctx is done.
 func (k *pinnedKey) run(ctx context.Context) {
-	changed, registered := k.c.Watch(ctx, k.path), k.c.Watch(ctx, k.server)
+	changed, registered := k.c.Watch(ctx, k.path), k.c.Watch(ctx, k.serverEntryPath)
 	var retry <-chan time.Time
 	for {
 		select {
@@ -76,7 +76,7 @@ func (k *pinnedKey) run(ctx context.Context) {
 func (k *pinnedKey) restoreIfEdited(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pinCheckTimeout)
 	defer cancel()
-	server, err := k.c.Get(ctx, k.server)
+	server, err := k.c.Get(ctx, k.serverEntryPath)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {
 		return err
 	}

@@ -79,9 +79,9 @@ func (c *cluster) Generation() uint64 {
 	defer c.mu.Unlock()
 	if err == nil && ring != c.lastRing {
 		c.lastRing = ring
-		c.generation++
+		c.ringGeneration++
 	}
-	return c.generation
+	return c.ringGeneration
 }
 
 // canceledContext is a canceled context, for callers that must not wait.

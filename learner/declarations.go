@@ -9,11 +9,11 @@ import (
 // This file connects a node with the column declarations of its model, which a load or clear can change.
 
 // modelConfig returns the text of the configuration with the column declarations of the present model.
-func (n *Node) modelConfig() string { return n.stored.Declarations.Present().Text }
+func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present().Text }
 
 // configFor implements member.Server.ConfigFor.
 func (n *Node) configFor(learned string) string {
-	c, err := n.stored.Declarations.For(learned)
+	c, err := n.storedEngine.Declarations.For(learned)
 	if err != nil {
 		// The error can be ignored, because loading the model later fails on the same configuration (see unpack).
 		return learned
@@ -25,7 +25,7 @@ func (n *Node) configFor(learned string) string {
 // A query decodes its data before it locks the model, so it may have passed them to another model than they were
 // decoded for.
 func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
-	declarations := n.stored.Declarations
+	declarations := n.storedEngine.Declarations
 	if !declarations.Variable() {
 		return query
 	}

@@ -285,7 +285,7 @@ func TestQueryIsRepeatedAfterLoad(t *testing.T) {
 func TestSaveDuringLoad(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		r := startDeclaring(t, asText, "")
-		state := r.stored.Declarations
+		state := r.storedEngine.Declarations
 		loaded, _ := state.For(declaring(asDates))
 		pack := r.files.Copies.Pack
 		r.files.Copies.Pack = func(b []byte) []byte {

@@ -30,31 +30,32 @@ const (
 // answers all calls until none has arrived for a moment. Then it rejects
 // updates and still answers calls that only read.
 func (n *Node) finishUpdates(ctx context.Context) {
-	n.drain.awaitQuiet(ctx)
+	n.callTracker.awaitQuiet(ctx)
 	n.life.End(lifecycle.Leaving)
-	n.drain.awaitUpdates(ctx)
+	n.callTracker.awaitUpdates(ctx)
 }
 
 // callTracker counts the calls in progress that change the model, so that a leaving node can wait for them. It uses
 // counters because a lock could deadlock: a call may wait for another server, which in turn calls this node.
 type callTracker struct {
-	// updates counts the calls in progress that the last MIX must wait for.
-	updates atomic.Int64
+	// updatesInFlight counts the calls in progress that the last MIX must wait for.
+	updatesInFlight atomic.Int64
 
-	// changes counts the calls in progress that change or replace the model, including those for all servers.
-	changes atomic.Int64
+	// modelChangesInFlight counts the calls in progress that change or replace the model, including those for all
+	// servers.
+	modelChangesInFlight atomic.Int64
 
-	// grace extends maxQuietWait. It is set before the node begins to leave.
-	grace time.Duration
+	// extraQuietWait extends maxQuietWait. It is set before the node begins to leave.
+	extraQuietWait time.Duration
 
-	// counting is set once awaitQuiet has begun. From then on, calls counts all calls of clients.
-	counting atomic.Bool
-	calls    atomic.Int64
+	// countsAllCalls is set once awaitQuiet has begun. From then on, the field calls counts all calls of clients.
+	countsAllCalls atomic.Bool
+	calls          atomic.Int64
 }
 
 // countCall counts a call, whether it changes the model or not, once awaitQuiet has begun.
 func (d *callTracker) countCall() {
-	if d.counting.Load() {
+	if d.countsAllCalls.Load() {
 		d.calls.Add(1)
 	}
 }
@@ -62,19 +63,19 @@ func (d *callTracker) countCall() {
 // countAsUpdate returns a handler that counts each call of h as an update in progress, for which a leaving node waits.
 func (d *callTracker) countAsUpdate(h rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		d.updates.Add(1)
-		defer d.updates.Add(-1)
+		d.updatesInFlight.Add(1)
+		defer d.updatesInFlight.Add(-1)
 		return h(ctx, req, out)
 	}
 }
 
-// awaitQuiet waits until no call has arrived for quietPeriod, but no longer than maxQuietWait plus d.grace.
+// awaitQuiet waits until no call has arrived for quietPeriod, but no longer than maxQuietWait plus d.extraQuietWait.
 func (d *callTracker) awaitQuiet(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, maxQuietWait+d.grace)
+	ctx, cancel := context.WithTimeout(ctx, maxQuietWait+d.extraQuietWait)
 	defer cancel()
 	tick := time.NewTicker(quietPollInterval)
 	defer tick.Stop()
-	d.counting.Store(true)
+	d.countsAllCalls.Store(true)
 	calls, since := d.calls.Load(), time.Now()
 	for time.Since(since) < quietPeriod && wait.For(ctx, tick.C) {
 		if now := d.calls.Load(); now != calls {
@@ -87,7 +88,7 @@ func (d *callTracker) awaitQuiet(ctx context.Context) {
 func (d *callTracker) awaitUpdates(ctx context.Context) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for d.updates.Load() > 0 && ctx.Err() == nil {
+	for d.updatesInFlight.Load() > 0 && ctx.Err() == nil {
 		<-tick.C
 	}
 }

@@ -17,17 +17,17 @@ import (
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var d callTracker
-		d.updates.Add(1)
+		d.updatesInFlight.Add(1)
 		var closed sync.WaitGroup
 		start := time.Now()
 		closed.Go(func() { d.awaitUpdates(t.Context()) })
 		time.Sleep(time.Second)
-		d.updates.Add(-1)
+		d.updatesInFlight.Add(-1)
 		closed.Wait()
 		if took := time.Since(start); took < time.Second || took > 1100*time.Millisecond {
 			t.Errorf("closed after %v", took)
 		}
-		d.updates.Add(1) // one that never ends
+		d.updatesInFlight.Add(1) // one that never ends
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		d.awaitUpdates(ctx)

@@ -33,8 +33,8 @@ type modelFiles struct {
 	saves.Saver
 	opts *Options
 
-	// loading allows one load at a time, so that at most two models are in memory.
-	loading       waitlock.Mutex
+	// loadLock allows one load at a time, so that at most two models are in memory.
+	loadLock      waitlock.Mutex
 	saved, loaded atomic.Pointer[fileEvent]
 }
 
@@ -216,8 +216,8 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 		_, err := n.history.replace(ctx, replacement{path: path, cause: versions.Load})
 		return err
 	}
-	n.files.loading.Lock()
-	defer n.files.loading.Unlock()
+	n.files.loadLock.Lock()
+	defer n.files.loadLock.Unlock()
 	n.log.Info("starting load from " + path)
 	f, err := modelfile.Read(path)
 	if err != nil {
@@ -231,8 +231,8 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	if err := n.journal.Ready(); err != nil {
 		return err
 	}
-	n.files.loading.Lock()
-	defer n.files.loading.Unlock()
+	n.files.loadLock.Lock()
+	defer n.files.loadLock.Unlock()
 	f, err := modelfile.Parse(file)
 	if err == nil {
 		err = n.replaceFromFile(f, "a backup", replaced)
@@ -266,11 +266,11 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		return nil, err
 	}
 	notFinite := finite.Scan(n.opts.Type, r.Rest())
-	replace, err := n.stored.Unpack(&r, engine.FromFile)
+	replace, err := n.storedEngine.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
-	declarations := n.stored.Declarations
+	declarations := n.storedEngine.Declarations
 	own, err := declarations.For(f.System.Config)
 	if err != nil {
 		return nil, modelfile.Broken(err)
@@ -288,8 +288,8 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		if e := n.capabilities.Leftovers; e != nil {
 			e.DropLeftovers()
 		}
-		n.growth.noteReplaced()
-		n.secondCopies.missing.Store(true)
+		n.sizeLimiter.noteReplaced()
+		n.secondCopies.mayBeMissing.Store(true)
 		n.files.loaded.Store(&fileEvent{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 		declarations.Report(n.log, learned)

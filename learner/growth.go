@@ -35,14 +35,14 @@ type sizeLimiter struct {
 
 	// isLoading reports whether a second model may be on the heap, so that measuring would mislead.
 	isLoading func() bool
-	sharing   func() mixState
+	mixState  func() mixState
 
-	// overflow is only set for an engine that keeps its model within the size limit by itself. The function returns why
-	// the model cannot grow, or nil.
-	overflow atomic.Pointer[func() error]
+	// engineLimitCheck is only set for an engine that keeps its model within the size limit by itself. The function
+	// returns why the model cannot grow, or nil.
+	engineLimitCheck atomic.Pointer[func() error]
 
-	// refusal is the error for updates while the model is full.
-	refusal atomic.Pointer[error]
+	// fullErr is the error for updates while the model is full.
+	fullErr atomic.Pointer[error]
 
 	// awaitsMix is set while the node has used up its share of the remaining memory, and refuses updates until the next
 	// MIX.
@@ -51,15 +51,15 @@ type sizeLimiter struct {
 	// size is the model's size after the last garbage collection.
 	size atomic.Int64
 
-	// shrunk is set if a client has deleted or replaced data since the last forced collection.
-	shrunk atomic.Bool
+	// mayHaveShrunk is set if a client has deleted or replaced data since the last forced collection.
+	mayHaveShrunk atomic.Bool
 
 	// updateSignal receives a value when a call may change the model.
-	updateSignal chan struct{}
-	last         garbageCollection
+	updateSignal   chan struct{}
+	lastCollection garbageCollection
 
-	// rounds is the number of rounds of MIX at the last check.
-	rounds uint64
+	// roundsAtLastCheck is the number of rounds of MIX at the last check.
+	roundsAtLastCheck uint64
 
 	// sizeAtLastMix is the model's size at the last check at which a MIX had just ended, or the node had nothing left
 	// to share.
@@ -72,8 +72,8 @@ type mixState struct {
 	peers  int
 	rounds uint64
 
-	// unshared is set if the node has learned something that no MIX has shared yet.
-	unshared bool
+	// hasUnsharedUpdates is set if the node has learned something that no MIX has shared yet.
+	hasUnsharedUpdates bool
 }
 
 // heapSizes has the sizes of the heap in bytes, less the temporary memory that does not belong to the model.
@@ -81,8 +81,8 @@ type heapSizes struct {
 	// live is the size after the last garbage collection.
 	live int64
 
-	// all is the live heap plus the garbage and everything allocated since the last collection.
-	all int64
+	// withGarbage is the live heap plus the garbage and everything allocated since the last collection.
+	withGarbage int64
 }
 
 // garbageCollection describes the last collection that sizeLimiter has forced.
@@ -90,8 +90,8 @@ type garbageCollection struct {
 	ended time.Time
 	took  time.Duration
 
-	// left is the size of the heap afterwards.
-	left int64
+	// heapBytesAfter is the size of the heap after the collection.
+	heapBytesAfter int64
 }
 
 const (
@@ -104,9 +104,9 @@ const (
 	// nodes can then change the model, and the next update ends the wait.
 	idleSizeCheckPeriod  = 10 * time.Second
 	quietChecksUntilIdle = 8
-	// collectionShare limits garbage collections for measuring to 1/collectionShare of
+	// gcTimeDivisor limits garbage collections for measuring to 1/gcTimeDivisor of
 	// the time.
-	collectionShare = 10
+	gcTimeDivisor = 10
 	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large, because
 	// other nodes can shrink the model, too.
 	maxCollectionInterval = time.Minute
@@ -125,15 +125,15 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 	var before int64 // the size of the heap at the previous check
 	quiet := 0       // the number of consecutive checks that found no activity
 	for pause := sizeCheckPeriod; wait.Sleep(ctx, pause); {
-		loading, rounds := g.isLoading(), g.rounds
+		loading, rounds := g.isLoading(), g.roundsAtLastCheck
 		if !loading {
-			g.check(g.readHeap, runtime.GC, g.sharing())
+			g.check(g.readHeap, runtime.GC, g.mixState())
 		}
-		all := g.readHeap().all
+		all := g.readHeap().withGarbage
 		pause = g.checkInterval(all - before)
 		before = all
 
-		changing := wait.Woken(g.updateSignal) || loading || g.rounds != rounds || pause == fastSizeCheckPeriod
+		changing := wait.Woken(g.updateSignal) || loading || g.roundsAtLastCheck != rounds || pause == fastSizeCheckPeriod
 		if changing || g.isRefusing() {
 			quiet = 0
 			continue
@@ -151,7 +151,7 @@ func (g *sizeLimiter) isRefusing() bool { return g.fullError() != nil || g.await
 
 // noteDeletion notes that a client has deleted or replaced data.
 func (g *sizeLimiter) noteDeletion() {
-	g.shrunk.Store(true)
+	g.mayHaveShrunk.Store(true)
 	wait.Wake(g.updateSignal)
 }
 
@@ -169,29 +169,29 @@ func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.selfLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
-		g.storeResult(h.live, err)
+		g.storeSizeAndError(h.live, err)
 		// Clear awaitsMix, which may still be set from a previous model that did not limit its own size.
 		g.awaitsMix.Store(false)
 		return
 	}
-	mixed := s.rounds != g.rounds
-	g.rounds = s.rounds
+	mixed := s.rounds != g.roundsAtLastCheck
+	g.roundsAtLastCheck = s.rounds
 	if mixed && g.awaitsMix.Load() {
-		g.shrunk.Store(true)
+		g.mayHaveShrunk.Store(true)
 	}
-	if g.sizeAfterMix(h.all, s) >= g.max && g.isCollectionUseful(h) {
-		g.shrunk.Store(false)
+	if g.sizeAfterMix(h.withGarbage, s) >= g.max && g.isCollectionUseful(h) {
+		g.mayHaveShrunk.Store(false)
 		began := time.Now()
 		collect()
 		h = read()
-		g.last = garbageCollection{ended: time.Now(), took: time.Since(began), left: h.all}
+		g.lastCollection = garbageCollection{ended: time.Now(), took: time.Since(began), heapBytesAfter: h.withGarbage}
 	}
 	var full error
 	if h.live >= g.max {
 		full = fmt.Errorf("%w: data must be deleted before it can learn more", outcome.ModelFull.With(h.live>>20, g.max>>20))
 	}
-	g.storeResult(h.live, full)
-	if mixed || !s.unshared {
+	g.storeSizeAndError(h.live, full)
+	if mixed || !s.hasUnsharedUpdates {
 		g.sizeAtLastMix = h.live
 	}
 	g.awaitsMix.Store(g.sizeAfterMix(h.live, s) >= g.max)
@@ -200,29 +200,29 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 // selfLimitError returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it returns
 // bounded.ErrUnbounded.
 func (g *sizeLimiter) selfLimitError() error {
-	if overflow := g.overflow.Load(); overflow != nil {
+	if overflow := g.engineLimitCheck.Load(); overflow != nil {
 		return (*overflow)()
 	}
 	return bounded.ErrUnbounded
 }
 
-// storeResult records the result of a size check: the model's size, and the error with which updates are refused. The
-// error is nil if the model is not full.
-func (g *sizeLimiter) storeResult(size int64, full error) {
+// storeSizeAndError records the result of a size check: the model's size, and the error with which updates are refused.
+// The error is nil if the model is not full.
+func (g *sizeLimiter) storeSizeAndError(size int64, full error) {
 	g.size.Store(size)
-	g.refusal.Store(&full)
+	g.fullErr.Store(&full)
 }
 
 // noteReplaced is called after another model was loaded. The new model does not count as full until its size has been
 // measured.
 func (g *sizeLimiter) noteReplaced() {
 	g.noteDeletion()
-	g.refusal.Store(nil)
+	g.fullErr.Store(nil)
 }
 
 // fullError returns why the model is full, or nil.
 func (g *sizeLimiter) fullError() error {
-	if err := g.refusal.Load(); err != nil {
+	if err := g.fullErr.Load(); err != nil {
 		return *err
 	}
 	return nil
@@ -238,9 +238,9 @@ func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 // passed since the last one, and the size may have changed. Otherwise, a server whose model is full would collect
 // constantly.
 func (g *sizeLimiter) isCollectionUseful(h heapSizes) bool {
-	since := time.Since(g.last.ended)
-	return since >= collectionShare*g.last.took &&
-		(h.all >= g.last.left+g.max/8 || g.shrunk.Load() || since >= maxCollectionInterval)
+	since := time.Since(g.lastCollection.ended)
+	return since >= gcTimeDivisor*g.lastCollection.took &&
+		(h.withGarbage >= g.lastCollection.heapBytesAfter+g.max/8 || g.mayHaveShrunk.Load() || since >= maxCollectionInterval)
 }
 
 // readHeap reads the state of the process's heap.
@@ -249,7 +249,7 @@ func (g *sizeLimiter) readHeap() heapSizes {
 	metrics.Read(samples)
 	live, all := int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64())
 	other := g.temporaryBytes()
-	return heapSizes{live: max(live-other, 0), all: max(all-other, 0)}
+	return heapSizes{live: max(live-other, 0), withGarbage: max(all-other, 0)}
 }
 
 // checkMayGrow is called before each update, and returns an error if the model must not grow.
@@ -275,7 +275,7 @@ func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
 	if overflow == nil {
 		return
 	}
-	g.overflow.Store(new(func() error {
+	g.engineLimitCheck.Store(new(func() error {
 		model.RLock()
 		defer model.RUnlock()
 		return overflow()
@@ -303,14 +303,14 @@ func (n *Node) mixState() mixState {
 	// The error can be ignored: without the list of nodes, there is no MIX that could enlarge the model.
 	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name))
 	stats := c.mixer.Stats()
-	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
+	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, hasUnsharedUpdates: stats.Unshared > 0}
 }
 
 // isReplacing reports whether another model is being loaded.
 func (n *Node) isReplacing() bool {
-	if c := n.cluster; c != nil && (!c.mixer.Active() || c.membership.Staging.Load()) || !n.files.loading.TryLock() {
+	if c := n.cluster; c != nil && (!c.mixer.Active() || c.membership.Staging.Load()) || !n.files.loadLock.TryLock() {
 		return true
 	}
-	n.files.loading.Unlock()
+	n.files.loadLock.Unlock()
 	return false
 }

@@ -18,10 +18,10 @@ func TestGrowth(t *testing.T) {
 		collections   int
 		full          bool
 	}{
-		{"small", heapSizes{live: 10, all: 90}, heapSizes{}, 0, false},
-		{"garbage", heapSizes{live: 10, all: 100}, heapSizes{live: 60, all: 61}, 1, false},
-		{"large", heapSizes{live: 10, all: 100}, heapSizes{live: 100, all: 101}, 1, true},
-		{"smaller again", heapSizes{live: 120, all: 120}, heapSizes{live: 10, all: 10}, 1, false},
+		{"small", heapSizes{live: 10, withGarbage: 90}, heapSizes{}, 0, false},
+		{"garbage", heapSizes{live: 10, withGarbage: 100}, heapSizes{live: 60, withGarbage: 61}, 1, false},
+		{"large", heapSizes{live: 10, withGarbage: 100}, heapSizes{live: 100, withGarbage: 101}, 1, true},
+		{"smaller again", heapSizes{live: 120, withGarbage: 120}, heapSizes{live: 10, withGarbage: 10}, 1, false},
 	} {
 		g := sizeLimiter{max: 100}
 		now, collections := test.before, 0
@@ -36,10 +36,10 @@ func TestGrowth(t *testing.T) {
 func TestGrowthOfBoundedEngines(t *testing.T) {
 	var overflow error
 	g := sizeLimiter{max: 100}
-	g.overflow.Store(new(func() error { return overflow }))
+	g.engineLimitCheck.Store(new(func() error { return overflow }))
 
 	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
-		g.check(func() heapSizes { return heapSizes{live: 120, all: 120} }, func() {}, mixState{})
+		g.check(func() heapSizes { return heapSizes{live: 120, withGarbage: 120} }, func() {}, mixState{})
 		if err := g.checkMayGrow(); (err == nil) != (overflow == nil) {
 			t.Errorf("with the overflow %v, an update gets %v", overflow, err)
 		}
@@ -52,7 +52,7 @@ func TestGrowthCollections(t *testing.T) {
 		g := sizeLimiter{max: 100}
 		collections := 0
 		for range 1000 {
-			g.check(func() heapSizes { return heapSizes{live: 100, all: 100} }, func() {
+			g.check(func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }, func() {
 				collections++
 				time.Sleep(10 * time.Millisecond)
 			}, mixState{})
@@ -61,14 +61,14 @@ func TestGrowthCollections(t *testing.T) {
 			t.Errorf("%d collections", collections)
 		}
 		// When nothing has changed, there are none at all.
-		time.Sleep(collectionShare * g.last.took)
-		read := func() heapSizes { return heapSizes{live: 100, all: 100} }
+		time.Sleep(gcTimeDivisor * g.lastCollection.took)
+		read := func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }
 		collections = 0
 		g.check(read, func() { collections++ }, mixState{})
 		if collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
-		g.shrunk.Store(true)
+		g.mayHaveShrunk.Store(true)
 		g.check(read, func() { collections++ }, mixState{})
 		if collections != 1 {
 			t.Error("no collection after data were deleted")
@@ -88,15 +88,15 @@ func TestGrowthInCluster(t *testing.T) {
 		want string // in the error
 	}{
 		{10, mixState{peers: 2}, ""},
-		{39, mixState{peers: 2, unshared: true}, ""},
-		{40, mixState{peers: 2, unshared: true}, "after the next MIX"},
-		{40, mixState{peers: 1, unshared: true}, ""},
-		{70, mixState{peers: 2, rounds: 1, unshared: true}, ""},
-		{80, mixState{peers: 2, rounds: 1, unshared: true}, "after the next MIX"},
+		{39, mixState{peers: 2, hasUnsharedUpdates: true}, ""},
+		{40, mixState{peers: 2, hasUnsharedUpdates: true}, "after the next MIX"},
+		{40, mixState{peers: 1, hasUnsharedUpdates: true}, ""},
+		{70, mixState{peers: 2, rounds: 1, hasUnsharedUpdates: true}, ""},
+		{80, mixState{peers: 2, rounds: 1, hasUnsharedUpdates: true}, "after the next MIX"},
 		{90, mixState{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
 		{100, mixState{peers: 2, rounds: 2}, "must be deleted"},
 	} {
-		g.check(func() heapSizes { return heapSizes{live: step.size, all: step.size} }, func() {}, step.mixState)
+		g.check(func() heapSizes { return heapSizes{live: step.size, withGarbage: step.size} }, func() {}, step.mixState)
 		if err := g.checkMayGrow(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
 			t.Errorf("step %d: %v, want %q", i, err, step.want)
 		}
@@ -108,7 +108,7 @@ func TestGrowthRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checks atomic.Int32
 		g := sizeLimiter{max: 1 << 50, updateSignal: make(chan struct{}, 1), temporaryBytes: func() int64 { return 0 }, isLoading: func() bool { return false }}
-		g.sharing = func() mixState {
+		g.mixState = func() mixState {
 			checks.Add(1)
 			return mixState{}
 		}

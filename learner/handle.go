@@ -52,7 +52,7 @@ func (n *Node) registerMethods() {
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
 		n.addWatchdog()
-		n.addWorkload()
+		n.addLoadMeters()
 		n.registerRouting()
 		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
 	}
@@ -62,7 +62,7 @@ func (n *Node) registerMethods() {
 func (n *Node) routingLayer(m *service.Method, local rpc.Handler) rpc.Handler {
 	switch {
 	case m.Name == "clear" && n.history != nil:
-		return n.history.beforeClear(local)
+		return n.history.archiveBeforeClear(local)
 	case m.Name == "clear":
 		return n.clusterClearHandler(m, local)
 	case m.Commits && n.cluster != nil:
@@ -102,7 +102,7 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 			return result, err
 		}
 		n.updates.Add(1)
-		n.growth.noteDeletion()
+		n.sizeLimiter.noteDeletion()
 		return mpack.AppendBool(out, true), nil
 	}
 }
@@ -121,7 +121,7 @@ func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 		c.Out = append(c.Out, result...)
 		if !mpack.IsCast(err) {
 			n.updates.Add(1)
-			n.learned.Add(1)
+			n.learnedExamples.Add(1)
 		}
 		return err
 	})
@@ -154,7 +154,7 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 	grows, count := m.Grows(), n.tally.counterFor(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
 		if grows {
-			if err := n.growth.checkMayGrow(); err != nil {
+			if err := n.sizeLimiter.checkMayGrow(); err != nil {
 				return nil, err
 			}
 		}
@@ -170,12 +170,12 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 		if err != nil {
 			return nil, err
 		}
-		reserved, err := n.scratch.Reserve(ctx, req, m, args)
+		reserved, err := n.scratchLimit.Reserve(ctx, req, m, args)
 		if err != nil {
 			return nil, err
 		}
 
-		c, _ := n.calls.Get().(*engine.Call)
+		c, _ := n.callPool.Get().(*engine.Call)
 		if c == nil {
 			c = new(engine.Call)
 		}
@@ -186,9 +186,9 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 		// arguments do not count as updates.
 		defer func() {
 			c.Unlock()
-			n.scratch.Release(reserved)
+			n.scratchLimit.Release(reserved)
 			if m.Role != service.Read && !grows {
-				n.growth.noteDeletion()
+				n.sizeLimiter.noteDeletion()
 			}
 			// In a service that generates ids, each successful call counts as an example, such as a new node or edge of
 			// a graph.
@@ -204,7 +204,7 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 				}
 			}
 			*c = engine.Call{}
-			n.calls.Put(c)
+			n.callPool.Put(c)
 		}()
 		err = h(c)
 		if err != nil && argc > 1+len(m.Args) && optional.WantsCount(req.Params) && refusesExample(err) {
@@ -223,7 +223,7 @@ func refusesExample(err error) bool {
 // countUpdate counts one call that has changed the model, and has learned the given number of examples.
 func (n *Node) countUpdate(examples int) {
 	n.updates.Add(1)
-	n.learned.Add(uint64(examples))
+	n.learnedExamples.Add(uint64(examples))
 	if n.cluster != nil {
 		n.cluster.mixer.Updated(examples)
 	}

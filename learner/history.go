@@ -25,26 +25,26 @@ type history struct {
 	// only be used while holding the archiver's lock, which archiver.Begin takes.
 	settings versions.Standalone
 
-	// origin describes the last replacement of the model, such as a load or rollback, with which the present model
-	// began.
-	origin atomic.Pointer[versions.Replacement]
+	// lastReplacement describes the last replacement of the model, such as a load or rollback, with which the present
+	// model began.
+	lastReplacement atomic.Pointer[versions.Replacement]
 
-	// renewed receives a value when origin has changed.
-	renewed chan struct{}
-	exports exportCopy
+	// modelReplaced receives a value when lastReplacement has changed.
+	modelReplaced chan struct{}
+	exports       exportCopy
 }
 
 // standaloneID is the id under which a standalone node stores the versions of its model.
 const standaloneID = "model"
 
-// handleVersions registers the methods for versions.
-func (n *Node) handleVersions() {
+// registerVersionMethods registers the methods for versions.
+func (n *Node) registerVersionMethods() {
 	if n.cluster != nil {
 		versions.Handle(n.server, versions.MethodReport, n.handleReport)
 		return
 	}
-	h := &history{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, renewed: make(chan struct{}, 1)}
-	h.origin.Store(new(versions.Replacement))
+	h := &history{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
+	h.lastReplacement.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
 	versions.Handle(n.server, versions.MethodKeep, h.keepForExport)
@@ -98,7 +98,7 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 		}
 		return func() {}, o.Store.Erase(standaloneID)
 	}
-	h.origin.Store(new(o.Store.Lineage(standaloneID).Latest()))
+	h.lastReplacement.Store(new(o.Store.Lineage(standaloneID).Latest()))
 	h.n.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
 	if h.n.opts.ModelPath != "" && h.n.durable.Fresh() {
 		h.importFirstModel(ctx)
@@ -147,9 +147,9 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 // runSchedule archives versions when they are due, and deletes those that have expired, until ctx is done.
 func (h *history) runSchedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
-		origin := *h.origin.Load()
+		origin := *h.lastReplacement.Load()
 		if !h.archiver.Due(h.settings.Policy, origin, time.Now()) {
-			wait.Within(ctx, h.renewed, time.Until(h.archiver.Next(origin))-versions.Tick)
+			wait.Within(ctx, h.modelReplaced, time.Until(h.archiver.Next(origin))-versions.Tick)
 			continue
 		}
 		err := h.withArchiverLock(ctx, versions.Scheduled, func(ctx context.Context) error {
@@ -229,16 +229,16 @@ func (h *history) noteReplacement(cause string, from versions.Version) {
 	h.settings.Epoch++
 	h.settings.Base = from.Examples
 	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.archiver.Store
-	h.origin.Store(&r)
-	wait.Wake(h.renewed)
+	h.lastReplacement.Store(&r)
+	wait.Wake(h.modelReplaced)
 	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
 		h.n.log.Warn("a later rollback by time may select a version from before this " + cause + ": " + err.Error())
 	}
 }
 
-// beforeClear returns a handler that archives a version, and then calls the handler clear. The model is cleared even if
-// archiving fails, just as in servers that keep no versions.
-func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
+// archiveBeforeClear returns a handler that archives a version, and then calls the handler clear. The model is cleared
+// even if archiving fails, just as in servers that keep no versions.
+func (h *history) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		if !h.keepsVersions() {
 			return clear(ctx, req, out)

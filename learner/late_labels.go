@@ -35,7 +35,7 @@ func (n *Node) addLateLabels() {
 	if n.cluster != nil {
 		// A batch of inherited predictions counts as an update, so that a leaving node either refuses it, or waits for
 		// it and passes it on.
-		n.server.HandleUnbounded(latelabel.MethodInherit, n.drain.countAsUpdate(n.lateLabels.HandleInherit))
+		n.server.HandleUnbounded(latelabel.MethodInherit, n.callTracker.countAsUpdate(n.lateLabels.HandleInherit))
 		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}
 }

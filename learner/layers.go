@@ -43,7 +43,7 @@ func (n *Node) layers(mode startMode) []layer {
 
 	return []layer{
 		// This layer is innermost, because it must only see the row updates that this node executes itself.
-		onlyIf(n.collectsRows(), n.secondCopies.noteUpdateOrigin),
+		onlyIf(n.mustFetchRowsFromPeers(), n.secondCopies.noteUpdateOrigin),
 
 		// Correcting timestamps is journaled as a call of its own, so it must happen before the innermost handler
 		// begins to journal the client's call.

@@ -113,10 +113,10 @@ func (n *Node) metrics() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return n.cluster.coordinator })
 	return func(set metrics.Set) {
 		set(updateCalls, float64(n.updates.Load()))
-		set(examplesLearned, float64(n.learned.Load()))
-		if n.growth.max > 0 {
-			set(modelMemory, float64(n.growth.size.Load()))
-			set(modelMemoryLimit, float64(n.growth.max))
+		set(examplesLearned, float64(n.learnedExamples.Load()))
+		if n.sizeLimiter.max > 0 {
+			set(modelMemory, float64(n.sizeLimiter.size.Load()))
+			set(modelMemoryLimit, float64(n.sizeLimiter.max))
 		}
 		if saved := n.files.saved.Load(); saved != nil && saved.at > 0 {
 			set(modelSaved, float64(saved.at))

@@ -32,8 +32,8 @@ type modelNames struct {
 	others names.Others
 }
 
-// follow keeps the names of the other models current, until stop is called.
-func (m *modelNames) follow(ctx context.Context, c coord.Coordinator) (stop func()) {
+// watchOtherModels keeps the names of the other models current, until stop is called.
+func (m *modelNames) watchOtherModels(ctx context.Context, c coord.Coordinator) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 

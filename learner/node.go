@@ -61,7 +61,7 @@ type Node struct {
 	// durable is the implementation of journal. It is nil if the node has no state directory.
 	durable *durable.Store
 
-	// config is the configuration as it was given. stored.Declarations has it with the present model's columns.
+	// config is the configuration as it was given. storedEngine.Declarations has it with the present model's columns.
 	config     *config.Value
 	configText string
 
@@ -72,10 +72,10 @@ type Node struct {
 	// capabilities lists what the engine can do beyond engine.Engine.
 	capabilities capability.Set
 
-	// stored is the engine together with its read positions in message topics. Files, the journal and MIX use it
+	// storedEngine is the engine together with its read positions in message topics. Files, the journal and MIX use it
 	// instead of engine.
-	stored    *positioned.Engine
-	consumers *consumers.Service
+	storedEngine *positioned.Engine
+	consumers    *consumers.Service
 
 	// skew is nil if the model records no columns.
 	skew    *skewWatcher
@@ -88,18 +88,19 @@ type Node struct {
 	// n.replica changes it.
 	version changes.Model
 
-	// calls is the pool of unused *engine.Call values.
-	calls sync.Pool
+	// callPool is the pool of unused *engine.Call values.
+	callPool sync.Pool
 
-	// updates counts the calls that have changed the model, and learned counts the examples in these calls.
-	updates atomic.Uint64
-	learned atomic.Uint64
+	// updates counts the calls that have changed the model, and learnedExamples counts the examples in these calls.
+	updates         atomic.Uint64
+	learnedExamples atomic.Uint64
 
-	// comparing is held while the node compares its data with those of other owners, so that only one comparison runs.
-	comparing waitlock.Mutex
+	// compareLock is held while the node compares its data with those of other owners, so that only one comparison
+	// runs.
+	compareLock waitlock.Mutex
 
-	// reviewing is held while the node checks the engine's timestamps for times in the future, and corrects them.
-	reviewing waitlock.Mutex
+	// stampCheckLock is held while the node checks the engine's timestamps for times in the future, and corrects them.
+	stampCheckLock waitlock.Mutex
 
 	// lastReport is returned instead of a current one while the model stays locked.
 	lastReport atomic.Pointer[engineReport]
@@ -111,10 +112,10 @@ type Node struct {
 	secondCopies secondCopies
 	unshared     *unshared.Persister // nil if the node is standalone
 	lateLabels   *latelabel.Service
-	drain        callTracker
+	callTracker  callTracker
 	meters       loadMeters // zero if the node is standalone
-	growth       sizeLimiter
-	scratch      *footprint.Limit
+	sizeLimiter  sizeLimiter
+	scratchLimit *footprint.Limit
 }
 
 // Server returns the RPC server with the node's methods.

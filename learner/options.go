@@ -174,22 +174,22 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	opts.Program = filepath.Base(opts.Program)
 	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newTally()}
 	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
-		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.stored.Pack(b) }},
+		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.storedEngine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
-	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replay}
+	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replayToCheckpoint}
 	// Limit scratch memory to a quarter of all memory, which is twice the budget for requests.
-	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
-	n.growth = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, sharing: n.mixState, updateSignal: make(chan struct{}, 1)}
-	n.secondCopies.partial = make(chan struct{}, 1)
+	n.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
+	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, mixState: n.mixState, updateSignal: make(chan struct{}, 1)}
+	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
 		n.unshared = n.newUnshared()
 	}
 	n.server = n.newServer()
 	n.registerMethods()
-	n.handleVersions()
+	n.registerVersionMethods()
 	site := web.Options{
 		Settings: opts.HTTP, Service: s, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,

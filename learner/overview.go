@@ -22,7 +22,7 @@ func (n *Node) newOverview() *overview.Node {
 		Cluster:  activity.Cluster{Type: n.opts.Type, Name: n.opts.Name},
 		Counted:  n.service.Public,
 		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
-		Unshared: n.learned.Load,
+		Unshared: n.learnedExamples.Load,
 	}
 	o.Versions = func(context.Context, activity.Cluster) []versions.Version {
 		entries, lineage := n.storedVersions()
@@ -54,7 +54,7 @@ func (c *cluster) members(ctx context.Context, of activity.Cluster) ([]activity.
 // lostServers returns the servers of the cluster that have recently lost their sessions.
 func (c *cluster) lostServers() []activity.Loss {
 	list := []activity.Loss{}
-	if l := c.losses.Load(); l != nil {
+	if l := c.lostSessions.Load(); l != nil {
 		for id, at := range l.List() {
 			list = append(list, activity.Loss{Addr: id.Addr(), At: activity.Seconds(at)})
 		}

@@ -10,7 +10,7 @@ import (
 // newConsumers returns the service that tracks the model's read positions in message topics. The node must have its
 // engine and its journal.
 func (n *Node) newConsumers() *consumers.Service {
-	server := consumers.Server{ID: n.opts.id(), Run: n.tally.run, Model: n.replica, Stored: n.stored, Journal: n.durable}
+	server := consumers.Server{ID: n.opts.id(), Run: n.tally.run, Model: n.replica, Stored: n.storedEngine, Journal: n.durable}
 	if c := n.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{
 			Member: c.member, Linear: c.Mixer == mix.LinearMixer, Wanted: c.Versions.Name, Certs: c.Access.Certs,

@@ -123,7 +123,7 @@ func (n *Node) join(ctx context.Context) error {
 
 // assemble gives the engine its journal, its handlers and its mixer.
 func (n *Node) assemble() error {
-	n.growth.delegateLimit(n.capabilities.Bounded, &n.model)
+	n.sizeLimiter.delegateLimit(n.capabilities.Bounded, &n.model)
 	n.journal = replica.Memory(n.replica)
 	if n.opts.State != "" {
 		n.durable = n.newStore()
@@ -253,9 +253,9 @@ func (n *Node) buildEngine(text, source string, remote bool) error {
 		n.log.Warn(warning)
 	}
 	n.config, n.configText = v, text
-	n.engine, n.stored = e, positioned.Configured(e, text, v)
+	n.engine, n.storedEngine = e, positioned.Configured(e, text, v)
 	n.capabilities = capability.Of(e)
-	n.replica = replica.New(n.stored, &n.model, &n.version)
+	n.replica = replica.New(n.storedEngine, &n.model, &n.version)
 	return nil
 }
 

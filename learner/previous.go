@@ -49,8 +49,8 @@ type previousModels struct {
 	// node.
 	last atomic.Pointer[previousModel]
 
-	// converting is held while a previous model is converted to a file.
-	converting waitlock.Mutex
+	// convertLock is held while a previous model is converted to a file.
+	convertLock waitlock.Mutex
 }
 
 // convertingDir is the subdirectory of a state directory in which a replaced model is converted to a model file.
@@ -82,10 +82,10 @@ func (m *previousModels) withFile(ctx context.Context, p *previousModel, use fun
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
 	}
-	if err := m.converting.LockContext(ctx); err != nil {
+	if err := m.convertLock.LockContext(ctx); err != nil {
 		return err
 	}
-	defer m.converting.Unlock()
+	defer m.convertLock.Unlock()
 
 	dir := filepath.Join(m.opts.State, convertingDir)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
@@ -152,8 +152,8 @@ func (n *Node) writeEmptyModel(path string) (string, error) {
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
-// replay applies the journal in dir to its checkpoint, as Options.Checkpoint does in a child process.
-func (n *Node) replay(ctx context.Context, dir string) error {
+// replayToCheckpoint applies the journal in dir to its checkpoint, as Options.Checkpoint does in a child process.
+func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 	e, err := n.offlineEngine()
 	if err != nil {
 		return err

@@ -16,13 +16,13 @@ import (
 
 // mustCompareOnRejoin reports whether the node must compare its data with other nodes' before it answers.
 func (n *Node) mustCompareOnRejoin() bool {
-	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.collectsRows())
+	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.mustFetchRowsFromPeers())
 }
 
-// collectsRows reports whether a new node must fetch its rows from the other nodes by anti-entropy. That is necessary
-// on ZooKeeper, where there is no handover of keys, and the model that the node copies has only the rows of one other
-// node.
-func (n *Node) collectsRows() bool {
+// mustFetchRowsFromPeers reports whether a new node must fetch its rows from the other nodes by anti-entropy. That is
+// necessary on ZooKeeper, where there is no handover of keys, and the model that the node copies has only the rows of
+// one other node.
+func (n *Node) mustFetchRowsFromPeers() bool {
 	onZooKeeper := n.cluster != nil && n.opts.Foreign
 	return onZooKeeper && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
 }
@@ -93,7 +93,7 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
 		case <-changed:
-		case <-n.secondCopies.partial:
+		case <-n.secondCopies.partialCopyWritten:
 			return
 		case <-ctx.Done():
 			return
@@ -104,11 +104,11 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 // tryCompare makes one attempt to reconcile the node's data with the copies on other nodes. While the manifest's ring
 // is being created, both the handover and startRecomparing may call it at the same time.
 func (n *Node) tryCompare(ctx context.Context) error {
-	if err := n.comparing.LockContext(ctx); err != nil {
+	if err := n.compareLock.LockContext(ctx); err != nil {
 		return err
 	}
-	defer n.comparing.Unlock()
-	n.reviewStamps(ctx)
+	defer n.compareLock.Unlock()
+	n.correctFutureStamps(ctx)
 	return n.callInternally(ctx, n.replica.Rejoin.Compare.Return)
 }
 

@@ -36,8 +36,9 @@ type replacement struct {
 	// cause is versions.Load or versions.Rollback.
 	cause string
 
-	// from is the target of a rollback. For a user's file, it is zero until that has been archived as a version.
-	from versions.Version
+	// sourceVersion is the target of a rollback. For a user's file, it is zero until that has been archived as a
+	// version.
+	sourceVersion versions.Version
 
 	// examples is how many examples the model in a user's file has learned.
 	examples uint64
@@ -51,7 +52,7 @@ func (h *history) replace(ctx context.Context, r replacement) (undo versions.Und
 		if err := h.switchToFile(ctx, &r, &old.previousModel); err != nil {
 			return err
 		}
-		undo = h.archiveReplacedModel(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.from.Number})
+		undo = h.archiveReplacedModel(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.sourceVersion.Number})
 		return nil
 	})
 	return undo, err
@@ -61,8 +62,8 @@ func (h *history) replace(ctx context.Context, r replacement) (undo versions.Und
 // lineage as soon as the new model answers, even if that is not on disk yet.
 func (h *history) switchToFile(ctx context.Context, r *replacement, old *previousModel) error {
 	n := h.n
-	n.files.loading.Lock()
-	defer n.files.loading.Unlock()
+	n.files.loadLock.Lock()
+	defer n.files.loadLock.Unlock()
 	n.log.Info("starting load from " + r.path)
 	f, err := modelfile.Read(r.path)
 	if err != nil {
@@ -82,8 +83,8 @@ func (h *history) switchToFile(ctx context.Context, r *replacement, old *previou
 	}
 
 	// Only a file that has passed all checks becomes a version.
-	if r.cause == versions.Rollback && r.from.Number == 0 && h.keepsVersions() {
-		r.from = h.importFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
+	if r.cause == versions.Rollback && r.sourceVersion.Number == 0 && h.keepsVersions() {
+		r.sourceVersion = h.importFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
 	}
 
 	s.Before = func() {
@@ -99,7 +100,7 @@ func (h *history) switchToFile(ctx context.Context, r *replacement, old *previou
 	}
 	old.Aside, err = n.durable.Switch(ctx, s)
 	if committed {
-		h.noteReplacement(r.cause, r.from)
+		h.noteReplacement(r.cause, r.sourceVersion)
 	}
 	return err
 }
@@ -171,7 +172,7 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 			return versions.Undo{}, err
 		}
 		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // from is zero for a user's file
-		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
+		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, sourceVersion: from.Version, examples: r.Examples})
 		return undo, withDetails(err)
 	}
 	if err := h.checkVersionsAvailable(); err != nil {
@@ -181,7 +182,7 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 	if !ok {
 		return versions.Undo{}, versions.Missing(r.Number)
 	}
-	undo, err := h.replace(ctx, replacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, from: target.Version})
+	undo, err := h.replace(ctx, replacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, sourceVersion: target.Version})
 	if err != nil {
 		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, withDetails(err))
 	}

@@ -24,14 +24,14 @@ type runner struct {
 	*Node
 	listener net.Listener
 
-	// served receives the error with which the RPC server ends. It is nil until that runs.
-	served chan error
+	// serveErr receives the error with which the RPC server ends. It is nil until that runs.
+	serveErr chan error
 
-	// stops has the functions that stop the background tasks.
-	stops []func()
+	// stopFuncs has the functions that stop the background tasks.
+	stopFuncs []func()
 
-	// serving calls Options.Serving, at most once.
-	serving func()
+	// notifyServing calls Options.Serving, at most once.
+	notifyServing func()
 
 	stopWatchdog func()
 }
@@ -43,22 +43,22 @@ type runner struct {
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
 	n.useAgentState(supervised.FromContext(ctx))
-	r := &runner{Node: n, serving: func() {}, stopWatchdog: func() {}}
+	r := &runner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
-		r.serving = sync.OnceFunc(n.opts.Serving)
+		r.notifyServing = sync.OnceFunc(n.opts.Serving)
 	}
 	if store := n.opts.Versions.Store; store != "" {
 		// Let a full disk reclaim the space of old versions. Register the parent folder, because a default state
 		// directory can be renamed within it.
 		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)()
 	}
-	start := r.startAlone
+	start := r.startStandalone
 	if n.cluster != nil {
 		start = r.startInCluster
 	}
 	err := start(ctx)
 	if err == nil {
-		r.serving()
+		r.notifyServing()
 		err = r.awaitStop(ctx)
 	} else if ctx.Err() != nil && n.life.State().Cached {
 		// The node has already served its stored model, so being stopped now is not a failed start.
@@ -73,8 +73,8 @@ func (n *Node) Run(ctx context.Context) error {
 // restoreWait is how long clients of a standalone node wait for a connection while it restores its model.
 const restoreWait = 2 * time.Second
 
-// startAlone starts a standalone node.
-func (r *runner) startAlone(ctx context.Context) error {
+// startStandalone starts a standalone node.
+func (r *runner) startStandalone(ctx context.Context) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (r *runner) startAlone(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.stops = append(r.stops, stop)
+	r.stopFuncs = append(r.stopFuncs, stop)
 	r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	r.log.Info(r.opts.Program + " RPC server startup")
 	return nil
@@ -115,7 +115,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.stops = append(r.stops, r.names.follow(ctx, c.coordinator))
+	r.stopFuncs = append(r.stopFuncs, r.names.watchOtherModels(ctx, c.coordinator))
 	if offline {
 		err = r.verifyOfflineStart(ctx)
 	} else if err = r.prepare(ctx); err == nil {
@@ -143,7 +143,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 		c.stopHandover = c.handover.Start()
 	}
 	if r.mustCompareOnRejoin() {
-		r.stops = append(r.stops, r.startRecomparing(ctx))
+		r.stopFuncs = append(r.stopFuncs, r.startRecomparing(ctx))
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (r *runner) enterCluster(ctx context.Context) error {
 	// Start watching for timestamps in the future before registering, because after a crash, the node accepts updates
 	// while it waits to register.
 	if r.stampCorrector() != nil {
-		r.stops = append(r.stops, r.watchStamps(ctx))
+		r.stopFuncs = append(r.stopFuncs, r.watchStamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
 		return err
@@ -204,10 +204,10 @@ func (r *runner) listen() (err error) {
 
 // serve accepts connections.
 func (r *runner) serve() {
-	r.served = make(chan error, 1)
+	r.serveErr = make(chan error, 1)
 	go func() {
-		r.served <- r.server.Serve(r.listener)
-		close(r.served)
+		r.serveErr <- r.server.Serve(r.listener)
+		close(r.serveErr)
 	}()
 }
 
@@ -216,7 +216,7 @@ func (r *runner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
-	r.stops = append(r.stops, r.growth.start(), r.lateLabels.Start(), r.skew.start())
+	r.stopFuncs = append(r.stopFuncs, r.sizeLimiter.start(), r.lateLabels.Start(), r.skew.start())
 }
 
 // awaitStop waits until the node must stop.
@@ -228,7 +228,7 @@ func (r *runner) awaitStop(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-shutdownRequested:
-	case err := <-r.served:
+	case err := <-r.serveErr:
 		// Nothing else closes the listener, so this is an error of the operating system.
 		return r.exitError(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
 	}
@@ -237,14 +237,14 @@ func (r *runner) awaitStop(ctx context.Context) error {
 
 // stop shuts down all parts of the node that have been started. It returns an error if the model could not be saved.
 func (r *runner) stop(ctx context.Context) error {
-	for _, stop := range r.stops {
+	for _, stop := range r.stopFuncs {
 		stop()
 	}
 	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
 
 	// Stop the watchdog only now. A node whose disk hangs may never get here, and must still be able to withdraw.
 	r.stopWatchdog()
-	if r.served == nil {
+	if r.serveErr == nil {
 		return nil
 	}
 	prepared := r.isPrepared()
@@ -253,7 +253,7 @@ func (r *runner) stop(ctx context.Context) error {
 	}
 	// Complete pending calls, however long they take.
 	r.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // it only fails if its context ends, and this one never does
-	<-r.served
+	<-r.serveErr
 	if !prepared {
 		return nil
 	}
@@ -271,11 +271,11 @@ func (n *Node) shutdownCluster(leave bool) {
 		joined := n.life.State().Phase >= lifecycle.Joining
 		n.life.End(lifecycle.Draining)
 		if n.cluster.mixer != nil {
-			size := n.growth.size.Load()
+			size := n.sizeLimiter.size.Load()
 			if store := n.capabilities.Waiting; store != nil && store.Size() > 0 {
 				size += store.Size()
 				if n.hasLearningServer() {
-					n.drain.grace = labelGrace
+					n.callTracker.extraQuietWait = labelGrace
 				}
 			}
 			handOverPredictions := n.lateLabels.Bequeath
@@ -283,7 +283,7 @@ func (n *Node) shutdownCluster(leave bool) {
 			if !joined {
 				handOverPredictions = func(context.Context) error { return nil }
 			}
-			n.cluster.stopMixing(leave, size, n.drain.grace, handOverPredictions)
+			n.cluster.stopMixing(leave, size, n.callTracker.extraQuietWait, handOverPredictions)
 		}
 		if joined {
 			n.unshared.Report()
@@ -305,7 +305,7 @@ func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	connected := make(chan error, 1)
 	go func() { connected <- c.connect(ctx, member) }()
-	r.stops = append(r.stops, cancel)
+	r.stopFuncs = append(r.stopFuncs, cancel)
 	var late <-chan time.Time
 	if member {
 		late = time.After(offlineWait)
@@ -354,7 +354,7 @@ func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, 
 	}
 	r.life.Set(lifecycle.State{Phase: lifecycle.Serving, Cached: true, ReadOnly: r.service.Divided})
 	r.log.Warn("the coordination service cannot be reached yet, so this server serves the model on its disk")
-	r.serving()
+	r.notifyServing()
 	return true, nil
 }
 

@@ -16,12 +16,12 @@ import (
 // place of the whole row. Comparing rows with the other owners (anti-entropy) repairs that. Clusters with one kind of
 // proxy do not have this problem.
 type secondCopies struct {
-	// missing is set if rows have come from a file, or from a client other than this implementation's proxy, and so may
-	// lack a second copy.
-	missing atomic.Bool
+	// mayBeMissing is set if rows have come from a file, or from a client other than this implementation's proxy, and
+	// so may lack a second copy.
+	mayBeMissing atomic.Bool
 
-	// partial receives a value when this implementation's proxy updates a row while missing is set.
-	partial chan struct{}
+	// partialCopyWritten receives a value when this implementation's proxy updates a row while mayBeMissing is set.
+	partialCopyWritten chan struct{}
 }
 
 // noteUpdateOrigin is the layer that notes whether updates of rows come from this implementation's proxy.
@@ -33,9 +33,9 @@ func (s *secondCopies) noteUpdateOrigin(m *service.Method, h rpc.Handler) rpc.Ha
 
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if !req.Relayed() {
-			s.missing.Store(true)
-		} else if s.missing.Swap(false) {
-			wait.Wake(s.partial)
+			s.mayBeMissing.Store(true)
+		} else if s.mayBeMissing.Swap(false) {
+			wait.Wake(s.partialCopyWritten)
 		}
 		return h(ctx, req, out)
 	}

@@ -43,7 +43,7 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 		return nil
 	}
 
-	model.Config = func() *config.Value { return n.stored.Declarations.Present().Value }
+	model.Config = func() *config.Value { return n.storedEngine.Declarations.Present().Value }
 	model.Columns = func() ([]byte, error) {
 		call := &engine.Call{Context: context.Background()}
 		call.Begin(&n.model, service.Analysis)

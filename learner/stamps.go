@@ -39,7 +39,7 @@ func (n *Node) stampCorrector() *stamps.Corrector {
 func (n *Node) watchStamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
-			n.reviewStamps(ctx)
+			n.correctFutureStamps(ctx)
 			wait.Sleep(ctx, stampReviewPeriod)
 		}
 	})
@@ -58,7 +58,7 @@ func (n *Node) correctStampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if copies(req) {
-			n.reviewStamps(ctx)
+			n.correctFutureStamps(ctx)
 		}
 		return next(ctx, req, out)
 	}
@@ -72,17 +72,17 @@ func readsWholeLog(req *rpc.Request) bool {
 	return err == nil && log == 0
 }
 
-// reviewStamps corrects timestamps from the future if other nodes confirm this node's clock.
-func (n *Node) reviewStamps(ctx context.Context) {
+// correctFutureStamps corrects timestamps from the future if other nodes confirm this node's clock.
+func (n *Node) correctFutureStamps(ctx context.Context) {
 	corrector := n.stampCorrector()
 	if corrector == nil || !corrector.MayBeAhead() {
 		return
 	}
 	rpc.GiveWay(ctx)
-	if n.reviewing.LockContext(ctx) != nil {
+	if n.stampCheckLock.LockContext(ctx) != nil {
 		return
 	}
-	defer n.reviewing.Unlock()
+	defer n.stampCheckLock.Unlock()
 
 	n.model.RLock()
 	ahead := corrector.Ahead()

@@ -22,7 +22,7 @@ import (
 func (n *Node) newStore() *durable.Store {
 	o := durable.Options{
 		Dir: n.opts.State, Sync: n.opts.Sync, Period: n.opts.CheckpointPeriod,
-		Service: n.service, Engine: n.stored, Model: &n.model, Config: n.config, Text: n.configText,
+		Service: n.service, Engine: n.storedEngine, Model: &n.model, Config: n.config, Text: n.configText,
 		Now: n.opts.Now, Log: n.log,
 		Build:  func(c *config.Value) (engine.Engine, error) { return n.newEngine(c, false) },
 		Locked: func() error { return member.Detach(n.opts.State) },
@@ -94,7 +94,7 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 
 	// A clear or a load may have begun an epoch that the low-water mark does not show. A node that starts with data of
 	// its own must take the epoch of an active server, or it would drop its data as outdated when it joins.
-	bringsData := n.files.loaded.Load() != nil || n.collectsRows()
+	bringsData := n.files.loaded.Load() != nil || n.mustFetchRowsFromPeers()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))
 	}

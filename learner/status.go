@@ -47,9 +47,9 @@ func (n *Node) status(set func(key, value string)) {
 
 	n.server.Status(set)
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))
-	number("model_memory", n.growth.size.Load())
+	number("model_memory", n.sizeLimiter.size.Load())
 	number("max_model", o.MaxModel)
-	if n.growth.fullError() != nil {
+	if n.sizeLimiter.fullError() != nil {
 		flag("model_full", true)
 	}
 	number("max_models", int64(n.files.Limit()))
@@ -83,7 +83,7 @@ func (n *Node) status(set func(key, value string)) {
 		}
 		// Confirm a hold, by which the manifest suspends calls, only once no call is changing the model. Read the hold
 		// before the count of calls, so that no call can change the model after the confirmation.
-		if hold := n.cluster.member.Placement().Hold; hold != "" && n.drain.changes.Load() == 0 {
+		if hold := n.cluster.member.Placement().Hold; hold != "" && n.callTracker.modelChangesInFlight.Load() == 0 {
 			set("hold", hold)
 		}
 	}

@@ -21,14 +21,14 @@ import (
 
 // trialHandlers executes the calls that carry a trial.Request, by which a proxy compares a model with its challenger.
 type trialHandlers struct {
-	engine     capability.Scorer
-	model      *replica.Replica
-	configText string
-	waiting    *waiting.Store
-	consumers  *consumers.Service
-	now        func() time.Time
-	budget     scoringBudget
-	start      epochStart
+	engine             capability.Scorer
+	model              *replica.Replica
+	configText         string
+	pendingPredictions *waiting.Store
+	consumers          *consumers.Service
+	now                func() time.Time
+	budget             scoringBudget
+	epochStart         epochStart
 
 	// These are the inner handlers, which execute calls without a trial.Request.
 	train, label, predict, query rpc.Handler
@@ -41,7 +41,7 @@ func (n *Node) trialLayer() layer {
 		return identityLayer
 	}
 	c := &trialHandlers{
-		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, waiting: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
+		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, pendingPredictions: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
 	}
 	return c.wrap
 }
@@ -129,7 +129,7 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 	// The example is the label for an earlier prediction with the id r.ID. If this model has no copy of that
 	// prediction, it learns the example without a score.
 	id := waiting.CopyID(string(r.ID))
-	if _, predicted := c.waiting.Peek(id); predicted && len(sample) == 1 {
+	if _, predicted := c.pendingPredictions.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
 		if !errors.Is(err, waiting.ErrUnknown) { // ErrUnknown means that the prediction has expired since Peek
 			return result, err
@@ -173,10 +173,10 @@ func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ tri
 	args := argumentsOf(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
-	e, found := c.waiting.Peek(id)
+	e, found := c.pendingPredictions.Peek(id)
 	report, epoch := c.newReport()
 	report.Datum = e.Data
-	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.start.startOf(epoch, c.now())) {
+	if found && !e.Inherited && !time.Unix(0, e.At).Before(c.epochStart.startOf(epoch, c.now())) {
 		report.Scores = []trial.Score{c.score(trial.Example{Head: head, Datum: e.Data}, e.Answer)}
 	}
 	return c.label(ctx, req, report.Begin(out))
@@ -214,8 +214,8 @@ func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r 
 	prediction := mpack.NewReader(result)
 	d := mpack.Decode(&prediction)
 	d.Array()
-	if e, err := c.waiting.Take(d.String()); err == nil {
-		c.waiting.Copy(string(r.ID), e)
+	if e, err := c.pendingPredictions.Take(d.String()); err == nil {
+		c.pendingPredictions.Copy(string(r.ID), e)
 	}
 	return mpack.AppendNil(out), nil
 }
@@ -223,14 +223,14 @@ func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r 
 // scoringBudget is a token bucket that limits the time a server spends on answering training examples in order to score
 // them for a trial. Some algorithms need much longer to answer an example than to learn it.
 type scoringBudget struct {
-	mu     sync.Mutex
-	spent  time.Duration
-	filled time.Time
+	mu         sync.Mutex
+	spent      time.Duration
+	lastRefill time.Time
 }
 
 const (
 	scoringBurst          = time.Second
-	scoringShare          = 10 // scoring may take 1/scoringShare of the time
+	scoringTimeDivisor    = 10 // scoring may take 1/scoringTimeDivisor of the time
 	maxScoringTimePerCall = 50 * time.Millisecond
 )
 
@@ -238,8 +238,8 @@ const (
 func (b *scoringBudget) available(now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.spent = max(b.spent-max(now.Sub(b.filled), 0)/scoringShare, 0)
-	b.filled = now
+	b.spent = max(b.spent-max(now.Sub(b.lastRefill), 0)/scoringTimeDivisor, 0)
+	b.lastRefill = now
 	if b.spent >= scoringBurst {
 		return 0
 	}

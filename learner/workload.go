@@ -13,9 +13,9 @@ import (
 // loadMeters measures the time that a node spends on its clients' calls, separately for learning and for queries.
 type loadMeters struct{ learning, querying *workload.Meter }
 
-// addWorkload creates the meters for the time spent on clients' calls, and registers the method by which proxies read
+// addLoadMeters creates the meters for the time spent on clients' calls, and registers the method by which proxies read
 // them.
-func (n *Node) addWorkload() {
+func (n *Node) addLoadMeters() {
 	n.meters = loadMeters{workload.NewMeter(), workload.NewMeter()}
 	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workloadReport().Encode() })
 }

@@ -39,8 +39,8 @@ type Call struct {
 	// MaxOut is the size limit in bytes for the result of a method that takes a list of data. Zero means no limit.
 	MaxOut int
 
-	// steps counts the units of work passed to Steps since the last Check.
-	steps int
+	// stepsSinceCheck counts the units of work passed to Steps since the last Check.
+	stepsSinceCheck int
 
 	// checkedSize is the size of the result at the last call of CheckOut.
 	checkedSize int
@@ -48,9 +48,9 @@ type Call struct {
 	// endErr says why the call must end, or is nil.
 	endErr error
 
-	model *sync.RWMutex
-	lock  service.Lock
-	held  lockState
+	model        *sync.RWMutex
+	declaredLock service.Lock
+	lockHeld     lockState
 
 	record recording
 }
@@ -66,13 +66,13 @@ const (
 // Begin prepares c for a call of a method that the service table declares with lock. model is the mutex that guards the
 // model.
 func (c *Call) Begin(model *sync.RWMutex, lock service.Lock) {
-	c.model, c.lock, c.held = model, lock, unlocked
+	c.model, c.declaredLock, c.lockHeld = model, lock, unlocked
 }
 
 // Acquire locks the model in the mode that the service table declares for the
 // method.
 func (c *Call) Acquire() {
-	switch c.lock {
+	switch c.declaredLock {
 	case service.Update:
 		c.Lock()
 	case service.Analysis:
@@ -81,15 +81,15 @@ func (c *Call) Acquire() {
 }
 
 // Lock locks the model for writing.
-func (c *Call) Lock() { c.model.Lock(); c.held = lockedExclusive }
+func (c *Call) Lock() { c.model.Lock(); c.lockHeld = lockedExclusive }
 
 // RLock locks the model for reading.
-func (c *Call) RLock() { c.model.RLock(); c.held = lockedShared }
+func (c *Call) RLock() { c.model.RLock(); c.lockHeld = lockedShared }
 
 // Unlock releases the lock, if any. The node calls it after every handler,
 // however that ended.
 func (c *Call) Unlock() {
-	switch c.held {
+	switch c.lockHeld {
 	case lockedShared:
 		c.model.RUnlock()
 	case lockedExclusive:
@@ -102,5 +102,5 @@ func (c *Call) Unlock() {
 			c.record.recorder.Between()
 		}
 	}
-	c.held = unlocked
+	c.lockHeld = unlocked
 }

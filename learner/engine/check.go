@@ -20,12 +20,12 @@ const stepsPerCheck = 1024
 // Handlers call it between the steps of long work, and return its error. If the model is not locked, Check may let
 // other calls run first. It never fails under the exclusive lock, which would leave a change half done. c may be nil.
 func (c *Call) Check() error {
-	if c == nil || c.Limiter == nil || c.held == lockedExclusive {
+	if c == nil || c.Limiter == nil || c.lockHeld == lockedExclusive {
 		return nil
 	}
-	c.steps = 0
+	c.stepsSinceCheck = 0
 	if c.endErr == nil {
-		c.endErr = c.Limiter.Check(c.held == unlocked)
+		c.endErr = c.Limiter.Check(c.lockHeld == unlocked)
 	}
 	return c.endErr
 }
@@ -33,7 +33,7 @@ func (c *Call) Check() error {
 // Ended returns the error with which Check or Long has already failed, or nil. It always returns nil while the call
 // holds the exclusive lock, so that no change is left half done. c may be nil.
 func (c *Call) Ended() error {
-	if c == nil || c.held == lockedExclusive {
+	if c == nil || c.lockHeld == lockedExclusive {
 		return nil
 	}
 	return c.endErr
@@ -45,7 +45,7 @@ func (c *Call) Steps(n int) error {
 	if c == nil {
 		return nil
 	}
-	if c.steps += n; c.steps < stepsPerCheck {
+	if c.stepsSinceCheck += n; c.stepsSinceCheck < stepsPerCheck {
 		return c.Ended()
 	}
 	return c.Check()
@@ -54,7 +54,7 @@ func (c *Call) Steps(n int) error {
 // Long must be called before a step that can take seconds and cannot be interrupted. It may let other calls run first,
 // and returns an error if the call should end. It does nothing while the model is locked.
 func (c *Call) Long() error {
-	if c == nil || c.Limiter == nil || c.held != unlocked {
+	if c == nil || c.Limiter == nil || c.lockHeld != unlocked {
 		return nil
 	}
 	if c.endErr == nil {

@@ -44,8 +44,8 @@ type recording struct {
 	// inParts is set if the call makes its changes in parts.
 	inParts bool
 
-	// recorded is set once the embedded Change has been passed to recorder.
-	recorded bool
+	// changeEmitted is set once the embedded Change has been passed to recorder.
+	changeEmitted bool
 
 	// substitute, if not nil, is recorded next in place of Change; see Call.Instead.
 	substitute *Change
@@ -56,8 +56,8 @@ type recording struct {
 	// outsideBuffer backs Change.Outside, so that most calls allocate nothing.
 	outsideBuffer [16]byte
 
-	// replayed reads Change.Outside of the change that is being replayed. It is nil for a new call.
-	replayed *mpack.Reader
+	// replayedValues reads Change.Outside of the change that is being replayed. It is nil for a new call.
+	replayedValues *mpack.Reader
 }
 
 // Record makes c pass its changes to the Recorder to, as calls of method. call is a number that no other call has. Args
@@ -81,13 +81,13 @@ func (c *Call) Recorded() {
 func (c *Call) Repeat(change Change) {
 	c.N, c.Args = change.N, mpack.NewReader(change.Args)
 	outside := mpack.NewReader(change.Outside)
-	c.record.replayed = &outside
+	c.record.replayedValues = &outside
 }
 
 // Repeated reports whether c replays a change. The handler must then make the same change to this node's model as
 // before, without calling other nodes. It must skip the checks of new input that precede locking the model: the change
 // has passed the checks of the release that recorded it.
-func (c *Call) Repeated() bool { return c.record.replayed != nil }
+func (c *Call) Repeated() bool { return c.record.replayedValues != nil }
 
 // Instead declares that the next change is recorded as a call of method with args, which must change this node's model
 // in the same way. Handlers that also call other nodes use it, so that a replay stays local. Results of Number, Time
@@ -113,7 +113,7 @@ func (c *Call) Part(elements []byte, n, length int) {
 		return
 	}
 	r.argsBuffer = append(mpack.AppendArrayHeader(r.argsBuffer[:0], n), elements...)
-	r.N, r.Args, r.Call, r.inParts, r.recorded = 1, r.argsBuffer, r.callID, true, false
+	r.N, r.Args, r.Call, r.inParts, r.changeEmitted = 1, r.argsBuffer, r.callID, true, false
 }
 
 // emitChange passes the pending change to the recorder. A call may lock the model several times, but each change is
@@ -124,11 +124,11 @@ func (r *recording) emitChange() {
 		r.substitute.Outside, r.substitute.Time = r.Outside, r.Time
 		r.recorder.Changed(*r.substitute)
 		r.substitute = nil
-	case r.recorded:
+	case r.changeEmitted:
 		return
 	default:
 		r.recorder.Changed(r.Change)
-		r.recorded = true
+		r.changeEmitted = true
 	}
 	r.Outside, r.Time = r.Outside[:0], 0
 }
@@ -137,8 +137,8 @@ func (r *recording) emitChange() {
 // When that change is replayed, Number returns the recorded number without calling get.
 func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 	r := &c.record
-	if r.replayed != nil {
-		return r.replayed.Uint64()
+	if r.replayedValues != nil {
+		return r.replayedValues.Uint64()
 	}
 	n, err := get()
 	if err == nil && r.recorder != nil {
@@ -151,9 +151,9 @@ func (c *Call) Number(get func() (uint64, error)) (uint64, error) {
 // recorded time without calling now.
 func (c *Call) Time(now func() time.Time) time.Time {
 	r := &c.record
-	if r.replayed != nil {
+	if r.replayedValues != nil {
 		// An invalid record yields the zero of Unix time, because Time cannot return an error.
-		n, _ := r.replayed.Int64()
+		n, _ := r.replayedValues.Int64()
 		return time.Unix(0, n)
 	}
 	t := now()
@@ -168,8 +168,8 @@ func (c *Call) Time(now func() time.Time) time.Time {
 // replayed, Bytes returns the recorded bytes without calling get.
 func (c *Call) Bytes(get func() ([]byte, error)) ([]byte, error) {
 	r := &c.record
-	if r.replayed != nil {
-		return r.replayed.Raw()
+	if r.replayedValues != nil {
+		return r.replayedValues.Raw()
 	}
 	b, err := get()
 	if err == nil && r.recorder != nil {

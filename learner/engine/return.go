@@ -47,8 +47,8 @@ type Other[T any] struct {
 	// Data is what the Returner has received from the node.
 	Data T
 
-	peers    Peers
-	answered bool
+	peers             Peers
+	lastCallSucceeded bool
 }
 
 // NewOthers returns all other nodes on the ring, or none if peers is nil.
@@ -88,7 +88,7 @@ const (
 // Call calls method on the node, and retries once after a failure.
 func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]byte, error) {
 	timeout := firstCallTimeout
-	if o.answered {
+	if o.lastCallSucceeded {
 		timeout = laterCallTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -97,7 +97,7 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	if isRealFailure(err) {
 		answer, err = o.peers.Call(ctx, o.Peer, method, args...)
 	}
-	o.answered = err == nil
+	o.lastCallSucceeded = err == nil
 	return answer, err
 }
 

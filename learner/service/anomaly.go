@@ -10,9 +10,9 @@ var anomalyService = &Service{
 		clearRow,
 		// The handler locks the model itself: it generates the id without the lock, and in a cluster it sends the row
 		// to other servers.
-		unlocked(writeMethod("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
+		withOwnLocking(writeMethod("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
 			result{"row", "id_with_score", "The new id and the row's outlier score."})),
-		unlocked(writeMethod("add_bulk", "Adds rows under new ids, without returning their scores.",
+		withOwnLocking(writeMethod("add_bulk", "Adds rows under new ids, without returning their scores.",
 			args{{"data", "[datum]", "The rows' data."}},
 			result{"ids", "[string]", "The new ids, in order; a row that could not be added has none."})),
 		keyedWrite("update", 2, "Replaces the given values of a row and returns its outlier score.",
@@ -36,16 +36,16 @@ var anomalyService = &Service{
 
 var anomalyStructs = []StructType{
 	structOf("outlier_reason", "A value that makes a row unusual.",
-		entry{"key", "string", "The value's key."},
-		entry{"kind", "string", "How it deviates, such as outlier, jump, gap, relation or pattern."},
-		entry{"value", "double", "The number, the seconds of a gap, or how often a string has occurred; 0 for the role query."},
-		entry{"expected", "double", "What would have been usual instead; 0 for the role query."},
-		entry{"text", "string", "The same as a sentence; empty for the role query."}),
+		fieldSpec{"key", "string", "The value's key."},
+		fieldSpec{"kind", "string", "How it deviates, such as outlier, jump, gap, relation or pattern."},
+		fieldSpec{"value", "double", "The number, the seconds of a gap, or how often a string has occurred; 0 for the role query."},
+		fieldSpec{"expected", "double", "What would have been usual instead; 0 for the role query."},
+		fieldSpec{"text", "string", "The same as a sentence; empty for the role query."}),
 	structOf("outlier", "A row that was unlike the others.",
-		entry{"at", "double", "When it was learned, in Unix seconds."},
-		entry{"score", "double", "Its outlier score at that time."},
-		entry{"data", "datum", "The datum, without the end of long texts."}),
+		fieldSpec{"at", "double", "When it was learned, in Unix seconds."},
+		fieldSpec{"score", "double", "Its outlier score at that time."},
+		fieldSpec{"data", "datum", "The datum, without the end of long texts."}),
 	structOf("outlier_explanation", "Why a row has its outlier score.",
-		entry{"score", "double", "The score, as from calc_score."},
-		entry{"reasons", "[outlier_reason]", "Up to five, the most important first; only with tails from edition 2 on, for scores from 2."}),
+		fieldSpec{"score", "double", "The score, as from calc_score."},
+		fieldSpec{"reasons", "[outlier_reason]", "Up to five, the most important first; only with tails from edition 2 on, for scores from 2."}),
 }

@@ -1,8 +1,8 @@
 package service
 
 var (
-	playerID = entry{"player_id", "string", "The player: whatever has its own best arm, such as a site or a country."}
-	armID    = entry{"arm_id", "string", "The arm's name."}
+	playerID = fieldSpec{"player_id", "string", "The player: whatever has its own best arm, such as a site or a country."}
+	armID    = fieldSpec{"arm_id", "string", "The arm's name."}
 )
 
 var banditService = &Service{
@@ -12,16 +12,16 @@ var banditService = &Service{
 	Methods: []Method{
 		committedWrite("register_arm", "Adds an arm, an alternative to choose from.", args{armID},
 			result{"added", "bool", "Whether the arm is new."}, AllAnd),
-		deleting(committedWrite("delete_arm", "Deletes an arm and what is known about it.", args{armID},
+		markDeleteOnly(committedWrite("delete_arm", "Deletes an arm and what is known about it.", args{armID},
 			result{"deleted", "bool", "Whether there was such an arm."}, AllAnd)),
 		// choose only changes the model if earlier choices have expired, so its calls do not count as updates.
-		uncounted(writeMethod("choose", "Chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.",
+		notCountedAsUpdate(writeMethod("choose", "Chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.",
 			args{{"data", "datum", "The context: what is known about the situation, such as the visitor."}},
 			result{"choice", "choice", "The arm and the id for the method reward."})),
-		uncounted(writeMethod("choose_among", "Chooses like choose, but among the arms that are available.",
+		notCountedAsUpdate(writeMethod("choose_among", "Chooses like choose, but among the arms that are available.",
 			args{{"data", "datum", "The context."}, {"arm_ids", "[string]", "The available arms, which must be registered."}},
 			result{"choice", "choice", "The arm and the id for the method reward."})),
-		issuerWrite("reward", "Reports the reward of a choice, and learns from it.",
+		writeOnIDIssuer("reward", "Reports the reward of a choice, and learns from it.",
 			args{{"id", "string", "The id that choose returned, which is valid once, by default for ten minutes."},
 				{"reward", "double", "The reward."}},
 			result{"learned", "bool", "False if the arm has been deleted since."}),
@@ -37,7 +37,7 @@ var banditService = &Service{
 			result{"arms", "{string: arm_info}", "The trials and the weight of each arm."})),
 		forQueryRole(readMethod("get_arms", "Returns all arms, with the results of all players and contexts.", nil,
 			result{"arms", "{string: arm_total}", "The trials and the weight of each arm."})),
-		deleting(committedWrite("reset", "Deletes what is known about the arms for a player.", args{playerID},
+		markDeleteOnly(committedWrite("reset", "Deletes what is known about the arms for a player.", args{playerID},
 			result{"deleted", "bool", "Whether anything was known."}, AllOr)),
 		evaluationMethod("Returns the rewards of all players, in total and over time.", "bandit_evaluation"),
 		getColumns,
@@ -47,34 +47,34 @@ var banditService = &Service{
 
 var banditStructs = []StructType{
 	structOf("choice", "An arm that was chosen for a context.",
-		entry{"id", "string", "The id for the method reward."},
-		entry{"arm_id", "string", "The arm."},
-		entry{"probability", "double", "The probability with which it was chosen."}),
+		fieldSpec{"id", "string", "The id for the method reward."},
+		fieldSpec{"arm_id", "string", "The arm."},
+		fieldSpec{"probability", "double", "The probability with which it was chosen."}),
 	structOf("rewarded_datum", "A choice and its reward.",
-		entry{"arm_id", "string", "The arm."},
-		entry{"reward", "double", "The reward."},
-		entry{"context", "datum", "The context."}),
+		fieldSpec{"arm_id", "string", "The arm."},
+		fieldSpec{"reward", "double", "The reward."},
+		fieldSpec{"context", "datum", "The context."}),
 
 	structOf("bandit_window", "The latest rewards.",
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."}),
+		fieldSpec{"rewards", "uint64", "How many rewards there are."},
+		fieldSpec{"mean_reward", "double", "Their mean."}),
 	structOf("bandit_point", "Successive rewards.",
-		entry{"until", "double", "The time of the last one, in Unix seconds."},
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."},
-		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
+		fieldSpec{"until", "double", "The time of the last one, in Unix seconds."},
+		fieldSpec{"rewards", "uint64", "How many rewards there are."},
+		fieldSpec{"mean_reward", "double", "Their mean."},
+		fieldSpec{"drifts", "uint64", "How often the rewards suddenly became lower."}),
 	structOf("bandit_evaluation", "The rewards since the server started.",
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."},
-		entry{"last_500", "bandit_window", "The same for the last 500 rewards."},
-		entry{"last_5000", "bandit_window", "The same for the last 5,000 rewards."},
-		entry{"curve", "[bandit_point]", "The whole time in up to 240 points."},
-		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
+		fieldSpec{"rewards", "uint64", "How many rewards there are."},
+		fieldSpec{"mean_reward", "double", "Their mean."},
+		fieldSpec{"last_500", "bandit_window", "The same for the last 500 rewards."},
+		fieldSpec{"last_5000", "bandit_window", "The same for the last 5,000 rewards."},
+		fieldSpec{"curve", "[bandit_point]", "The whole time in up to 240 points."},
+		fieldSpec{"drifts", "uint64", "How often the rewards suddenly became lower."}),
 
 	structOf("arm_info", "What is known about an arm.",
-		entry{"trial_count", "int32", "How often the arm was tried."},
-		entry{"weight", "double", "The sum of its rewards, or its weight with the method exp3."}),
+		fieldSpec{"trial_count", "int32", "How often the arm was tried."},
+		fieldSpec{"weight", "double", "The sum of its rewards, or its weight with the method exp3."}),
 	structOf("arm_total", "What all players together know about an arm.",
-		entry{"trials", "uint64", "How often the arm was tried."},
-		entry{"weight", "double", "The sum of its rewards, or of its weights with the method exp3."}),
+		fieldSpec{"trials", "uint64", "How often the arm was tried."},
+		fieldSpec{"weight", "double", "The sum of its rewards, or of its weights with the method exp3."}),
 }

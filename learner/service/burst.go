@@ -1,8 +1,8 @@
 package service
 
 var (
-	keywordArg    = entry{"keyword", "string", "The keyword."}
-	positionArg   = entry{"pos", "double", "A position that the window covers."}
+	keywordArg    = fieldSpec{"keyword", "string", "The keyword."}
+	positionArg   = fieldSpec{"pos", "double", "A position that the window covers."}
 	windowResult  = result{"window", "window", "The window; its start is -1 if there is none."}
 	windowsResult = result{"windows", "{string: window}", "The window of each bursting keyword."}
 )
@@ -27,26 +27,26 @@ var burstService = &Service{
 		committedWrite("add_keyword", "Adds a keyword to watch.",
 			args{{"keyword", "keyword_with_params", "The keyword and its parameters."}},
 			result{"added", "bool", "Whether the keyword is new; a known one keeps its parameters."}, AllAnd),
-		deleting(committedWrite("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keywordArg},
+		markDeleteOnly(committedWrite("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keywordArg},
 			result{"removed", "bool", "Whether the keyword was watched."}, AllAnd)),
-		deleting(committedWrite("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, doneResult, AllAnd)),
+		markDeleteOnly(committedWrite("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, doneResult, AllAnd)),
 		clearMethod("Deletes all keywords and windows."),
 	},
 }
 
 var burstStructs = []StructType{
 	structOf("keyword_with_params", "A keyword to watch, and when it counts as bursting.",
-		entry{"keyword", "string", "The keyword."},
-		entry{"scaling_param", "double", "How many times more frequent the keyword is in a burst, above 1."},
-		entry{"gamma", "double", "The cost of entering a burst, above 0: the larger, the fewer bursts."}),
+		fieldSpec{"keyword", "string", "The keyword."},
+		fieldSpec{"scaling_param", "double", "How many times more frequent the keyword is in a burst, above 1."},
+		fieldSpec{"gamma", "double", "The cost of entering a burst, above 0: the larger, the fewer bursts."}),
 	structOf("batch", "The documents of one interval.",
-		entry{"all_data_count", "int32", "How many documents there are."},
-		entry{"relevant_data_count", "int32", "How many of them contain the keyword."},
-		entry{"burst_weight", "double", "How strong the burst is; 0 if there is none."}),
+		fieldSpec{"all_data_count", "int32", "How many documents there are."},
+		fieldSpec{"relevant_data_count", "int32", "How many of them contain the keyword."},
+		fieldSpec{"burst_weight", "double", "How strong the burst is; 0 if there is none."}),
 	structOf("window", "Successive batches of documents.",
-		entry{"start_pos", "double", "The position where the first batch begins, or -1 if there is no window."},
-		entry{"batches", "[batch]", "The batches in order."}),
+		fieldSpec{"start_pos", "double", "The position where the first batch begins, or -1 if there is no window."},
+		fieldSpec{"batches", "[batch]", "The batches in order."}),
 	structOf("document", "A text at a position in the stream.",
-		entry{"pos", "double", "The document's position, such as its time."},
-		entry{"text", "string", "The document's text."}),
+		fieldSpec{"pos", "double", "The document's position, such as its time."},
+		fieldSpec{"text", "string", "The document's text."}),
 }

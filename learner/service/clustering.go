@@ -1,6 +1,6 @@
 package service
 
-var pointArg = entry{"point", "datum", "The datum."}
+var pointArg = fieldSpec{"point", "datum", "The datum."}
 
 var clusteringService = &Service{
 	Type: "clustering", Divided: true,
@@ -32,15 +32,15 @@ var clusteringService = &Service{
 
 var clusteringStructs = []StructType{
 	structOf("indexed_point", "A datum to cluster, and its id.",
-		entry{"id", "string", "The point's id."},
-		entry{"point", "datum", "The datum."}),
+		fieldSpec{"id", "string", "The point's id."},
+		fieldSpec{"point", "datum", "The datum."}),
 	structOf("cluster_distance", "The cluster of a datum.",
-		entry{"cluster", "uint32", "The cluster's number, from 0: its index in the list of centers."},
-		entry{"distance", "double", "The distance of the datum from the cluster's center."}),
+		fieldSpec{"cluster", "uint32", "The cluster's number, from 0: its index in the list of centers."},
+		fieldSpec{"distance", "double", "The distance of the datum from the cluster's center."}),
 	structOf("weighted_datum", "A member of a cluster.",
-		entry{"weight", "double", "How many points this one represents."},
-		entry{"point", "datum", "The datum."}),
+		fieldSpec{"weight", "double", "How many points this one represents."},
+		fieldSpec{"point", "datum", "The datum."}),
 	structOf("weighted_index", "The id of a member of a cluster.",
-		entry{"weight", "double", "How many points this one represents."},
-		entry{"id", "string", "The point's id."}),
+		fieldSpec{"weight", "double", "How many points this one represents."},
+		fieldSpec{"id", "string", "The point's id."}),
 }

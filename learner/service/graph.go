@@ -1,11 +1,11 @@
 package service
 
 var (
-	nodeID     = entry{"node_id", "string", "The node's id."}
-	sourceID   = entry{"node_id", "string", "The id of the node where the edge begins."}
-	edgeID     = entry{"edge_id", "uint64", "The edge's id."}
-	edgeValue  = entry{"e", "edge", "The edge."}
-	graphQuery = entry{"query", "preset_query", "The part of the graph to analyze."}
+	nodeID     = fieldSpec{"node_id", "string", "The node's id."}
+	sourceID   = fieldSpec{"node_id", "string", "The id of the node where the edge begins."}
+	edgeID     = fieldSpec{"edge_id", "uint64", "The edge's id."}
+	edgeValue  = fieldSpec{"e", "edge", "The edge."}
+	graphQuery = fieldSpec{"query", "preset_query", "The part of the graph to analyze."}
 )
 
 var graphService = &Service{
@@ -13,16 +13,16 @@ var graphService = &Service{
 	Doc:   "Stores a graph, ranks its nodes by centrality and finds shortest paths.",
 	Usage: "compute centrality and shortest paths in a graph",
 	Methods: []Method{
-		unlocked(uncounted(writeMethod("create_node", "Adds a node without properties.", nil,
+		withOwnLocking(notCountedAsUpdate(writeMethod("create_node", "Adds a node without properties.", nil,
 			result{"node_id", "string", "The new node's id."}))),
-		deleting(unlocked(keyedWrite("remove_node", 2, "Deletes a node, which must not have edges.", args{nodeID}, doneResult, Pass))),
+		markDeleteOnly(withOwnLocking(keyedWrite("remove_node", 2, "Deletes a node, which must not have edges.", args{nodeID}, doneResult, Pass))),
 		keyedWrite("update_node", 2, "Replaces the properties of a node; from edition 2 on, it also creates the node.",
 			args{nodeID, {"property", "{string: string}", "The new properties."}}, doneResult, AllAnd),
-		unlocked(uncounted(keyedWrite("create_edge", 1, "Adds an edge between two nodes; from edition 2 on, it also creates them.", args{sourceID, edgeValue},
+		withOwnLocking(notCountedAsUpdate(keyedWrite("create_edge", 1, "Adds an edge between two nodes; from edition 2 on, it also creates them.", args{sourceID, edgeValue},
 			result{"edge_id", "uint64", "The new edge's id."}, Pass))),
 		keyedWrite("update_edge", 2, "Replaces the properties of an edge.", args{sourceID, edgeID, edgeValue},
 			doneResult, AllAnd),
-		deleting(keyedWrite("remove_edge", 2, "Deletes an edge.", args{sourceID, edgeID}, doneResult, AllAnd)),
+		markDeleteOnly(keyedWrite("remove_edge", 2, "Deletes an edge.", args{sourceID, edgeID}, doneResult, AllAnd)),
 		forQueryRole(readMethod("get_centrality", "Returns how central a node is.",
 			args{nodeID, {"centrality_type", "int32", "The kind of centrality: 0, PageRank."}, graphQuery},
 			result{"centrality", "double", "The node's centrality; the average over all nodes is 1."})),
@@ -30,9 +30,9 @@ var graphService = &Service{
 			args{graphQuery}, doneResult, AllAnd),
 		committedWrite("add_shortest_path_query", "Adds a part of the graph in which get_shortest_path can find paths; only edition 1 needs that.",
 			args{graphQuery}, doneResult, AllAnd),
-		deleting(committedWrite("remove_centrality_query", "Removes a part of the graph added by add_centrality_query.",
+		markDeleteOnly(committedWrite("remove_centrality_query", "Removes a part of the graph added by add_centrality_query.",
 			args{graphQuery}, doneResult, AllAnd)),
-		deleting(committedWrite("remove_shortest_path_query", "Removes a part of the graph added by add_shortest_path_query.",
+		markDeleteOnly(committedWrite("remove_shortest_path_query", "Removes a part of the graph added by add_shortest_path_query.",
 			args{graphQuery}, doneResult, AllAnd)),
 		forQueryRole(readMethod("get_shortest_path", "Returns a shortest path from one node to another; in edition 1, only a short one.",
 			args{{"query", "shortest_path_query", "The path to find."}},
@@ -42,7 +42,7 @@ var graphService = &Service{
 		keyedRead("get_node", 2, "Returns a node.", args{nodeID}, result{"node", "node", "The node."}),
 		keyedRead("get_edge", 2, "Returns an edge.", args{sourceID, edgeID}, result{"edge", "edge", "The edge."}),
 		internalWrite("create_node_here", "Adds a node with a given id on this server.", args{nodeID}, doneResult),
-		deleting(internalWrite("remove_global_node", "Deletes a node from this server's list of all nodes.", args{nodeID}, doneResult)),
+		markDeleteOnly(internalWrite("remove_global_node", "Deletes a node from this server's list of all nodes.", args{nodeID}, doneResult)),
 		internalWrite("create_edge_here", "Adds an edge with a given id on this server.", args{edgeID, edgeValue}, doneResult),
 		internalRead("list_nodes_here", "Returns digests of nodes on this server.",
 			args{{"from", "uint64", "Where to begin: 0, or where the last answer ended."}},
@@ -68,22 +68,22 @@ var graphService = &Service{
 
 var graphStructs = []StructType{
 	structOf("node", "A node of a graph.",
-		entry{"property", "{string: string}", "The node's properties."},
-		entry{"in_edges", "[uint64]", "The ids of the edges that end here."},
-		entry{"out_edges", "[uint64]", "The ids of the edges that begin here."}),
+		fieldSpec{"property", "{string: string}", "The node's properties."},
+		fieldSpec{"in_edges", "[uint64]", "The ids of the edges that end here."},
+		fieldSpec{"out_edges", "[uint64]", "The ids of the edges that begin here."}),
 	structOf("edge", "A directed edge of a graph.",
-		entry{"property", "{string: string}", "The edge's properties."},
-		entry{"source", "string", "The id of the node where the edge begins."},
-		entry{"target", "string", "The id of the node where the edge ends."}),
+		fieldSpec{"property", "{string: string}", "The edge's properties."},
+		fieldSpec{"source", "string", "The id of the node where the edge begins."},
+		fieldSpec{"target", "string", "The id of the node where the edge ends."}),
 	structOf("query", "A property that nodes or edges must have.",
-		entry{"from_id", "string", "The property's key."},
-		entry{"to_id", "string", "The property's value."}),
+		fieldSpec{"from_id", "string", "The property's key."},
+		fieldSpec{"to_id", "string", "The property's value."}),
 	structOf("preset_query", "The part of a graph that an analysis covers; without conditions, all of it.",
-		entry{"edge_query", "[query]", "The properties that edges must have."},
-		entry{"node_query", "[query]", "The properties that nodes must have."}),
+		fieldSpec{"edge_query", "[query]", "The properties that edges must have."},
+		fieldSpec{"node_query", "[query]", "The properties that nodes must have."}),
 	structOf("shortest_path_query", "The two ends of a path to find.",
-		entry{"source", "string", "The id of the node where the path begins."},
-		entry{"target", "string", "The id of the node where the path ends."},
-		entry{"max_hop", "uint32", "The largest number of edges on the path, or 0 for any; in edition 1, the largest number of nodes."},
-		entry{"query", "preset_query", "The part of the graph to search; in edition 1, it must have been added before."}),
+		fieldSpec{"source", "string", "The id of the node where the path begins."},
+		fieldSpec{"target", "string", "The id of the node where the path ends."},
+		fieldSpec{"max_hop", "uint32", "The largest number of edges on the path, or 0 for any; in edition 1, the largest number of nodes."},
+		fieldSpec{"query", "preset_query", "The part of the graph to search; in edition 1, it must have been added before."}),
 }

@@ -8,7 +8,7 @@ var nearestNeighborService = &Service{
 		clearMethod("Deletes all rows."),
 		keyedWrite("set_row", 1, "Adds or replaces a row.",
 			args{rowID, {"d", "datum", "The row's data."}}, doneResult, Pass),
-		deleting(keyedWrite("clear_row", 1, "Deletes a row; needs the method euclid or cosine.", args{rowID},
+		markDeleteOnly(keyedWrite("clear_row", 1, "Deletes a row; needs the method euclid or cosine.", args{rowID},
 			result{"deleted", "bool", "Whether there was such a row."}, Pass)),
 		forQueryRole(readMethod("neighbor_row_from_id", "Returns the rows nearest to a row, with distances.", args{rowID, sizeArg}, nearestRows)),
 		forQueryRole(readMethod("neighbor_row_from_datum", "Returns the rows nearest to a datum, with distances.",

@@ -1,11 +1,11 @@
 package service
 
 var (
-	userID           = entry{"id", "string", "The id of the user's row; an unknown user gets the items that are popular now."}
-	userItems        = entry{"row", "datum", "The user's items."}
-	allowedItems     = entry{"items", "[string]", "The items that may be returned, such as those in stock."}
-	excludedItems    = entry{"items", "[string]", "The items that must not be returned."}
-	itemCount        = entry{"size", "uint32", "The largest number of items to return."}
+	userID           = fieldSpec{"id", "string", "The id of the user's row; an unknown user gets the items that are popular now."}
+	userItems        = fieldSpec{"row", "datum", "The user's items."}
+	allowedItems     = fieldSpec{"items", "[string]", "The items that may be returned, such as those in stock."}
+	excludedItems    = fieldSpec{"items", "[string]", "The items that must not be returned."}
+	itemCount        = fieldSpec{"size", "uint32", "The largest number of items to return."}
 	recommendedItems = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only popular."}
 )
 
@@ -29,7 +29,7 @@ var recommenderService = &Service{
 			args{userItems, itemCount, allowedItems}, recommendedItems)),
 		forQueryRole(readMethod("recommend_from_datum_except", "Returns the best items except for some, like recommend_from_datum.",
 			args{userItems, itemCount, excludedItems}, recommendedItems)),
-		deleting(committedWrite("delete_item", "Removes an item from all users; needs the method items.",
+		markDeleteOnly(committedWrite("delete_item", "Removes an item from all users; needs the method items.",
 			args{{"item", "string", "The item's name."}}, result{"deleted", "bool", "Whether any user had it."}, AllOr)),
 		keyedRead("complete_row_from_id", 2, "Returns a row with the values it lacks filled in from similar rows.",
 			args{rowID}, result{"row", "datum", "The completed data."}),
@@ -59,19 +59,19 @@ var recommenderService = &Service{
 }
 
 var (
-	testedUpdates  = entry{"examples", "uint64", "How many updates were tested."}
-	modelNDCG      = entry{"ndcg", "double", "The mean nDCG@10 of the recommendations for their items, from 0 to 1."}
-	popularityNDCG = entry{"popularity_ndcg", "double", "The same for the items that were recently most popular."}
+	testedUpdates  = fieldSpec{"examples", "uint64", "How many updates were tested."}
+	modelNDCG      = fieldSpec{"ndcg", "double", "The mean nDCG@10 of the recommendations for their items, from 0 to 1."}
+	popularityNDCG = fieldSpec{"popularity_ndcg", "double", "The same for the items that were recently most popular."}
 )
 
 var recommenderStructs = []StructType{
 	structOf("recommender_window", "The latest tested updates.", testedUpdates, modelNDCG, popularityNDCG),
 	structOf("recommender_point", "Successive tested updates.",
-		entry{"until", "double", "The time of the last one, in Unix seconds."},
+		fieldSpec{"until", "double", "The time of the last one, in Unix seconds."},
 		testedUpdates, modelNDCG, popularityNDCG),
 	structOf("recommender_evaluation", "The tested updates since the server started.",
 		testedUpdates, modelNDCG, popularityNDCG,
-		entry{"last_500", "recommender_window", "The same for the last 500 tested updates."},
-		entry{"last_5000", "recommender_window", "The same for the last 5,000 tested updates."},
-		entry{"curve", "[recommender_point]", "The whole time in up to 240 points."}),
+		fieldSpec{"last_500", "recommender_window", "The same for the last 500 tested updates."},
+		fieldSpec{"last_5000", "recommender_window", "The same for the last 5,000 tested updates."},
+		fieldSpec{"curve", "[recommender_point]", "The whole time in up to 240 points."}),
 }

@@ -14,7 +14,7 @@ var regressionService = &Service{
 		forQueryRole(readMethod("predict", "Predicts a value that will be known later, and keeps the datum for the method label.",
 			args{{"data", "datum", "The datum."}},
 			result{"prediction", "value_prediction", "The predicted value and its id."})),
-		issuerWrite("label", "Sets the right value of a datum given to predict: scores the prediction, then learns.",
+		writeOnIDIssuer("label", "Sets the right value of a datum given to predict: scores the prediction, then learns.",
 			args{predictionID, {"label", "double", "The right value."}},
 			result{"difference", "double", "The right value minus the predicted one."}),
 		forQueryRole(readMethod("explain", "Returns what a predicted value consists of.",

@@ -2,14 +2,14 @@ package service
 
 // Arguments and results that several methods have.
 var (
-	rowID         = entry{"id", "string", "The row's id."}
-	rowData       = entry{"row", "datum", "The row's data."}
-	queryRowArg   = entry{"row", "datum", "The datum to compare rows with."}
-	queryDatumArg = entry{"query", "datum", "The datum to compare rows with."}
-	sizeArg       = entry{"size", "uint32", "The largest number of rows to return."}
-	retNumArg     = entry{"ret_num", "uint32", "The largest number of rows to return."}
-	minScore      = entry{"score", "double", "The lowest similarity to return."}
-	rateArg       = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
+	rowID         = fieldSpec{"id", "string", "The row's id."}
+	rowData       = fieldSpec{"row", "datum", "The row's data."}
+	queryRowArg   = fieldSpec{"row", "datum", "The datum to compare rows with."}
+	queryDatumArg = fieldSpec{"query", "datum", "The datum to compare rows with."}
+	sizeArg       = fieldSpec{"size", "uint32", "The largest number of rows to return."}
+	retNumArg     = fieldSpec{"ret_num", "uint32", "The largest number of rows to return."}
+	minScore      = fieldSpec{"score", "double", "The lowest similarity to return."}
+	rateArg       = fieldSpec{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
 	similarRows   = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
 	nearestRows   = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
 	getAllRows    = readMethod("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
@@ -17,13 +17,13 @@ var (
 		result{"columns", "[column]", "The columns in the order of their keys."}))
 	getExample = readMethod("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
 		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
-	clearRow     = deleting(keyedWrite("clear_row", 2, "Deletes a row.", args{rowID}, doneResult, AllAnd))
-	predictionID = entry{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
+	clearRow     = markDeleteOnly(keyedWrite("clear_row", 2, "Deletes a row.", args{rowID}, doneResult, AllAnd))
+	predictionID = fieldSpec{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 
 // The methods with which servers compare the original data of their rows.
 var (
-	clearsArg = entry{"clears", "uint64", "How often the caller's model was cleared or replaced."}
+	clearsArg = fieldSpec{"clears", "uint64", "How often the caller's model was cleared or replaced."}
 	listRows  = internalRead("list_rows_here", "Returns digests of rows on this server.",
 		args{clearsArg, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
 		result{"rows", "string", "The number of all rows and the digests of this part, encoded."})

@@ -1,6 +1,6 @@
 package service
 
-var keyArg = entry{"key", "string", "The key."}
+var keyArg = fieldSpec{"key", "string", "The key."}
 
 var statService = &Service{
 	Type: "stat", Ring: true, Divided: true,
@@ -26,7 +26,7 @@ var statService = &Service{
 		forQueryRole(keyedRead("quantile", 1, "Returns a quantile of a key's values.",
 			args{keyArg, {"probability", "double", "From 0 to 1, such as 0.5 for the median and 0.95 for the 95th percentile."}},
 			result{"quantile", "double", "The quantile, interpolated linearly between the values."})),
-		deleting(keyedWrite("remove_key", 1, "Deletes a key with its values.", args{keyArg},
+		markDeleteOnly(keyedWrite("remove_key", 1, "Deletes a key with its values.", args{keyArg},
 			result{"removed", "bool", "Whether the key had values."}, AllAnd)),
 	},
 }

@@ -39,8 +39,8 @@ func (s *Service) Method(name string) (*Method, bool) {
 
 // Types for writing the tables: the arguments and the result of a method.
 type (
-	args   []entry
-	result = entry
+	args   []fieldSpec
+	result = fieldSpec
 )
 
 // readMethod returns a method that only reads, and that proxies send to any one server.
@@ -99,8 +99,8 @@ func evaluationMethod(doc, typ string) Method {
 	return m
 }
 
-// issuerWrite returns a method that updates the model on the server that issued the id in its first argument.
-func issuerWrite(name, doc string, a args, r result) Method {
+// writeOnIDIssuer returns a method that updates the model on the server that issued the id in its first argument.
+func writeOnIDIssuer(name, doc string, a args, r result) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing = Issuer
 	return m
@@ -133,21 +133,21 @@ func forAdminRole(m Method) Method {
 	return m
 }
 
-// unlocked returns m, marked so that its handler locks the model itself, only for the local part of its work.
-func unlocked(m Method) Method {
+// withOwnLocking returns m, marked so that its handler locks the model itself, only for the local part of its work.
+func withOwnLocking(m Method) Method {
 	m.Lock = None
 	return m
 }
 
-// uncounted returns m, marked so that its calls do not count as updates, as in the original for weights and graphs.
-// That matters when the number of updates triggers a MIX.
-func uncounted(m Method) Method {
+// notCountedAsUpdate returns m, marked so that its calls do not count as updates, as in the original for weights and
+// graphs. That matters when the number of updates triggers a MIX.
+func notCountedAsUpdate(m Method) Method {
 	m.Counts = false
 	return m
 }
 
-// deleting returns m, marked as a method that only deletes data.
-func deleting(m Method) Method {
+// markDeleteOnly returns m, marked as a method that only deletes data.
+func markDeleteOnly(m Method) Method {
 	m.Deletes = true
 	return m
 }
@@ -157,7 +157,7 @@ var doneResult = result{"done", "bool", "True."}
 
 // clearMethod returns the method clear, which all services have.
 func clearMethod(doc string) Method {
-	return deleting(forAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
+	return markDeleteOnly(forAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
 }
 
 var commonMethods = []Method{
@@ -167,7 +167,7 @@ var commonMethods = []Method{
 		args{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		result{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
-	forAdminRole(unlocked(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
+	forAdminRole(withOwnLocking(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
 		args{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
 	forQueryRole(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
 		result{"status", "{string: {string: string}}", "For each server, its values by name."})),

@@ -90,12 +90,12 @@ func parseType(text string) (*Type, error) {
 	return &Type{Kind: Struct, Name: text}, nil
 }
 
-// entry is a Field in the notation of the tables: name, type and documentation.
-type entry struct{ name, typ, doc string }
+// fieldSpec is a Field in the notation of the tables: name, type and documentation.
+type fieldSpec struct{ name, typ, doc string }
 
 // field returns the Field. It panics if the type is invalid, which is an error
 // in a table.
-func (e entry) field() Field {
+func (e fieldSpec) field() Field {
 	t, err := parseType(e.typ)
 	if err != nil {
 		panic(fmt.Sprintf("service: %s: %v", e.name, err))
@@ -103,7 +103,7 @@ func (e entry) field() Field {
 	return Field{Name: e.name, Type: t, Doc: e.doc}
 }
 
-func toFields(entries []entry) []Field {
+func toFields(entries []fieldSpec) []Field {
 	var out []Field
 	for _, e := range entries {
 		out = append(out, e.field())

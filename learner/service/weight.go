@@ -7,11 +7,11 @@ var weightService = &Service{
 	Doc:   "Returns the features that the converter extracts from data, and their weights.",
 	Usage: "extract features from data and weight them",
 	Methods: []Method{
-		uncounted(writeMethod("update", "Counts a datum as a document and returns its features.",
+		notCountedAsUpdate(writeMethod("update", "Counts a datum as a document and returns its features.",
 			args{{"d", "datum", "The datum."}}, featuresResult)),
 		forQueryRole(readMethod("calc_weight", "Returns the features of a datum without counting it.",
 			args{{"d", "datum", "The datum."}}, featuresResult)),
 		getColumns,
-		uncounted(clearMethod("Deletes all counts of documents.")),
+		notCountedAsUpdate(clearMethod("Deletes all counts of documents.")),
 	},
 }
