@@ -323,8 +323,8 @@ func (c *cluster) shutdown() {
 // allows for.
 const minHandoverBytesPerSecond = 256 << 10
 
-// drain removes the node from the ring, and shares what it has learned since the last MIX. Its arguments are those of
-// stopMixing.
+// drain removes the node from the ring, and shares what it has learned since the last MIX. See stopMixing for the
+// arguments.
 func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	limit := c.DrainTimeout + grace
 	if leave && c.member.Epochs {

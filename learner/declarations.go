@@ -21,9 +21,9 @@ func (n *Node) configFor(learned string) string {
 	return c.Text
 }
 
-// retryIfRedeclared returns a handler that calls query again if the model's column declarations have changed meanwhile.
-// A query decodes its data before it locks the model, so it may have passed them to another model than they were
-// decoded for.
+// retryIfRedeclared returns a handler that calls query, and calls it again if the model's column declarations have
+// changed meanwhile. A query decodes its data before it locks the model, so the model may have been replaced by one for
+// which the data must be decoded differently.
 func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
 	declarations := n.storedEngine.Declarations
 	if !declarations.Variable() {

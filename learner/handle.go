@@ -81,7 +81,7 @@ func (n *Node) membershipProtocol() member.Protocol {
 }
 
 // clusterClearHandler returns the handler of the method clear in a cluster. With a manifest, it begins an epoch.
-// Otherwise it passes the call to alone, the handler that clears only this node.
+// Otherwise it passes the call to the handler alone, which clears only this node.
 func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false

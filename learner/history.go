@@ -71,7 +71,8 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the latest version from which the model at the time t descends, or 0.
+// versionBefore returns the number of the latest archived version that is an ancestor of the model as it was at the
+// time t, or 0 if there is none.
 func (n *Node) versionBefore(t time.Time) uint64 {
 	entries, lineage := n.storedVersions()
 	e, _ := lineage.At(entries, t)
@@ -111,8 +112,8 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 	}), nil
 }
 
-// importFirstModel makes a version of the file with which a new node has started, before any update. It links the
-// checkpoint instead of the file, which the user may overwrite.
+// importFirstModel archives the model file with which a new node has started as a version, before any update. It links
+// the node's checkpoint instead of that file, which the user may overwrite.
 func (h *history) importFirstModel(ctx context.Context) {
 	path, err := h.n.durable.Snapshot(ctx)
 	if err != nil {

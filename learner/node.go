@@ -182,7 +182,8 @@ func (n *Node) newServer() *rpc.Server {
 func (n *Node) logFailedCall(req *rpc.Request, err error) {
 	level := slog.LevelWarn
 	if refused := lifecycle.Refusal(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
-		// This is the client's error, or the call was meant for another server. The caller receives the error anyway.
+		// Log at debug level: the client has made a mistake, or the call was meant for another server. The caller
+		// receives the error anyway.
 		level = slog.LevelDebug
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}

@@ -167,7 +167,8 @@ func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 // rememberPrevious implements member.Server.Retired.
 func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
-		// Subtract a microsecond, so that a lookup by this time still finds the old model.
+		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
+		// successor.
 		r.Ended = ended.Add(-time.Microsecond)
 		n.previous.last.Store(&previousModel{aside, r})
 	}

@@ -242,7 +242,8 @@ func (r *runner) stop(ctx context.Context) error {
 	}
 	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
 
-	// Stop the watchdog only now. A node whose disk hangs may never get here, and must still be able to withdraw.
+	// Stop the watchdog only after the steps above. If the disk hangs in one of them, the watchdog must still be able
+	// to withdraw the node from its cluster.
 	r.stopWatchdog()
 	if r.serveErr == nil {
 		return nil

@@ -121,8 +121,8 @@ func (n *Node) clockIsConfirmed(ctx context.Context) bool {
 	return c.clockReader().Confirmed(ctx, others, c.Name)
 }
 
-// clockReader returns the reader of other nodes' clocks. It avoids the connection of the engine's calls: on that, two nodes that
-// compare with each other would each wait for their own call.
+// clockReader returns the reader of other nodes' clocks. It does not use the connection for the engine's calls: two
+// nodes that are comparing their data with each other would each wait there behind their own call.
 func (c *cluster) clockReader() clocks.Reader {
 	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 		return c.pool.Call(ctx, addr, probeConnection, method, params)

@@ -46,8 +46,8 @@ func (n *Node) trialLayer() layer {
 	return c.wrap
 }
 
-// wrap is the layer that intercepts the calls with a trial.Request. It also stores the inner handlers, which these
-// calls use.
+// wrap is the layer that intercepts the calls with a trial.Request. It also stores the wrapped handlers in c, so that
+// the intercepted calls can use them.
 func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 	query, _ := c.engine.Measure()
 	switch m.Name {

@@ -165,7 +165,7 @@ func clientCertExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	return state.PeerCertificates[0].NotAfter
 }
 
-// changeCaller replaces the caller of an open connection.
+// changeCaller changes the identity and role of the caller on an open connection, as after it has presented a token.
 func (c *conn) changeCaller(caller cert.Caller) {
 	// Wait for the calls in flight, because they read the caller on other goroutines.
 	c.async.waitUntilIdle()
@@ -213,7 +213,7 @@ func (c *conn) permitOrDeny(m *method) *method {
 	return c.deniedMethod(m, m.role)
 }
 
-// deniedMethod returns a stand-in for m that fails because the caller lacks the role need.
+// deniedMethod returns a substitute for m whose handler fails, because the caller lacks the required role, need.
 func (c *conn) deniedMethod(m *method, need role.Role) *method {
 	c.stopReading = c.role == role.None
 	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
@@ -387,7 +387,8 @@ func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, ne
 		return nil
 	}
 
-	// A caller without a role is refused before its method is known, so the error must not name a role.
+	// For a caller without a role, the error must not name the required role, because such a caller is refused before
+	// its method is known.
 	if role.Parse(caller.Role) == role.None {
 		need = role.None
 	}

@@ -265,8 +265,7 @@ func (r *Reply) append(out, result []byte, err error) []byte {
 	return append(out, result...)
 }
 
-// flushNow implements flusher. What the client does not accept at once is left
-// to a goroutine.
+// flushNow implements flusher. It writes what the client accepts without blocking, and leaves the rest to a goroutine.
 func (a *replyQueue) flushNow() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -348,7 +347,8 @@ func (a *replyQueue) signalChange() {
 // if the connection ends first.
 func (a *replyQueue) waitUntil(ok func() bool) bool { return a.waitUntilOrCanceled(nil, ok) }
 
-// waitUntilOrCanceled is like waitUntil, but also returns false when canceled, which may be nil, is closed.
+// waitUntilOrCanceled blocks the connection's goroutine until ok, which is called with a.mu held, reports true. It
+// returns false if the connection ends first, or the channel canceled, which may be nil, is closed.
 func (a *replyQueue) waitUntilOrCanceled(canceled <-chan struct{}, ok func() bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -372,7 +372,7 @@ func (a *replyQueue) waitUntilOrCanceled(canceled <-chan struct{}, ok func() boo
 		case <-canceled:
 		}
 		a.mu.Lock()
-		// signalChange clears the flag. If it is still set, the wait was canceled or the connection has ended.
+		// signalChange clears a.waiting. If that is still set, the wait was canceled or the connection has ended.
 		if a.waiting {
 			a.waiting = false
 			return false

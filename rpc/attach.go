@@ -71,7 +71,7 @@ func (c *conn) chargeOutBuffer(size int) {
 	c.chargedOutSize = size
 }
 
-// sendAttached writes the replies so far and what is attached to the last one.
+// sendAttached writes the buffered replies, followed by the body that Request.Attach has added to the last of them.
 func (c *conn) sendAttached() {
 	defer c.req.releaseAttachment()
 	body := c.req.attached.body

@@ -301,8 +301,8 @@ func (c *Client) countMemory() {
 	}
 }
 
-// flushNow implements flusher. What the connection does not accept at once is
-// left to the writer, and so are requests with a body.
+// flushNow implements flusher. It writes what the connection accepts without blocking. The rest, and requests with a
+// body, are left to the writer goroutine.
 func (c *Client) flushNow() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

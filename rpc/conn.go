@@ -110,8 +110,8 @@ type conn struct {
 	callerState
 }
 
-// newConn returns the server's state for nc. as is the caller of a local connection, or nil. excess is the error for a
-// connection above the limits, or nil.
+// newConn returns the server's state for nc. The parameter as is the caller of an in-memory connection, or nil. excess
+// is the error for a connection above the limits, or nil.
 func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess error) *conn {
 	c := &conn{
 		s: s, nc: nc, isInMemory: as != nil, limitErr: excess, chargedOutSize: minBufferSize, flushThreshold: busyBufferSize,
@@ -349,7 +349,7 @@ func (c *conn) execute(m *method) {
 	}
 }
 
-// invoke calls a handler and turns a panic into an error.
+// invoke calls the handler of m for the current request, and turns a panic into an error.
 func (c *conn) invoke(m *method) (out []byte, err error) {
 	if c.schedule.abortErr != nil {
 		return nil, c.schedule.abortErr

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// writeDeadline moves the write deadline of a connection so rarely that it
-// costs nothing: a write may take at least timeout and at most twice that.
+// writeDeadline manages the write deadline of a connection. It only updates the deadline occasionally, to save the
+// cost, so a write may take at least the timeout and at most twice that.
 type writeDeadline struct {
 	timeout time.Duration
 	until   time.Time

@@ -82,7 +82,7 @@ func (e *RemoteError) Code() (n int64, ok bool) {
 	return n, err == nil
 }
 
-// Is matches ErrMethodNotFound and ErrArgument.
+// Is lets errors.Is match ErrMethodNotFound and ErrArgument if the server has returned the corresponding error code.
 func (e *RemoteError) Is(target error) bool {
 	n, ok := e.Code()
 	return ok && (n == codeMethodNotFound && target == ErrMethodNotFound ||

@@ -231,8 +231,8 @@ func (s *scanner) minSize() uint64 {
 	return n
 }
 
-// dropScanned makes s continue without the bytes that it has scanned, and returns their number. The message's elements
-// can then no longer be read.
+// dropScanned lets the caller discard the bytes that s has scanned so far, and returns their number. Scanning continues
+// after them, but the message's elements can no longer be read.
 func (s *scanner) dropScanned() (n int) {
 	n, s.pos = s.pos, 0
 	return n

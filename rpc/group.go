@@ -76,7 +76,7 @@ func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.waiting.push(client, wake)
 }
 
-// cancel undoes enqueue. If the call has been admitted meanwhile, it frees its thread.
+// cancel withdraws a call that enqueue has queued. If the call has been admitted meanwhile, cancel frees its thread.
 func (g *threadGroup) cancel(client any, wake chan struct{}) {
 	g.mu.Lock()
 	waited := g.waiting.remove(client, wake)

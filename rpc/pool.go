@@ -63,10 +63,9 @@ func NewPool(opt PoolOptions) *Pool {
 	return p
 }
 
-// Client returns a connection to addr, if necessary a new one, without waiting
-// for it to be established. conn, which may be any number, selects one of the
-// connections to the server. Calls with the same number therefore reach the
-// server in the order in which they are made.
+// Client returns a connection to addr, if necessary a new one, without waiting for it to be established. The parameter
+// conn, which may be any number, selects one of the connections to the server. Calls with the same number therefore
+// reach the server in the order in which they are made.
 func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -147,7 +146,7 @@ func (p *Pool) Close() {
 	p.wg.Wait()
 }
 
-// drop removes a connection from the pool; it closes with its last call.
+// drop removes a connection from the pool. The connection is closed once its last call has ended.
 func (p *Pool) drop(c *Client) {
 	p.mu.Lock()
 	p.unlink(c)

@@ -23,8 +23,8 @@ func Allowance(n int) time.Duration {
 	return baseReceiveTime + time.Duration(n/minReceiveRate)*time.Second
 }
 
-// read waits for bytes. more is false when there will be none. The error is a
-// budget.ErrFull if the present message must be refused.
+// read waits for more bytes from the client, and adds them to c.in. The result more is false if no further bytes will
+// arrive. The error is a budget.ErrFull if there is no memory for the present message, which must then be refused.
 func (c *conn) read() (more bool, err error) {
 	for !c.stopReading {
 		if c.memory.Refused() {

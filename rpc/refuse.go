@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// maxFrame returns the largest message from any caller.
+// maxFrame returns the maximum size of a message in bytes, which applies to all callers, including other nodes.
 func (s *Server) maxFrame() uint64 {
 	if s.opt.MaxFrame > 0 {
 		return uint64(s.opt.MaxFrame)

@@ -142,7 +142,7 @@ type Server struct {
 
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc
-	stop      chan struct{} // closed when draining
+	stop      chan struct{} // closed when the server begins to shut down
 	connAdded chan struct{} // wakes the goroutine that closes connections with invalid credentials
 
 	// http is set by HandleHTTP. While it is nil, connections that speak HTTP are closed.
@@ -298,7 +298,7 @@ func (s *Server) Serve(l net.Listener) error {
 }
 
 // startConn begins to serve nc, and reports whether it did. It closes nc if the server is closed or far above its
-// limits. as is the caller of a local connection, and nil for others.
+// limits. The parameter as is the caller of an in-memory connection, and nil for others.
 func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	local := as != nil
 	s.mu.Lock()
@@ -375,7 +375,7 @@ func (s *Server) Close() {
 	s.wg.Wait()
 }
 
-// drain stops accepting and ends connections that wait for requests.
+// drain stops accepting connections, and ends those that are waiting for requests.
 func (s *Server) drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

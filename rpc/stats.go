@@ -92,7 +92,7 @@ func (s *Server) Status(set func(key, value string)) {
 	}
 }
 
-// inFlight returns the number of calls that have been received and not answered.
+// inFlight returns the number of calls that have been received and not answered yet.
 func (s *Server) inFlight() (n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,7 +178,7 @@ func (l *latencyBatch) publish() {
 	}
 }
 
-// Latencies adds to h the latencies of all methods for whose names counted reports true.
+// Latencies adds to h the latencies of all methods for whose names the function counted returns true.
 func (s *Server) Latencies(h *Histogram, counted func(method string) bool) {
 	for name, m := range *s.methods.Load() {
 		if !counted(name) {

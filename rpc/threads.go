@@ -194,7 +194,7 @@ func (c *conn) acquireThread(m *method) bool {
 	return true
 }
 
-// releaseThread lets another call execute instead of this one.
+// releaseThread frees the thread of the connection's current call, so that another call can execute.
 func (c *conn) releaseThread() {
 	if g := c.schedule.group; g != nil {
 		c.schedule.group = nil

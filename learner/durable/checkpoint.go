@@ -128,13 +128,13 @@ func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	if err != nil {
 		return err
 	}
-	// The store is not in use, so no call has waited for the copy.
+	// The store is not in use, so record no pause: no call has waited while the model was copied.
 	s.updatePause = 0
 	return c.writeSnapshot(s)
 }
 
 // load replaces the model by that of the checkpoint before the record next, and returns the cluster that has written
-// it. The checkpoint's configuration must fit the present one, or equal the text other.
+// it. The checkpoint's configuration must fit the present one, or equal the configuration text in the parameter other.
 func (c *checkpointer) load(next uint64, other string) (cluster string, err error) {
 	f, state, err := checkpoint.Read(c.Dir, next)
 	if err != nil {

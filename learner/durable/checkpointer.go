@@ -155,9 +155,9 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 	}
 }
 
-// Snapshot returns the path of a checkpoint's model file that has all changes from before the call. The file exists
-// until two later checkpoints are written. A child process writes that of a large model, so calls hardly wait. The
-// store must be open.
+// Snapshot returns the path of a checkpoint's model file that has all changes made before Snapshot was called. The file
+// exists until two later checkpoints are written. For a large model, a child process writes the checkpoint, so that
+// calls hardly wait. The store must be open.
 func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	result := make(chan error, 1)
 	select {
@@ -234,7 +234,8 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 	return c.writeSnapshot(s)
 }
 
-// quiesce calls do while the gate is shut. It flushes the journal first, so that calls do not wait for most of that.
+// quiesce calls do while the gate is shut, so that no call changes the model. It flushes the journal beforehand, which
+// shortens the time for which calls are blocked.
 func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
@@ -280,7 +281,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 		}
 		var m memoryUsage
 		if m, failed = c.checkMemory(); failed == nil {
-			// Copying delays no client now, because none calls this server yet.
+			// Copying the model delays no client now, because no client calls this server yet.
 			s, failed = c.cutAndCopy(m)
 		}
 		return nil

@@ -54,11 +54,12 @@ type Options struct {
 
 	// ID is the cluster's id. It is only used with Default.
 	ID string
-	// Rank, if it is not nil, decides which default directory the server prefers.
+	// Rank, if it is not nil, rates how well an existing default directory suits this server, which takes over the best
+	// one.
 	Rank func(dir string) member.Rank
 	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
 	Locked func() error
-	// Writes, if it is not nil, tracks the writes for which calls wait.
+	// Writes, if it is not nil, tracks the disk writes for which calls wait, so that a stalled disk can be detected.
 	Writes *stall.Tracker
 
 	Service *service.Service
@@ -77,7 +78,8 @@ type Options struct {
 	Cluster string
 	// Foreign is the value of engine.Env.Foreign, which is recorded in each checkpoint.
 	Foreign bool
-	// Mixing returns the functions that replay the linear mixer's changes of an engine.
+	// Mixing returns, for an engine, the functions that replay the changes which the linear mixer has made to its
+	// model.
 	Mixing func(engine.Engine) Mixing
 	// Ring returns the server's id in the manifest, and the present placement if the manifest has a ring. Ring itself
 	// is nil if the server uses no manifest.

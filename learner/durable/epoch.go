@@ -25,7 +25,7 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 	// Record the column declarations, because the server may have another configuration when it replays the records
 	// that follow.
 	if r.declarations.Variable() {
-		// With an argument count of 0, earlier releases ignore the text in Args.
+		// Set the argument count to 0, so that earlier releases ignore the configuration text in Args.
 		c.N = 0
 		c.Args = []byte(r.declarations.Present().Text)
 	}
@@ -83,7 +83,7 @@ func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 	return err
 }
 
-// replace calls commit, which replaces the model, and refuses changes until that is saved. The gate is shut.
+// replace calls commit, which replaces the model, and refuses changes until the new model is saved. The gate is shut.
 func (r *recorder) replace(commit func()) {
 	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
@@ -113,8 +113,8 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 		// Nothing is replayed or cleared here: the engine keeps its data, and finds out what was cleared when it
 		// compares them with those of other servers.
 	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
-		// Nothing is replayed or cleared here: this server has been running, so it has missed no clear. If the epoch
-		// differs, another server has only loaded its own part of the model.
+		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
+		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
 	case r.Shared.Clears != clears:
 		err = r.dropEarlierEpoch(ctx)
 	case !rejoin.Keeps:

@@ -104,7 +104,8 @@ func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 // bufferSize returns how much memory to reserve for the next copy of the model. A copy that outgrows its buffer is
 // moved, which needs memory for both and keeps the garbage collector waiting.
 func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
-	// Without a memory limit, do not estimate from the heap, which may also contain other models.
+	// Without a memory limit, use the last checkpoint's size. An estimate from the heap could be wrong, because the
+	// heap may also contain other models.
 	if !m.limited() {
 		return c.size + c.size/16
 	}

@@ -111,8 +111,8 @@ func readMixRecord(c engine.Change) (x mixRecord, err error) {
 	return x, d.Err()
 }
 
-// Carried returns the clients' calls for all servers that were distributed with the MIX whose record is c. It returns
-// nil if c is another kind of record.
+// Carried returns the clients' calls for all servers that were distributed with the result of a MIX, given c, the
+// journal record of that MIX. It returns nil if c is another kind of record.
 func Carried(c engine.Change) []engine.Change {
 	if c.Method != putDiff {
 		return nil

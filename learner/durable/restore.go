@@ -34,7 +34,8 @@ type restorer struct {
 	// diffSent and imported are the initial values of recorder.diffSent and recorder.modelImported.
 	diffSent, imported bool
 
-	// progress is nil until a record has been read, so its Total is never 0.
+	// progress is how far the replay has read the journal. It is nil until a record has been read, so its Total is
+	// never 0.
 	progress atomic.Pointer[journal.Progress]
 
 	// lostCalls counts the calls that had succeeded, but have failed in the replay.
@@ -202,7 +203,7 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 		return fmt.Errorf("the state directory %s belongs to %s, which did not stop properly: start it there again and stop it first", r.Dir, place)
 	}
 	r.Log.Info("the model is that of " + place)
-	// Keep the model's files, because the cluster's model may replace it.
+	// Preserve the files of the imported model, because the cluster's model may replace it.
 	if r.First != nil {
 		dir, err := r.checkpoints.linkState(unmergedPrefix+formatDirTime(r.Now()), next)
 		if err != nil {

@@ -48,7 +48,7 @@ func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 	return 0, false
 }
 
-// changesOf returns all changes of runs.
+// changesOf returns the set of all changes that the server has made in the given runs of its process.
 func changesOf(runs []run) changes.Set {
 	set := make(changes.Set, len(runs))
 	for _, r := range runs {

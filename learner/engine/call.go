@@ -29,8 +29,8 @@ type Call struct {
 	// Out is the buffer to which the handler appends its result.
 	Out []byte
 
-	// Learned is the number of data that the call has learned. Handlers set it if their method takes several data, or
-	// does not count as an update.
+	// Learned is the number of examples that the call has learned. Handlers set it if their method takes several
+	// examples, or does not count as an update.
 	Learned int
 
 	// Limiter ends calls that take too long. If it is nil, there is no limit.

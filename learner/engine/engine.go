@@ -91,8 +91,8 @@ const (
 	FromPeer
 )
 
-// Keeper marks an Engine that loses nothing of what this node has learned when it loads the model of a peer, because it
-// only takes a part of that model.
+// Keeper marks an Engine that keeps all that this node has learned when it loads the model of a peer, because it only
+// takes over a part of that model.
 type Keeper interface {
 	KeepsOwn()
 }

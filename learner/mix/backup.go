@@ -109,7 +109,8 @@ func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	return model, translateUnsupported(err)
 }
 
-// Previous is like Checkpoint, but returns the model that the node had in epoch, before it was last replaced.
+// Previous returns a copy of the model that the node at addr had in the given epoch, before its model was last
+// replaced.
 func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byte, error) {
 	return c.transfers.call(ctx, c.pool, addr, "get_previous", mpack.AppendUint(nil, epoch), nil)
 }

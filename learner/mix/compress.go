@@ -52,7 +52,7 @@ func newZstd() *zstd.Encoder {
 	return e
 }
 
-// encodeDiff returns the payload for b, one node's diff. It is compressed unless it is dense.
+// encodeDiff returns the payload for b, one node's diff. It is compressed, unless the model's diffs are dense arrays.
 func (e encoder) encodeDiff(b []byte) []byte {
 	if e.diffsAreDense {
 		return b
@@ -60,7 +60,8 @@ func (e encoder) encodeDiff(b []byte) []byte {
 	return e.compress(b)
 }
 
-// encodeResult returns the payload for b, the mixed diff of a round. It is compressed unless it is dense and large.
+// encodeResult returns the payload for b, the mixed diff of a round. It is compressed, unless it is large and the
+// model's diffs are dense arrays.
 func (e encoder) encodeResult(b []byte) []byte {
 	if e.diffsAreDense && len(b) > maxCompressedDenseBytes {
 		return b

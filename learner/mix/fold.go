@@ -60,7 +60,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 			}
 		}
 		switch {
-		// A part of an invalid diff is in the sums, so start again without that node.
+		// An invalid diff has been partly added to the sums, so start again without the node that sent it.
 		case partial:
 		case added == 0:
 			return nil, nil

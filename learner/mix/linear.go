@@ -274,8 +274,8 @@ func (m *linear) mix(ctx context.Context) error {
 	return err
 }
 
-// mixWith leads one round of MIX. If seal is not nil, the round is part of a commit, and the calls that seal returns
-// are distributed with its result.
+// mixWith leads one round of MIX. If the function seal is not nil, the round is part of a commit, and the clients'
+// calls that seal returns are distributed with the round's result.
 func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err

@@ -104,15 +104,16 @@ type Node struct {
 	Shared *changes.Model
 	// State journals this node's changes. It is nil if the node has no state directory.
 	State *durable.Store
-	// Ready returns an error while a node with State must not take part in a MIX.
+	// Ready returns an error while the node must not take part in a MIX, for example because it is still restoring its
+	// model from State.
 	Ready func() error
 
 	// FinishUpdates is called before the last MIX, when the node is no longer
 	// listed as active. It waits until no client updates the model.
 	FinishUpdates func(ctx context.Context)
 
-	// Load replaces the model by the one in file. With the model locked, it calls replaced with the old model's
-	// version, which returns the version for the new one.
+	// Load replaces the model by the one in file. With the model locked, it passes the old model's version to the
+	// function replaced, which returns the version for the new model.
 	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
 
 	// Membership is set by package learner. If it is nil, the cluster has no manifest.
@@ -136,7 +137,7 @@ const (
 	SkipMixer      = "skip_mixer"
 )
 
-// Known returns an error for users unless there is a mixer with the given name.
+// Known returns an error, worded for users, unless there is a mixer with the given name.
 func Known(name string) error {
 	switch name {
 	case LinearMixer, RandomMixer, BroadcastMixer, SkipMixer:

@@ -31,7 +31,8 @@ type diffOrigin struct {
 	positions positions.Map
 }
 
-// appendOrigin appends the nodes in from, whose diffs were mixed, and the description r, which may be nil, to b.
+// appendOrigin appends the origin of a mixed diff to b: the list of nodes whose diffs were mixed, and r, the version
+// information of the result, which may be nil.
 func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	b = mpack.AppendArrayHeader(b, len(from))
 	for _, id := range from {
@@ -76,7 +77,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	// Start with a model of unknown version (Foreign), because every other model counts as newer.
 	model.Foreign = true
 
-	// Count the nodes that have each model, by its name.
+	// Count the nodes that have each model version, which its Name identifies.
 	nodes := map[uint64]int{}
 	for _, id := range from {
 		nodes[described[id].Of.Name]++
@@ -109,7 +110,8 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	return model, current
 }
 
-// descriptionsOf returns the entries of described for the nodes in from that have one.
+// descriptionsOf returns the version information of the diffs of the given nodes. It skips the nodes that have no entry
+// in described.
 func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
 	for _, id := range from {
 		if d, ok := described[id]; ok {

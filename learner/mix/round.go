@@ -63,8 +63,8 @@ type roundPlan struct {
 
 	// checkMaster returns an error unless this node is still the master.
 	checkMaster func(context.Context) error
-	// seal, unless it is nil, is called before the result is distributed. It may add to the result's description, and
-	// returns the calls to distribute with the result.
+	// seal, unless it is nil, is called before the result is distributed. It may add to the result's version
+	// information, and returns the clients' calls to distribute with the result.
 	seal func(roundResult) []engine.Change
 }
 
@@ -73,10 +73,11 @@ type roundResult struct {
 	// contributors lists the nodes whose diffs are in the result.
 	contributors []coord.Identity
 
-	// diffs has the descriptions of the diffs in the result. Diffs of the original and of the first release have none.
+	// diffs has the version information of the diffs in the result. Diffs of the original and of the first release have
+	// none.
 	diffs []changes.Diff
 
-	// result describes the model after the round. It is nil if no diff had a description.
+	// result is the version information of the model after the round. It is nil if no diff had any.
 	result *changes.Result
 
 	// missed lists the nodes that have not received the result.
@@ -119,7 +120,8 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	return o, nil
 }
 
-// explainNoUsableDiff returns why f allows none of the diffs in described. errors.Is matches each of the reasons.
+// explainNoUsableDiff returns an error that says why the filter f rejects all diffs in described. errors.Is matches
+// each of the reasons.
 func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilter) error {
 	var reasons []error
 	for _, d := range described {
@@ -131,8 +133,8 @@ func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilte
 }
 
 // collect fetches the diffs of the nodes in list, and combines the valid ones that belong to the newest model. It
-// returns their sum, their nodes and that model. mixed is nil if there are none. It adds each diff's description to
-// described. A node that sends a description can also receive the compact format.
+// returns their sum, their nodes and that model. mixed is nil if there are none. It stores each diff's version
+// information in described. A node that sends such information can also receive the compact format.
 func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {

@@ -24,7 +24,7 @@ const missedStatusKey = "missed_last_mix"
 
 // stragglers are the registered nodes that have missed the latest round, if this node has led it.
 type stragglers struct {
-	// changed receives a value when there are stragglers to look after.
+	// changed receives a value when there are stragglers that must be pinged.
 	changed chan struct{}
 
 	mu    sync.Mutex

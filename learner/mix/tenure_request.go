@@ -54,7 +54,8 @@ func (t *tenure) answerAskKeeper(ctx context.Context, round bool) (keeps bool, e
 	for requests := t.requests; ; {
 		select {
 		case requests <- served:
-			// The keeper has the request now, so do not send it again, and only wait for the round.
+			// The goroutine that leads the tenure has received the request, so do not send it again, and only wait for
+			// the round.
 			requests = nil
 		case <-served:
 			return true, nil

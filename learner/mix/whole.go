@@ -43,8 +43,8 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 // is being made for them.
 const copyTimeout = time.Minute
 
-// packedModel returns a packed copy of the model, which begins with its version if described is set. Several nodes can
-// receive the same copy.
+// packedModel returns a packed copy of the model. If the flag described is set, the copy begins with the model's
+// version. Several nodes can receive the same copy.
 func (p *participant) packedModel(ctx context.Context, described bool, working func()) (payload, error) {
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
