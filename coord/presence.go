@@ -128,7 +128,7 @@ func (p *Presence) Has(path string) bool {
 	return n != nil && n.shouldExist && wait.Closed(n.settled)
 }
 
-// Add is like Keep, but waits until the node exists. If it returns an error, the node is not created later either.
+// Add is like Keep, but waits until the node exists. If it returns an error, the node is dropped.
 func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 	failed := make(chan error, 1)
 	err := p.awaitSettled(ctx, p.startKeeping(path, data, failed), failed)

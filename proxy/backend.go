@@ -92,8 +92,8 @@ type backend struct {
 	// needsProbe is set if the server must be probed although it may still count as healthy.
 	needsProbe bool
 
-	// consecutiveTimeouts counts the timeouts since the server last answered a call. They delay probes until
-	// noProbeBefore.
+	// consecutiveTimeouts counts the timeouts since the server last answered a call or registered again. They delay
+	// probes until noProbeBefore.
 	consecutiveTimeouts int
 	noProbeBefore       time.Time
 }

@@ -99,8 +99,8 @@ func (m *mirror) isBacklogged() bool {
 // models to score examples.
 const mirrorStallTimeout = time.Second
 
-// isStalled reports whether the cluster has fallen behind: the queue is more than half full, or no copied call has
-// succeeded for mirrorStallTimeout.
+// isStalled reports whether the cluster has fallen behind: the queue is more than half full, or copies are pending and
+// none has succeeded for mirrorStallTimeout.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	return m.isBacklogged() || since != 0 && m.pendingCopies.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)

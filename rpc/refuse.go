@@ -9,7 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// maxFrame returns the maximum size of a message in bytes, which applies to all callers, including other nodes.
+// maxFrame returns the maximum size of a message in bytes that any caller may send. Callers other than nodes may have a
+// lower limit.
 func (s *Server) maxFrame() uint64 {
 	if s.opt.MaxFrame > 0 {
 		return uint64(s.opt.MaxFrame)

@@ -89,8 +89,9 @@ func (r *Request) Check(mayWait bool) error {
 	return c.continueAsLongCall()
 }
 
-// Long must be called before a step that cannot be interrupted and may take very long. It gives the call's thread to
-// another call, and waits for a turn among the long calls. It returns an error if the call should end.
+// Long must be called before a step that cannot be interrupted and may take very long. Unless the call already counts
+// as long, it gives the call's thread to another call, and waits for a turn among the long calls. It returns an error
+// if the call should end.
 func (r *Request) Long() error {
 	c := r.conn
 	if c == nil {

@@ -44,8 +44,8 @@ type Agent struct {
 	overview  *overview.Node
 	createdAt time.Time
 
-	// resumedServersReady is set once the agent is connected, and each server that it has taken over from the previous
-	// agent has been ready. Later failures of servers do not clear it.
+	// resumedServersReady is set once the agent is connected, and the servers for which checkResumed waits have all
+	// been ready. Later failures of servers do not clear it.
 	resumedServersReady atomic.Bool
 
 	// readyPorts has a key for the port of each server that has reported that it is ready.

@@ -117,7 +117,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 
 // needsLearner reports whether e should get a new learner, because it has none or its learner is not worth waiting for.
 // The latter holds if the learner's slot does not answer and has no member, and so has no data, like the old slot of a
-// machine that has a new address.
+// machine that has a new address. It also holds if that slot is in s.lostSlots.
 func (s situation) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)

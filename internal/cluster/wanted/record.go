@@ -165,11 +165,11 @@ type Source struct {
 	// Export is set while the servers have yet to save their model to the file. Exporting and loading again is the only
 	// way to move the data of a model for which Model.Fixed is true.
 	Export bool `json:"export,omitempty"`
-	// Replace is set if the servers already have a model, which keeps answering clients until the file is loaded.
+	// Replace is set if the servers already have a model, which keeps answering clients until the load begins.
 	Replace bool `json:"replace,omitempty"`
 
-	// Begun is set once the servers have suspended client calls for the load. Epoch is the number of the model's epoch
-	// at that time.
+	// Begun is set once the manifest tells the servers to suspend client calls for the load. Epoch is the number of the
+	// model's epoch at that time.
 	Begun bool   `json:"begun,omitempty"`
 	Epoch uint64 `json:"epoch,omitempty"`
 	// Version is the number of the version that a rollback restores.
