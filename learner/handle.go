@@ -214,7 +214,8 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 	}
 }
 
-// refusesExample reports whether err, the error of an update, is about one of its examples, and is sent as a text.
+// refusesExample reports whether err means that an update has rejected one of its examples. MessagePack type errors do
+// not count, because clients receive no message for them that could name the example.
 func refusesExample(err error) bool {
 	kind := outcome.Of(err)
 	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect

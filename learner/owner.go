@@ -32,9 +32,9 @@ func (n *Node) newHandover() *handover.Handover {
 	})
 }
 
-// needsCompleteOwner reports whether only an owner with complete data may execute method. A graph of edition 1 refuses
-// to remove a node if its own copy has edges. Later editions ask all servers for edges, so a server that substitutes
-// for an owner can record the removal, too.
+// needsCompleteOwner reports whether only an owner with complete data may execute method. That applies only to
+// remove_node of a graph of edition 1, which looks for the vertex's edges in this server's data alone. Later editions
+// ask all servers for edges, so a server that substitutes for an owner can record the removal, too.
 func (n *Node) needsCompleteOwner(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }

@@ -38,22 +38,22 @@ const (
 type StartOptions struct {
 	Port                int
 	BindAddress         string
-	BindInterface       string // -B
-	Timeout             int    // -t, seconds
-	ZooKeeperTimeout    int    // -Z, seconds
-	InterconnectTimeout int    // -I, seconds
-	Threads             int    // -c
+	BindInterface       string // the server's option -B
+	Timeout             int    // the server's option -t, in seconds
+	ZooKeeperTimeout    int    // the server's option -Z, in seconds
+	InterconnectTimeout int    // the server's option -I, in seconds
+	Threads             int    // the server's option -c
 	ProgramName         string // the type of the servers, as the original's controller sends it
 	Type                string
 	ZooKeeper           string
 	Name                string // the target: program/name
-	DataDir             string // -d
-	LogDir              string // -l
-	LogConfig           string // -g
+	DataDir             string // the server's option -d
+	LogDir              string // the server's option -l
+	LogConfig           string // the server's option -g
 	Interface           string
-	IntervalSec         int    // -s
-	IntervalCount       int    // -i
-	Mixer               string // -x
+	IntervalSec         int    // the server's option -s
+	IntervalCount       int    // the server's option -i
+	Mixer               string // the server's option -x
 	Daemon              bool
 	ConfigTest          bool
 

@@ -95,7 +95,8 @@ func (h *slotHost) warnOfOtherAddress() {
 	}
 }
 
-// joinEnsemble joins an ensemble with a new member.
+// joinEnsemble asks the ensemble e to admit a new member for this slot, records the membership on disk, and starts that
+// member.
 func (h *slotHost) joinEnsemble(ctx context.Context, s situation, e *Ensemble) error {
 	admitted, err := h.requestAdmission(ctx, s, e.ID)
 	if err != nil {

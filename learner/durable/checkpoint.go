@@ -33,7 +33,7 @@ type snapshot struct {
 	config string
 }
 
-// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The gate is shut.
+// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The caller has shut the gate.
 func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	x, err := c.rec.cut(c.last.Load().nextRecord)
 	if err != nil {

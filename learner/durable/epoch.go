@@ -70,7 +70,7 @@ func (r *recorder) resetFlags() {
 	r.modelLacksChanges.Store(false)
 }
 
-// clear empties the model for the given epoch, and journals that. The gate is shut.
+// clear empties the model for the given epoch, and journals that. The caller has shut the gate.
 func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 	err := r.replica.Clear(ctx, epoch, func() {
 		r.replica.ResetVersions()
@@ -83,7 +83,8 @@ func (r *recorder) clear(ctx context.Context, epoch uint64) error {
 	return err
 }
 
-// replace calls commit, which replaces the model, and refuses changes until the new model is saved. The gate is shut.
+// replace calls commit, which replaces the model, and refuses changes until the new model is saved. The caller has shut
+// the gate.
 func (r *recorder) replace(commit func()) {
 	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
@@ -94,7 +95,7 @@ func (r *recorder) replace(commit func()) {
 }
 
 // adopt calls replace, which installs another server's model. If that model may lack changes in this server's journal,
-// it then calls replay, and returns the number of replayed changes. The gate is shut.
+// it then calls replay, and returns the number of replayed changes. The caller has shut the gate.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
 	// Flush first, because the replay reads the journal from its files and would miss buffered records.
 	if err := r.ignoreIfBestEffort(r.journal.Flush()); err != nil {
@@ -128,7 +129,8 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 }
 
 // dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that its earlier
-// changes are never replayed. It also clears the data that the engine has kept through the adoption. The gate is shut.
+// changes are never replayed. It also clears the data that the engine has kept through the adoption. The caller has
+// shut the gate.
 func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()

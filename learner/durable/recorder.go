@@ -312,7 +312,7 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 }
 
 // cut starts a new segment of the journal, and returns the description of a checkpoint at that point. last is the
-// record number of the previous checkpoint. The gate is shut.
+// record number of the previous checkpoint. The caller has shut the gate.
 func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {

@@ -217,8 +217,8 @@ func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method strin
 	return method, pulled, pushed, err
 }
 
-// callPeer calls method on the peer at addr, in parts if the peer supports that. A nil argument stands for the unused
-// integer of the original's method.
+// callPeer calls method on the peer at addr, transferring the data in parts if the peer supports that. Otherwise it
+// makes a plain call, in which a nil argument is sent as the dummy 0 that the original Jubatus requires.
 func (m *pushMixer) callPeer(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte) ([]byte, error) {
 	result, err := m.transfers.call(ctx, pool, addr, method, argument, nil)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {

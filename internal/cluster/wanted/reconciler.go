@@ -100,7 +100,8 @@ type Keeper struct {
 	record   atomic.Pointer[Record]
 	machines atomic.Pointer[[]Machine]
 
-	// claimedFamilies maps each cluster to the FamilyID for which its saves were last claimed. Only Run uses it.
+	// claimedFamilies maps a cluster's name to the Model.FamilyID to which its directory of saved models was last
+	// assigned, so that the assignment need not be repeated. Only Run uses it.
 	claimedFamilies map[string]string
 }
 

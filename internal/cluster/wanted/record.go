@@ -188,8 +188,8 @@ type Source struct {
 	// Broken is set if the servers must restart because they cannot use their present model.
 	Broken bool `json:"broken,omitempty"`
 
-	// Restarted is set once the servers were restarted because of Config or Broken. They are then empty, so the load
-	// replaces no model.
+	// Restarted is set once the servers have been restarted without their data, as the field Config or Broken requests.
+	// Loading the file then overwrites no model.
 	Restarted bool `json:"restarted,omitempty"`
 	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`

@@ -66,8 +66,8 @@ const (
 func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
 
-	// failed has the time of each model's last failed load. waiting has each model's entry in the record from when its
-	// load last had to wait for servers. Both are keyed by Model.ID.
+	// failed has the time of each model's last failed load. waiting has the models whose load waits for servers to
+	// register, as they were at the last attempt. Both are keyed by Model.ID.
 	failed := map[string]time.Time{}
 	waiting := map[string]Model{}
 
