@@ -42,7 +42,7 @@ type runner struct {
 // done.
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
-	n.useAgentState(supervised.FromContext(ctx))
+	n.useStateDirFromAgent(supervised.FromContext(ctx))
 	r := &runner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
 		r.notifyServing = sync.OnceFunc(n.opts.Serving)

@@ -26,9 +26,9 @@ func (n *Node) newUnshared() *unshared.Persister {
 	})
 }
 
-// useAgentState lets a node on ZooKeeper use the directory that its agent has provided as its state directory, if that
+// useStateDirFromAgent lets a node on ZooKeeper use the directory that its agent has provided as its state directory, if that
 // is writable. state is nil without an agent. It must be called before the node starts.
-func (n *Node) useAgentState(state *supervised.State) {
+func (n *Node) useStateDirFromAgent(state *supervised.State) {
 	if state == nil || n.cluster == nil || !n.opts.Foreign {
 		return
 	}

@@ -162,13 +162,13 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 		for range 10 {
 			p.reportMissLater(owner)
 		}
-		time.Sleep(missReportDuration / 2)
+		time.Sleep(missedUpdatesReportTimeout / 2)
 		if n := servers[0].called(); n > 0 {
 			t.Errorf("an owner that is not healthy has received %d reports", n)
 		}
 
 		owner.withdrawn.Store(false)
-		time.Sleep(missReportDuration)
+		time.Sleep(missedUpdatesReportTimeout)
 		if n := servers[0].called(); n != 1 || owner.hasUnreportedMisses() {
 			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.hasUnreportedMisses())
 		}

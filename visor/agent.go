@@ -98,7 +98,7 @@ func New(o Options) *Agent {
 		Options:        o,
 		bootID:         bootID(),
 		createdAt:      time.Now(),
-		plan:           plan{ports: newPorts(o.Port, o.maxChildren()), stopGrace: o.Grace, backoff: defaultBackoff},
+		plan:           plan{ports: newPortPool(o.Port, o.maxChildren()), stopGrace: o.Grace, backoff: defaultBackoff},
 		processByChild: make(map[*child]*process),
 		waiters:        make(map[*child][]chan struct{}),
 		loopCalls:      make(chan func()),

@@ -8,7 +8,7 @@ import (
 // resumeMany returns a plan that has resumed n children at noon.
 func resumeMany(n, processors int) *testPlan {
 	p := newTestPlan()
-	p.ports = newPorts(9198, n)
+	p.ports = newPortPool(9198, n)
 	p.pace = newRestartPacer(processors)
 	for i := range n {
 		p.resume(&child{server: server{Program: "jubastat", Port: 9199 + i}}, noon)

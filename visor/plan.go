@@ -146,7 +146,7 @@ type exitInfo struct {
 // plan decides what to do with the children. Its methods are called when something
 // happens and return actions. They have no other effects and use no clock.
 type plan struct {
-	ports ports
+	ports portPool
 
 	// stopGrace is the time between the request to stop and SIGKILL.
 	stopGrace time.Duration

@@ -31,7 +31,7 @@ type testPlan struct {
 }
 
 func newTestPlan() *testPlan {
-	return &testPlan{plan: plan{ports: newPorts(9198, maxChildren), stopGrace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
+	return &testPlan{plan: plan{ports: newPortPool(9198, maxChildren), stopGrace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
 }
 
 func (p *testPlan) startN(program, name string, n int, at time.Time) error {
@@ -118,7 +118,7 @@ func TestStartIsATarget(t *testing.T) {
 }
 
 func TestCapacityBeyondTheSparePorts(t *testing.T) {
-	p := &testPlan{plan: plan{ports: newPorts(9198, 100)}}
+	p := &testPlan{plan: plan{ports: newPortPool(9198, 100)}}
 	if err := p.startN("jubastat", "a", 100, noon); err != nil || p.children[99].Port != 9298 {
 		t.Fatalf("%q, %v", p.states(), err)
 	}
@@ -170,7 +170,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 }
 
 func TestPorts(t *testing.T) {
-	p := newPorts(9198, maxChildren)
+	p := newPortPool(9198, maxChildren)
 	taken := map[int]bool{9199: true, 9201: true}
 	free := func(port int) bool { return !taken[port] }
 	var got []int
@@ -195,7 +195,7 @@ func TestPorts(t *testing.T) {
 	if _, ok := p.takeNext(func(int) bool { return false }); ok {
 		t.Error("a port that is not usable")
 	}
-	if p := newPorts(65530, maxChildren); len(p.free) != 5 || len(p.spare) != 0 {
+	if p := newPortPool(65530, maxChildren); len(p.free) != 5 || len(p.spare) != 0 {
 		t.Errorf("at the end of all ports: %v %v", p.free, p.spare)
 	}
 }

@@ -7,9 +7,9 @@ import (
 
 const maxPort = 65535
 
-// ports is the pool of ports for children, which follow the agent's own. A port that is returned goes to the end of the
+// portPool has the ports for children, which follow the agent's own. A port that is returned goes to the end of the
 // queue, so that another cluster does not get it soon.
-type ports struct {
+type portPool struct {
 	// capacity is the maximum number of children.
 	capacity int
 
@@ -24,20 +24,20 @@ type ports struct {
 	formerPorts []formerPort
 }
 
-func newPorts(agent, capacity int) ports {
-	p := ports{capacity: capacity, lastRegularPort: agent + capacity}
+func newPortPool(agent, capacity int) portPool {
+	p := portPool{capacity: capacity, lastRegularPort: agent + capacity}
 	for port := agent + 1; port <= min(p.lastRegularPort+sparePorts, maxPort); port++ {
 		p.put(port)
 	}
 	return p
 }
 
-func (p *ports) clone() ports {
-	return ports{p.capacity, p.lastRegularPort, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.formerPorts)}
+func (p *portPool) clone() portPool {
+	return portPool{p.capacity, p.lastRegularPort, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.formerPorts)}
 }
 
 // takeNext removes and returns the first port that usable accepts. Rejected ports move to the end of their queue.
-func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
+func (p *portPool) takeNext(usable func(port int) bool) (int, bool) {
 	for _, list := range []*[]int{&p.free, &p.spare} {
 		for range len(*list) {
 			port := (*list)[0]
@@ -52,7 +52,7 @@ func (p *ports) takeNext(usable func(port int) bool) (int, bool) {
 }
 
 // put returns port to the pool.
-func (p *ports) put(port int) {
+func (p *portPool) put(port int) {
 	if port <= p.lastRegularPort {
 		p.free = append(p.free, port)
 	} else {
@@ -61,13 +61,13 @@ func (p *ports) put(port int) {
 }
 
 // markUsed records that a child has a port.
-func (p *ports) markUsed(port int) {
+func (p *portPool) markUsed(port int) {
 	p.remove(port)
 	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f formerPort) bool { return f.Port == port })
 }
 
 // remove removes a port from the free ones.
-func (p *ports) remove(port int) {
+func (p *portPool) remove(port int) {
 	is := func(other int) bool { return other == port }
 	p.free = slices.DeleteFunc(p.free, is)
 	p.spare = slices.DeleteFunc(p.spare, is)
@@ -82,13 +82,13 @@ type formerPort struct {
 }
 
 // rememberFormer records which cluster has last used f.Port. It does nothing if that port is not in the pool.
-func (p *ports) rememberFormer(f formerPort) {
+func (p *portPool) rememberFormer(f formerPort) {
 	if p.isFree(f.Port) {
 		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old formerPort) bool { return old.Port == f.Port }), f)
 	}
 }
 
-func (p *ports) isFree(port int) bool {
+func (p *portPool) isFree(port int) bool {
 	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
 }
 
@@ -96,7 +96,7 @@ func (p *ports) isFree(port int) bool {
 // before, because clients know them and state directories are named after them. Among those, lower ports come first,
 // and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had, and then
 // any port.
-func (p *ports) takeFor(program, name string, usable func(port int) bool) (int, bool) {
+func (p *portPool) takeFor(program, name string, usable func(port int) bool) (int, bool) {
 	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {

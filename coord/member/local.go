@@ -136,7 +136,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, localSlotsTimeout)
 	defer cancel()
-	slots := slices.Concat(c.Slots, c.recordedSlots())
+	slots := slices.Concat(c.Slots, c.unlistedSlotsOnDisk())
 	m, err := c.thisMachine(ctx, slots)
 	if err != nil {
 		return nil, err
@@ -190,9 +190,9 @@ func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// recordedSlots returns the slots that are missing from c.Slots, but that this machine has hosted for the same
+// unlistedSlotsOnDisk returns the slots that are missing from c.Slots, but that this machine has hosted for the same
 // ensemble. That happens if a process is started with an outdated list.
-func (c *Config) recordedSlots() (slots []Slot) {
+func (c *Config) unlistedSlotsOnDisk() (slots []Slot) {
 	// If the directory does not exist, this machine has hosted no slot.
 	entries, _ := os.ReadDir(c.Dir)
 	listed := sortedAddresses(c.Slots)

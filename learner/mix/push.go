@@ -50,7 +50,7 @@ func newPush(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 			return payload{bytes: m.pullArgument(working)}, nil
 		}},
 		"pull": {do: func(argument []byte, working func()) (payload, error) {
-			b, err := m.rowsMissingFrom(argument, working)
+			b, err := m.encodeRowsThatPeerLacks(argument, working)
 			return payload{bytes: b}, err
 		}},
 		"push": {do: func(rows []byte, working func()) (payload, error) { return payload{}, m.receive(rows, working) }},
@@ -200,7 +200,7 @@ func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method strin
 		return method, 0, 0, err
 	}
 	method = "pull"
-	ours, err := m.rowsMissingFrom(argument, func() {})
+	ours, err := m.encodeRowsThatPeerLacks(argument, func() {})
 	if err != nil {
 		return method, 0, 0, err
 	}

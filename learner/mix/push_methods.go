@@ -29,7 +29,7 @@ func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	rows, err := m.rowsMissingFrom(argument, func() {})
+	rows, err := m.encodeRowsThatPeerLacks(argument, func() {})
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +87,8 @@ func (m *pushMixer) pullArgument(working func()) []byte {
 	return b
 }
 
-// rowsMissingFrom returns the rows that a peer lacks. argument is that peer's pullArgument.
-func (m *pushMixer) rowsMissingFrom(argument []byte, working func()) ([]byte, error) {
+// encodeRowsThatPeerLacks returns the rows that a peer lacks. argument is that peer's pullArgument.
+func (m *pushMixer) encodeRowsThatPeerLacks(argument []byte, working func()) ([]byte, error) {
 	parts, err := splitArray(argument, len(m.pushers), errPullShape)
 	if err != nil {
 		return nil, err

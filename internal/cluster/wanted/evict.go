@@ -28,8 +28,8 @@ type Holdings struct {
 	Reports health.Reports
 }
 
-// awayMembers returns the ids of the servers in the roster that are on machine and have no session.
-func (h Holdings) awayMembers(machine Machine) []string {
+// offlineServersOn returns the ids of the servers in the roster that are on machine and have no session.
+func (h Holdings) offlineServersOn(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
@@ -39,7 +39,7 @@ func (h Holdings) awayMembers(machine Machine) []string {
 func (h Holdings) countWithdrawnMembers(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
-			n += len(h.awayMembers(machine))
+			n += len(h.offlineServersOn(machine))
 		}
 	}
 	return n
@@ -51,7 +51,7 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		return h.Manifest.Covered(h.Registered.Has)
 	}
 
-	unknown := h.awayMembers(machine)
+	unknown := h.offlineServersOn(machine)
 	for _, r := range h.Reports.Withdrawn() {
 		switch {
 		case !machine.Sent(r):
@@ -69,7 +69,7 @@ func (h Holdings) Dispensable(machine Machine) bool {
 // Immovable reports whether m may have data that exist only on machine, which is degraded, and cannot be moved from it.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
 	placed := m.Machines[machine.Name]
-	if placed == 0 && len(h.awayMembers(machine)) == 0 {
+	if placed == 0 && len(h.offlineServersOn(machine)) == 0 {
 		return false
 	}
 
@@ -91,7 +91,7 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 
 	for _, machine := range f.connected {
 		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.mustMoveRows(m))
-		hasServers := f.excused[machine.Name] > 0 || len(h.awayMembers(machine)) > 0
+		hasServers := f.excused[machine.Name] > 0 || len(h.offlineServersOn(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
 		}
@@ -143,10 +143,10 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 	if !found {
 		return false, nil
 	}
-	if len(h.awayMembers(machine)) > 0 {
+	if len(h.offlineServersOn(machine)) > 0 {
 		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			if h := (Holdings{latest, registered, h.Reports}); h.Dispensable(machine) {
-				return h.awayMembers(machine)
+				return h.offlineServersOn(machine)
 			}
 			return nil
 		})
