@@ -87,7 +87,7 @@ func TestOnlyOneServerDecidesAtATime(t *testing.T) {
 
 func TestClaimIsReleasedAfterAFailedAttempt(t *testing.T) {
 	simulate(t, func(t *testing.T, r *rig) {
-		r.client.keepsNodes = true
+		r.client.keepsNodes.Store(true)
 		r.client.beforeClaim = func() { r.putDisk(peerA, health.Hung) } // so that the server claims, but does not withdraw
 		r.start()
 		r.hangDisk()
@@ -96,7 +96,7 @@ func TestClaimIsReleasedAfterAFailedAttempt(t *testing.T) {
 			t.Fatal("there is no claim, although it cannot be deleted")
 		}
 
-		r.client.keepsNodes = false
+		r.client.keepsNodes.Store(false)
 		pass(2 * time.Second)
 		if r.exists(claimNode) {
 			t.Error("the claim remains, so no other server can withdraw")
@@ -107,7 +107,7 @@ func TestClaimIsReleasedAfterAFailedAttempt(t *testing.T) {
 func TestShortFaultsDoNotAddUp(t *testing.T) {
 	for _, keepsReport := range []bool{false, true} {
 		simulate(t, func(t *testing.T, r *rig) {
-			r.client.keepsNodes = keepsReport
+			r.client.keepsNodes.Store(keepsReport)
 			r.start()
 			for range 2 {
 				r.refused.Store(true)

@@ -60,11 +60,11 @@ type rig struct {
 type hookedClient struct {
 	*coordtest.FakeClient
 	beforeClaim func()
-	keepsNodes  bool // Delete fails
+	keepsNodes  atomic.Bool // Delete fails
 }
 
 func (c *hookedClient) Delete(ctx context.Context, path string) error {
-	if c.keepsNodes {
+	if c.keepsNodes.Load() {
 		return coord.ErrUncertain
 	}
 	return c.FakeClient.Delete(ctx, path)
