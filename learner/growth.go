@@ -308,7 +308,9 @@ func (n *Node) mixState() mixState {
 
 // isReplacing reports whether another model is being loaded.
 func (n *Node) isReplacing() bool {
-	if c := n.cluster; c != nil && (!c.mixer.Active() || c.membership.Staging.Load()) || !n.files.loadLock.TryLock() {
+	c := n.cluster
+	replacedByCluster := c != nil && (!c.mixer.Active() || c.membership.Staging.Load())
+	if replacedByCluster || !n.files.loadLock.TryLock() {
 		return true
 	}
 	n.files.loadLock.Unlock()

@@ -192,7 +192,8 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 			}
 			// In a service that generates ids, each successful call counts as an example, such as a new node or edge of
 			// a graph.
-			if count != nil && (m.Counts || n.service.IDs) && err == nil {
+			callIsExample := m.Counts || n.service.IDs
+			if count != nil && callIsExample && err == nil {
 				count(max(c.Learned, 1))
 			} else if count != nil {
 				count(c.Learned)

@@ -152,10 +152,15 @@ func (o *originalCall) Fail(b *rpc.Batch, err error) {
 		if p.spawn(func() { o.start(p.ctx, nil) }) {
 			return
 		}
-	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && (isUnknownIDError(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect):
+	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && isLabelRefused(err):
 		// Both models have refused the label. Return the first error, which says more than that of the model that was only
 		// a fallback.
 		err = o.labelRefusal
 	}
 	o.client.Fail(b, err)
+}
+
+// isLabelRefused reports whether err means that a model has certainly not taken a label.
+func isLabelRefused(err error) bool {
+	return isUnknownIDError(err) || outcome.OfText(err.Error()).Effect == outcome.NoEffect
 }

@@ -20,7 +20,7 @@ type concurrency struct {
 }
 
 // overloadUnansweredCalls is the mean number of unanswered calls above which a server counts as overloaded, because
-// network latency alone does not explain so many.
+// network latency alone does not explain a higher number.
 const overloadUnansweredCalls = 8
 
 // overloadsOneServer reports whether one server would keep calls waiting at the concurrency l.

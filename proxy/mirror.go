@@ -103,7 +103,9 @@ const mirrorStallTimeout = time.Second
 // none has succeeded for mirrorStallTimeout.
 func (m *mirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
-	return m.isBacklogged() || since != 0 && m.pendingCopies.Load() > 0 && monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
+	waiting := since != 0 && m.pendingCopies.Load() > 0
+	overdue := monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
+	return m.isBacklogged() || waiting && overdue
 }
 
 // enqueue queues c without blocking. If there is no room, the copy counts as missed.

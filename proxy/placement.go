@@ -36,7 +36,8 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	}
 	defer c.manifestLock.Unlock()
 	known, from := c.placement.Load(), refuser
-	if known != routedBy && known != nil && !known.Legacy && (routedBy != nil || known.Ring.Copies > 0) {
+	replaced := known != routedBy && known != nil && !known.Legacy
+	if replaced && (routedBy != nil || known.Ring.Copies > 0) {
 		return
 	}
 	if from == nil {

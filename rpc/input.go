@@ -181,7 +181,10 @@ func (in *messageReader) makeRoom() error {
 		in.bufPreallocated = err == nil
 		return err
 	}
-	if free := size - in.w; !in.lastReadFilledBuffer && (free >= size/4 || free > 0 && in.r == 0) {
+	// Any free space is enough if the unread bytes are at the front already, because moving them would gain nothing.
+	free := size - in.w
+	hasRoom := free >= size/4 || free > 0 && in.r == 0
+	if hasRoom && !in.lastReadFilledBuffer {
 		return nil
 	}
 	if in.lastReadFilledBuffer || in.w-in.r > size/2 {

@@ -88,7 +88,8 @@ func explainExit(ended error, log *logRelay, panicked string) error {
 	defer log.mu.Unlock()
 	reason := cmp.Or(panicked, log.lastError)
 	var exit *exec.ExitError
-	if errors.As(ended, &exit) && (exit.ExitCode() == exitDamaged || panicked != "" && !log.dataVerified) {
+	panickedOnData := panicked != "" && !log.dataVerified
+	if errors.As(ended, &exit) && (exit.ExitCode() == exitDamaged || panickedOnData) {
 		return &damageError{errors.New(strings.TrimPrefix(reason, damagePrefix))}
 	}
 	if ended == nil {

@@ -121,7 +121,7 @@ func decideStep(s situation) slotStep {
 }
 
 // joinOrAbstainStep returns the step for a slot without data that has found the ensemble e: to join if e wants a member
-// in the slot, and otherwise to wait or to remain a mere client.
+// in the slot, and otherwise to wait or to remain only a client.
 func (s situation) joinOrAbstainStep(e *Ensemble) slotStep {
 	if len(e.Wanted) == 0 {
 		return slotStep{action: actionWait, reason: "the ensemble is being founded"}

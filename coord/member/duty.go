@@ -83,7 +83,14 @@ func nextTask(s situation) task {
 		}
 	}
 	for _, m := range e.Members {
-		if e.Open && !e.wantsVoterAt(m.Address) && (m.Learner && m.Address != e.Learner || !m.Learner && s.keepsMajority(e, m.ID)) {
+		if !e.Open || e.wantsVoterAt(m.Address) {
+			continue
+		}
+
+		// A learner has no vote, so only the removal of a voter can endanger the majority.
+		unwantedLearner := m.Learner && m.Address != e.Learner
+		dispensableVoter := !m.Learner && s.keepsMajority(e, m.ID)
+		if unwantedLearner || dispensableVoter {
 			return s.removalTask(e, m)
 		}
 	}

@@ -87,9 +87,14 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	slices.Sort(s.lostSlots)
 	s.targetVoters = h.targetVoters
 	client := h.ensembleClient.Load()
-	if client == nil || !own.Member.Leader || e.Voters == 0 || e.Voters == len(e.Wanted) && len(s.lostSlots) == 0 {
+	if client == nil || !own.Member.Leader {
 		return
 	}
+	hasAllVoters := e.Voters == len(e.Wanted) && len(s.lostSlots) == 0
+	if e.Voters == 0 || hasAllVoters {
+		return
+	}
+
 	limited, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	var err error

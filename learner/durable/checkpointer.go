@@ -76,7 +76,7 @@ const (
 	// as they did, so it also bounds the time of a restart.
 	checkpointPeriod = 5 * time.Minute
 	// checkpointBytes and checkpointRecords make a checkpoint due before its period has passed, once the journal has
-	// grown by that many bytes or records. They do not apply while the model is larger than the journal's growth.
+	// grown by this number of bytes or records. They do not apply while the model is larger than the journal's growth.
 	checkpointBytes   = 256 << 20
 	checkpointRecords = 1_000_000
 	// pauseTimeDivisor limits the time for which updates wait for checkpoints to 1/pauseTimeDivisor of all time.
@@ -96,7 +96,10 @@ const (
 func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
 	age, grown := now.Sub(c.at), written-c.journalBytes
 	long := (grown >= checkpointBytes || next >= c.nextRecord+checkpointRecords) && grown >= c.size
-	return (next > c.nextRecord || changed) && (age >= period || long) && age >= pauseTimeDivisor*c.updatePause
+	outdated := next > c.nextRecord || changed
+	// The last checkpoint's pause of updates must remain a small share of the time since then.
+	pauseAmortized := age >= pauseTimeDivisor*c.updatePause
+	return outdated && (age >= period || long) && pauseAmortized
 }
 
 // start writes checkpoints until stop is called.

@@ -165,7 +165,9 @@ func (r *restorer) replayMix(c engine.Change) error {
 
 	// Skip the result of the MIX if it was originally added to a different model from the one that the replay has
 	// built. That happens if the server had adopted another server's model in between.
-	if x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears || x.includesOwnDiff && !r.diffSent {
+	otherModel := x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears
+	lacksSentDiff := x.includesOwnDiff && !r.diffSent
+	if otherModel || lacksSentDiff {
 		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
 		// no catch-up from another server follows.
 		if r.purpose == restoreToRead {

@@ -262,7 +262,12 @@ func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.sc
 // stops.
 func (m *linear) needsLock() bool {
 	s := m.server.Status.State()
-	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.scheduler.isDue() || m.server.Protocol.CommitDue())
+	if s.Draining || s.Barred != nil {
+		return false
+	}
+
+	mustCatchUp := s.Missed || !s.Current
+	return mustCatchUp || m.scheduler.isDue() || m.server.Protocol.CommitDue()
 }
 
 // mixOnce handles do_mix. It waits for the lock until ctx is done.
