@@ -35,8 +35,8 @@ const (
 // methodAuthenticate is the method with which a caller presents a token.
 const methodAuthenticate = "authenticate"
 
-// methodMix is the method that starts a MIX. It needs the role admin, but machines call it for each version and backup,
-// so their calls are not audited.
+// methodMix is the method that starts a MIX. It needs the role admin, but its calls are not audited: agents make one
+// for every archived version and every backup.
 const methodMix = "do_mix"
 
 // callerState is what a server knows about the caller on a connection.
@@ -79,10 +79,11 @@ func (s *Server) Access() *access.Policy { return s.opt.Access }
 // acceptsTLS reports whether the server accepts TLS.
 func (s *Server) acceptsTLS() bool { return s.Certs() != nil }
 
-// isRestricted reports whether roles and the models of tokens apply to the method.
+// isRestricted reports whether access control applies to m. It does not apply to authentication and health probes.
 func (m *method) isRestricted() bool { return m.name != methodAuthenticate && !m.isProbe }
 
-// assignRole sets which role a method requires.
+// assignRole sets the role that callers of m need, according to the server's access policy, and whether its calls are
+// audited.
 func (s *Server) assignRole(m *method) {
 	if a := s.opt.Access; a != nil && m.isRestricted() {
 		m.role = a.Role(m.name)
@@ -91,8 +92,8 @@ func (s *Server) assignRole(m *method) {
 	}
 }
 
-// identifyCaller determines the role of a new connection. For an in-memory connection, the parameter as is its caller.
-// For others, it is nil.
+// identifyCaller determines the role of a new connection. For an in-memory connection, it is taken from the parameter
+// as, which is nil for network connections.
 func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
@@ -307,9 +308,11 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	return mpack.AppendBool(out, true), nil
 }
 
-// applyToken checks the token with the given secret. It returns caller, with the token's role if that is higher, the
-// token, and whether the token is valid. The rights of a token that is limited to some models are never combined with
-// other rights: the token presented last replaces the earlier rights.
+// applyToken verifies secret, a token that caller has presented. It returns caller with the rights that the token
+// grants, the token, and whether it is valid.
+//
+// The higher of the two roles applies. But if either right is limited to some models, the new token replaces the
+// earlier rights instead of adding to them.
 func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
@@ -341,8 +344,8 @@ func (s *Server) closeUnauthorizedConns() {
 
 		s.mu.Lock()
 		if len(s.conns) > 0 {
-			// Signal this loop itself, or its next iteration would wait for a new connection before it checks the open
-			// ones.
+			// Refill s.connAdded, which the wait above has drained. Otherwise the next iteration would block until a
+			// new connection arrives, and not check the open ones.
 			wait.Wake(s.connAdded)
 		}
 		for c := range s.conns {

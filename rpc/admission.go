@@ -20,8 +20,8 @@ const (
 	maxAdmissionWait = 30 * time.Second
 )
 
-// An admission records how an asynchronous call has passed the server's overload gate. It is zero unless the call is a
-// query.
+// An admission is the receipt of a query that the server's overload gate has let through, with which the gate is told
+// of the query's end. It is zero for other calls.
 type admission struct {
 	isQuery bool
 
@@ -33,7 +33,8 @@ type admission struct {
 	clientGone bool
 }
 
-// admitQuery waits until the call in c.req may be forwarded.
+// admitQuery blocks while the model that the call in c.req queries is overloaded, and returns once a proxy may forward
+// the call.
 func (c *conn) admitQuery(m *method) admission {
 	if m.role != role.Read {
 		return admission{}

@@ -10,8 +10,10 @@ import (
 // which is the same for all results. It thus needs no new message, and also proves that the call's own connection works.
 
 // Announce sends the first byte of the reply ahead of the rest, which shows the client that its call is in progress. It
-// only does so once, if all earlier calls of the connection are answered, and if the caller's host has recently called
-// a method of HandleProbe. It must not be called during or after Send or Fail.
+// must not be called during or after Send or Fail.
+//
+// It does nothing if the byte has been sent already, or an earlier call of the connection is unanswered. It also does
+// nothing unless the caller's host has recently sent a health probe (see HandleProbe), as hedging clients do.
 func (r *Reply) Announce(b *Batch) {
 	a := r.a
 	if a.c.isInMemory || !a.c.s.probers.has(a.c.nc.RemoteAddr()) {

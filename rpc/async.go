@@ -143,8 +143,8 @@ func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 	return nil
 }
 
-// isUnanswered reports whether r is still to be sent. Only the connection's goroutine may call it, because that
-// goroutine reuses r for later calls.
+// isUnanswered reports whether neither Send nor Fail has been called on r yet. Only the connection's goroutine may call
+// it, because that goroutine reuses r for later calls.
 func (r *Reply) isUnanswered() bool {
 	r.a.mu.Lock()
 	defer r.a.mu.Unlock()

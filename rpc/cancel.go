@@ -83,8 +83,8 @@ type discardResponse struct{}
 
 func (discardResponse) HandleResponse(*Batch, int, []byte, error) {}
 
-// isCancellation reports whether the current request calls methodCancel, and comes from a caller that may affect the
-// calls of others.
+// isCancellation reports whether the current request calls methodCancel, and its caller has a role that may cancel
+// calls.
 func (c *conn) isCancellation() bool {
 	return string(c.req.Method) == methodCancel && c.role.Includes(role.Admin)
 }

@@ -171,8 +171,9 @@ func (c *Client) retire() {
 	}
 }
 
-// markInUse reports whether c can take a call, and if so keeps it from expiring before that call. expire is
-// PoolOptions.Expire.
+// markInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close it
+// before that call. The parameter expire is PoolOptions.Expire: if that is below a second, a connection that has been
+// unused for so long is not reused.
 func (c *Client) markInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -66,8 +66,8 @@ func (c *Client) readLoop() {
 	}
 }
 
-// takeCall removes and returns the call to which a response with id belongs, or nil if it has timed out. last reports
-// whether the Client is retired and must now be closed.
+// takeCall removes the pending call with the given id, and returns it, or nil if it has timed out. last is set if that
+// was the last call of a Client that accepts no new ones, which the caller must now close.
 func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,9 +33,8 @@ const (
 	lingerBytes = 1 << 20
 )
 
-// conn is a connection of a Server. One goroutine reads, executes and writes.
-// Only while asynchronous calls are in flight, the goroutines that finish them
-// write instead.
+// conn is the server's side of a client's connection. One goroutine reads requests, executes them and writes the
+// replies. While asynchronous calls are in flight, the goroutines that finish them write instead.
 type conn struct {
 	s      *Server
 	nc     net.Conn
@@ -438,8 +437,8 @@ func (c *conn) commit() {
 	}
 }
 
-// replaceReplies returns a reply with err for each message in replies. ok is false if the last message is incomplete,
-// because the rest of it is attached.
+// replaceReplies turns each encoded reply in replies into an error reply with err and the same id. ok is false if the
+// last reply is incomplete, because its body is sent separately (see Request.Attach).
 func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 	for r := mpack.NewReader(replies); r.Len() > 0; {
 		var id uint32
@@ -488,7 +487,7 @@ func (c *conn) linger() {
 	}
 }
 
-// appendHead appends the beginning of a response.
+// appendHead appends the first fields of a response to out: the array header, the message type and id.
 func appendHead(out []byte, id uint32) []byte {
 	return mpack.AppendUint(append(out, 0x94, typeResponse), uint64(id))
 }

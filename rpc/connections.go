@@ -32,8 +32,7 @@ type connections struct {
 	countByAddr map[netip.Addr]int
 }
 
-// ErrConnections is the error for a connection above the limits. Its text begins the texts
-// of all such errors.
+// ErrConnections is the error for a connection above the limits. The messages of all such refusals begin with its text.
 var ErrConnections error = outcome.TooManyConnections
 
 // checkConnectionLimits returns an error unless the server may accept one more connection. The parameter all is the

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// This file finds out whether the client of asynchronous calls has left.
+// This file detects that a client has disconnected while its asynchronous calls are in flight.
 
 // probePauses are the pauses before each byte that probeForDisconnect writes to find out whether a client has left.
 var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond}

@@ -30,8 +30,7 @@ var ErrServerClosed = errors.New("server closed")
 
 var errPanic error = outcome.Internal
 
-// Codes of errors that are integers on the wire, and the result that comes
-// with an argument error.
+// These constants encode the errors that are integers on the wire, and the result that accompanies an argument error.
 const (
 	codeMethodNotFound = 1
 	codeArgument       = 2
@@ -112,7 +111,7 @@ func (e *SystemError) Text() string { return errno.Text(e.Errno) }
 // Unwrap returns the error number.
 func (e *SystemError) Unwrap() error { return e.Errno }
 
-// CallError is the error of a call without a response. Its text is its Kind's.
+// CallError is the error of a call that got no response. Its message is that of the field Kind.
 type CallError struct {
 	Kind  error // ErrConnect, ErrTimeout, ErrClosed, ErrTooManySessions, a *SystemError or the context's error
 	Cause error // the underlying error, or nil

@@ -238,9 +238,10 @@ func (s *scanner) dropScanned() (n int) {
 	return n
 }
 
-// shortPairLength returns the length of the object at the start of b if it is a pair as in a datum: a short string, and
-// another short string or a double. It returns 0 for other objects, and near the end of b. It uses no table, so that
-// each position depends on only two loads.
+// shortPairLength returns the encoded length of the object at the start of b if that is a key-value pair as in a datum:
+// a short string, and another short string or a double. It returns 0 for other objects, and near the end of b.
+//
+// It uses no lookup table, so that finding the next object takes only two dependent loads from memory.
 func shortPairLength(b []byte) int {
 	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
 		return 0

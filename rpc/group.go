@@ -87,7 +87,7 @@ func (g *threadGroup) cancel(client any, wake chan struct{}) {
 	}
 }
 
-// hasWaiters reports whether any call waits for a thread.
+// hasWaiters reports whether any call waits for one of the threads of g.
 func (g *threadGroup) hasWaiters() bool {
 	_, waiting := g.load()
 	return waiting > 0

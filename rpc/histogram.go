@@ -104,8 +104,10 @@ func (h *Histogram) Below(exponent int) (n uint64) {
 	return n
 }
 
-// An atomicHistogram is a Histogram that goroutines may write concurrently. Its sum shares a cache line with the
-// buckets of short calls, and the padding keeps read-only fields out of that line.
+// An atomicHistogram is a Histogram that goroutines may update concurrently.
+//
+// The sum is placed beside the buckets of short calls, so that recording one touches only one cache line. The padding
+// keeps read-only fields out of that line.
 type atomicHistogram struct {
 	_       cpu.CacheLinePad
 	sum     atomic.Int64

@@ -138,9 +138,8 @@ func (c *httpConn) setState(state http.ConnState) {
 	}
 }
 
-// limitRead limits the time for receiving the rest of a request, when the server
-// stops. The HTTP server closes idle connections and lets requests in execution
-// finish.
+// limitRead is called when the server stops. If the connection's first request has not arrived yet, it sets a deadline
+// for that, so that a silent client does not delay the shutdown. The HTTP server itself closes idle connections.
 func (c *httpConn) limitRead() {
 	if http.ConnState(c.state.Load()) == http.StateNew {
 		c.SetReadDeadline(time.Now().Add(drainTimeout))

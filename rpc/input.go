@@ -51,8 +51,8 @@ type messageReader struct {
 	// smallReadCount counts the reads since the last message above busyBufferSize.
 	smallReadCount int
 
-	// mayPreallocate allows buf to grow at once to the size that a string's header declares, up to largeBufferSize,
-	// before the string's bytes have arrived.
+	// mayPreallocate is set if buf may grow as soon as a string's header has arrived, to the size that the header
+	// declares, but not beyond largeBufferSize.
 	mayPreallocate bool
 
 	// bufPreallocated is set if buf was enlarged in advance to the declared size of a string; see mayPreallocate.

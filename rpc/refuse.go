@@ -18,8 +18,7 @@ func (s *Server) maxFrame() uint64 {
 	return DefaultMaxFrame
 }
 
-// ErrTooLarge is the error for a request above the limit. Its text begins the texts of all
-// such errors.
+// ErrTooLarge is the error for a request above the size limit. The messages of all such refusals begin with its text.
 var ErrTooLarge error = outcome.TooLarge
 
 // handleTooLarge refuses the present message, which exceeds its limit. If it comes from another node, it raises the

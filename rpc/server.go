@@ -51,8 +51,8 @@ type Request struct {
 	attached *attachedBody
 }
 
-// relayBit is set in the ids of relayed calls. Other clients count from 0 or 1, and every server
-// accepts any id.
+// relayBit is set in the ids of calls that a proxy or a server forwards. It needs no change of the protocol, because
+// servers accept any id, and ordinary clients count their calls from 0 or 1.
 const relayBit = 1 << 31
 
 // Relayed reports whether the call is probably from a client with ClientOptions.Relay.

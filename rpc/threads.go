@@ -129,9 +129,9 @@ func (c *conn) continueAsLongCall() error {
 	return c.checkCall(c.schedule.runningSince, clientCheckAfterWait)
 }
 
-// GiveWay lets long calls of other clients continue while the handler with this
-// context waits for another server. That server could otherwise be waiting for this
-// one. It must be called on the handler's goroutine.
+// GiveWay must be called by a handler, on its own goroutine, before it waits for another server. If the call counts as
+// long, GiveWay frees its thread for other long calls. Otherwise, two servers whose long calls wait for each other
+// could deadlock.
 func GiveWay(ctx context.Context) {
 	if c, ok := ctx.Value(callConnKey{}).(*conn); ok && c.s.threads != nil && c.schedule.group == &c.s.threads.long {
 		c.releaseThread()

@@ -134,7 +134,7 @@ func programUsage(name string) string {
 // executable by default. It only works on Linux.
 func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
-// registry collects commands.
+// registry collects the subcommands of jubatus, including the original's programs.
 type registry struct {
 	invocation     func(name string) string
 	stdout, stderr io.Writer

@@ -109,8 +109,8 @@ func (r *configTool) execute(ctx context.Context, c coord.Coordinator) error {
 	}
 }
 
-// write stores a configuration after checking only its syntax. Servers check
-// its members.
+// write stores a configuration after checking only its JSON syntax. Its keys and values are checked by the servers when
+// they start.
 func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
 	if err := coord.Prepare(ctx, c, *r.typ, *r.name); err != nil {
 		return err

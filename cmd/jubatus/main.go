@@ -94,7 +94,8 @@ List all commands:
    jubatus --help
 `
 
-// handleUnknownCommand handles command lines without a known command.
+// handleUnknownCommand prints the short guide if the command line is empty. Otherwise it returns an error that the
+// command is unknown.
 func handleUnknownCommand(c *cli.Context) error {
 	if c.NArg() == 0 {
 		_, err := io.WriteString(c.App.Writer, guide)

@@ -83,8 +83,8 @@ func (c *Call) CheckSize(size int) error {
 	return nil
 }
 
-// Current gives a handler's state access to its Call, to pass it to converters and searches. Handle sets it if the
-// state embeds it.
+// Current can be embedded in the state of a handler (see Handle), which then receives the Call that is being executed.
+// Converters and searches need it to find out whether they should stop.
 type Current struct{ Call *Call }
 
 func (x *Current) set(c *Call) { x.Call = c }

@@ -8,7 +8,7 @@ import "github.com/jubatus/jubatus-go/rpc/mpack"
 // should only do work that needs the model, not convert data, for example. A
 // []byte argument is only valid until the function returns.
 
-// Value is the type of a simple argument or result.
+// Value lists the types that Do0, Do1 and the related functions accept as arguments and results.
 type Value interface {
 	[]byte | string | bool | int32 | int64 | uint32 | uint64 | float64
 }

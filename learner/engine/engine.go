@@ -91,8 +91,8 @@ const (
 	FromPeer
 )
 
-// Keeper marks an Engine that keeps all that this node has learned when it loads the model of a peer, because it only
-// takes over a part of that model.
+// Keeper marks an Engine whose own data survive when it loads a peer's model, because it only takes the shared part of
+// that model. The node therefore need not replay its changes into the loaded model.
 type Keeper interface {
 	KeepsOwn()
 }
@@ -117,9 +117,9 @@ type Mixable interface {
 	Version() uint64
 }
 
-// Requeuer is a Mixable whose Put drops what Diff has sent. If this node's diff is missing from the folded diff,
-// because it arrived too late or was not valid, the mixer calls Requeue before Put. Otherwise those changes would be
-// lost.
+// Requeuer is a Mixable that can send its last diff again. Put normally drops the changes that Diff has sent. If the
+// folded diff lacks them, because they arrived too late or were not valid, the mixer calls Requeue before Put, so that
+// they are not lost.
 type Requeuer interface {
 	// Requeue marks what was sent as unsent, so that Put leaves all of it for
 	// the next MIX (exclusive lock).

@@ -13,7 +13,7 @@ type Evaluated interface {
 	Quality() []Figure
 }
 
-// Figure is a number with a name.
+// Figure is a named metric of a model's quality, such as its accuracy.
 type Figure struct {
 	Name  string
 	Value float64

@@ -105,8 +105,8 @@ func (c *Call) Instead(method string, args ...[]byte) {
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
-// Part declares that the next change applies only n of the length elements in the list that is the method's only
-// argument. The parameter elements has the encoding of those n elements.
+// Part is called by a handler that applies its only argument, a list of length elements, in several steps. It makes the
+// next recorded change contain only the n elements of the current step, whose encoding is in elements.
 func (c *Call) Part(elements []byte, n, length int) {
 	r := &c.record
 	if r.recorder == nil || n == length {

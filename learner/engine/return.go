@@ -23,24 +23,26 @@ type Returner interface {
 	Return(c *Call) error
 }
 
-// Home is an Engine that shares only a part of what it learns through MIX, and keeps the rest on the nodes that own it.
+// Home is an Engine with data that MIX does not share, such as rows that only their owners store. It lets the node keep
+// these data when it loads a peer's model.
 type Home interface {
 	// KeepOwn is called before the model is replaced by that of a peer (shared lock). Afterwards,
 	// restore puts back the part that is not shared (exclusive lock).
 	KeepOwn() (restore func())
 }
 
-// ErrNotComparable is the error of a node that has no data to compare with those of the caller.
+// ErrNotComparable is the error with which a node answers a request to compare data (anti-entropy) if it has none to
+// compare.
 var ErrNotComparable error = outcome.NotComparable
 
-// Others are the nodes with which a Returner compares its data.
+// Others is the set of nodes with which a rejoining engine (a Returner) compares its data.
 type Others[T any] struct {
 	// List has the nodes for which no call of Each has failed yet.
 	List []*Other[T]
 	errs []error
 }
 
-// Other is a node with which a Returner compares its data.
+// Other is another node of the cluster, with which a rejoining engine (a Returner) compares its data.
 type Other[T any] struct {
 	Peer
 

@@ -28,15 +28,17 @@ type State struct {
 	reader *mpack.Reader
 }
 
-// AppendState appends what an engine keeps besides its model, if anything (shared lock).
+// AppendState appends to b the state of e that its model file lacks, if e is Stateful. The caller holds the model's
+// lock, at least for reading.
 func AppendState(b []byte, e Engine) []byte {
 	s := &State{out: b}
 	s.Of(e)
 	return s.out
 }
 
-// ReadState restores the state of e from r (exclusive lock). r has what AppendState wrote when the model that e has
-// just loaded was packed. After an error, e must load a model again.
+// ReadState restores the state that AppendState has written, from r. The engine e must just have loaded the model that
+// was packed together with that state. After an error, e must load a model again. The caller holds the model's lock for
+// writing.
 func ReadState(r *mpack.Reader, e Engine) error {
 	s := &State{in: mpack.Decode(r), reader: r}
 	s.Of(e)

@@ -5,7 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// Role is the purpose of a method, and the role that a caller needs.
+// Role is an access level. Each method has one, which a caller needs in order to call it.
 type Role = role.Role
 
 // The roles that a method can require of its callers.
@@ -21,11 +21,16 @@ type Routing uint8
 
 // The ways in which a proxy chooses the servers for a call.
 const (
-	Random    Routing = iota // any one active server
-	Broadcast                // all active servers
-	Hashed                   // the servers that the ring names for the first argument
-	Issuer                   // the server that issued the id in the first argument
-	Internal                 // proxies do not forward it; servers call it on each other
+	// Random sends a call to any one active server.
+	Random Routing = iota
+	// Broadcast sends a call to all active servers.
+	Broadcast
+	// Hashed sends a call to the servers that own the key in its first argument, according to the hash ring.
+	Hashed
+	// Issuer sends a call to the server that generated the id in its first argument.
+	Issuer
+	// Internal methods are not forwarded by proxies. Only servers call them, on each other.
+	Internal
 )
 
 // Lock is how a method locks the model.
@@ -83,10 +88,11 @@ type Method struct {
 	// Deletes is set if the method only deletes data.
 	Deletes     bool
 	Aggregation Aggregation
-	// Commits is set for a Broadcast method that no server may miss. A cluster with a manifest executes its calls in a
-	// commit, so proxies send them to only one server.
+	// Commits is set for a Broadcast method that no server may miss. In a cluster with a manifest, proxies send its
+	// calls to only one server, which distributes them to all others with the result of a MIX.
 	Commits bool
-	// Query is set for a method with the role Read that callers with the lower role query may call, too.
+	// Query is set if callers with the restricted role query may call the method, too. The method must have the role
+	// Read.
 	Query bool
 }
 
@@ -94,25 +100,25 @@ type Method struct {
 // learns. The call was not executed, and can be sent to another server.
 const Leaving = outcome.LeavingText
 
-// Restoring and NotLearning begin the errors of a server with a state directory. Restoring means that it is not ready
-// yet. NotLearning means that it cannot record changes, and answers only queries.
+// Restoring and NotLearning are prefixes of error messages from a server with a state directory. Restoring means that
+// it is not ready yet. NotLearning means that it cannot record changes, and answers only queries.
 const (
 	Restoring   = outcome.RestoringText
 	NotLearning = outcome.NotLearningText
 )
 
-// NotReady begins the error of a server that cannot answer correctly at present, for example
+// NotReady is the prefix of the error message from a server that cannot answer correctly at present, for example
 // because it lacks its cluster's model. The reason follows. The call was not executed.
 const NotReady = outcome.NotReadyText
 
-// NotExecuted ends an error that begins with NotLearning if the call has had no effect.
+// NotExecuted is the suffix of a NotLearning error message if the call has had no effect, so that it can be retried.
 const NotExecuted = outcome.NotExecuted
 
 // NotEvaluated is the error of get_evaluation if the server does not evaluate
 // its answers.
 const NotEvaluated = outcome.NotEvaluatedText
 
-// Service is one engine's interface.
+// Service declares the RPC methods of one type of engine, such as the classifier.
 type Service struct {
 	// Type names the service, as in the program juba<type> and in the coordination tree.
 	Type string
@@ -134,8 +140,8 @@ type Service struct {
 	Methods []Method
 }
 
-// RoleOf returns the role that a caller of method needs. It also knows some methods that are in no table. Any other
-// name requires the role Node.
+// RoleOf returns the role that a caller of method needs. Besides the methods of s, it knows those that tools and
+// proxies call on every server. Any other name requires the role Node.
 func (s *Service) RoleOf(method string) Role {
 	if m, ok := s.Method(method); ok {
 		return m.Role

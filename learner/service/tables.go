@@ -17,9 +17,8 @@ func Lookup(typ string) (*Service, bool) {
 // them.
 func Common() []Method { return commonMethods }
 
-// Unnamed returns the methods that do not take a cluster's name and that only
-// some processes have: do_mix on servers in a cluster and get_proxy_status on
-// proxies. The caller must not modify them.
+// Unnamed returns the methods whose arguments do not begin with a cluster's name: do_mix on servers in a cluster, and
+// get_proxy_status on proxies. The caller must not modify them.
 func Unnamed() []Method { return unnamedMethods }
 
 // Method returns a method by name, including common ones.
