@@ -33,7 +33,8 @@ type snapshot struct {
 	config string
 }
 
-// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The caller has shut the gate.
+// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The caller keeps updates out
+// by shutting the gate.
 func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	x, err := c.rec.cut(c.last.Load().nextRecord)
 	if err != nil {
@@ -43,8 +44,8 @@ func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
 	return c.copyModel(x, m)
 }
 
-// copyModel returns a copy of the model for the checkpoint x, which the caller must pass to writeSnapshot. The gate is
-// shut, but MIX can still change the model, so it also takes the model's lock.
+// copyModel returns a copy of the model for the checkpoint x, which the caller must pass to writeSnapshot. The caller
+// keeps clients' updates out, but MIX can still change the model, so copyModel also takes the model's lock.
 func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, err error) {
 	s = snapshot{checkpointInfo: x, start: time.Now()}
 	defer func() {
@@ -108,7 +109,8 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 }
 
 // saveWithoutJournal writes a checkpoint of a model that replaying the journal would not reproduce. It skips one record
-// number, so that the records before and after it are never replayed together. The caller has shut the gate.
+// number, so that the records before and after it are never replayed together. The caller keeps updates out by shutting
+// the gate.
 func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
 	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCut()}, lastMemory())
@@ -133,8 +135,9 @@ func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	return c.writeSnapshot(s)
 }
 
-// load replaces the model by that of the checkpoint before the record next, and returns the cluster that has written
-// it. The checkpoint's configuration must fit the present one, or equal the configuration text in the parameter other.
+// load replaces the model by that of the checkpoint that precedes the record number next, and returns the name of the
+// cluster that has written it. It fails unless the checkpoint's configuration is compatible with the server's, or is
+// exactly the text in other.
 func (c *checkpointer) load(next uint64, other string) (cluster string, err error) {
 	f, state, err := checkpoint.Read(c.Dir, next)
 	if err != nil {
@@ -176,8 +179,8 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	return o.Cluster, nil
 }
 
-// beginReplay notes the memory that the loaded checkpoint uses. The caller then replays the journal, and passes the
-// number of bytes that it has read to done.
+// beginReplay is called after a checkpoint has been loaded, and records how much memory it uses. After replaying the
+// journal, the caller passes the number of bytes that it has read to done.
 func (c *checkpointer) beginReplay() (done func(read int64)) {
 	last := *c.last.Load()
 	if last.size > smallModelBytes {

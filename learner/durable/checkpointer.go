@@ -56,7 +56,8 @@ type checkpointInfo struct {
 	// checkpoint.
 	growthPerJournalByte float64
 
-	// mixedChanges is the set of all servers' changes that the checkpoint has through MIX.
+	// mixedChanges is the version vector of the checkpoint's model: the changes of all servers that MIX has added to
+	// it.
 	mixedChanges changes.Set
 
 	// inAllCheckpoints is the set of changes received through MIX that both this checkpoint and the previous one
@@ -66,8 +67,8 @@ type checkpointInfo struct {
 	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
 	modelName uint64
 
-	// unreplayableChanges is how many of the changes that cannot be replayed (recorder.unreplayableChanges) the
-	// checkpoint includes.
+	// unreplayableChanges is the value that the counter recorder.unreplayableChanges had at this checkpoint. If the
+	// counter is higher now, the journal alone cannot restore the model.
 	unreplayableChanges uint64
 }
 
@@ -175,7 +176,7 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	}
 }
 
-// writeForSnapshot writes the checkpoint for Snapshot.
+// writeForSnapshot makes sure that the last checkpoint has the present model, so that Snapshot can return its path.
 func (c *checkpointer) writeForSnapshot(ctx context.Context) error {
 	if !c.isCurrent() {
 		if err := c.writeNextCheckpoint(ctx, true); err != nil {
@@ -237,8 +238,8 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 	return c.writeSnapshot(s)
 }
 
-// quiesce calls do while the gate is shut, so that no call changes the model. It flushes the journal beforehand, which
-// shortens the time for which calls are blocked.
+// quiesce waits for the updates in progress, and calls do while further ones are blocked. It flushes the journal
+// beforehand, which shortens the time for which they are blocked.
 func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
@@ -311,7 +312,8 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	return c.rec.failure()
 }
 
-// Kept returns the changes that both the present model and all checkpoints on disk contain. The model must be locked.
+// Kept returns the changes, as a version vector, that the present model and all checkpoints on disk contain. The server
+// thus has them after any restart. The model must be locked.
 func (c *checkpointer) Kept() changes.Set {
 	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
 }

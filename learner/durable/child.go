@@ -42,12 +42,12 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 		return err
 	}
 
-	// Wait for a MIX in progress, because the child process stops its replay where an unfinished MIX began, and might
-	// then have nothing to replay.
+	// Let a MIX in progress finish first. The child process stops its replay at the start of an unfinished MIX, so its
+	// checkpoint might otherwise be no newer than the last one.
 	c.awaitMix(ctx)
 
-	// A checkpoint from a child process is verified by its model version. A model from the original Jubatus (Foreign)
-	// has no version, so it cannot use a child process.
+	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
+	// Jubatus (Foreign) has no version, so this process must copy it.
 	if child && c.Checkpoint != nil && !c.rec.needsCheckpoint() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChild(ctx, last, m)

@@ -24,8 +24,8 @@ import (
 // retiredSuffix ends the name of a directory that was set aside, and that no server uses anymore.
 const retiredSuffix = ".old"
 
-// chooseAndLock locks the state directory. With Options.Default, it first moves the best free directory of the folder
-// to that path.
+// chooseAndLock locks the state directory. If the user has not chosen that directory (Options.Default), it may first
+// take over an unused one that another server on this machine has left, by renaming it.
 func (d *directory) chooseAndLock() error {
 	if !d.Default {
 		return d.createAndLock()
@@ -79,8 +79,8 @@ func (d *directory) recoveryHint() string {
 	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
 }
 
-// rank says how well the default directory dir suits this server. Directories of release e1f43a6 can only be judged by
-// the cluster id in their lock file.
+// rank rates how suitable dir, an existing default state directory, is for this server to take over. Directories of
+// release e1f43a6 can only be judged by the cluster id in their lock file.
 func (d *directory) rank(dir string) member.Rank {
 	if d.Rank != nil {
 		if r := d.Rank(dir); r != member.Unknown {
@@ -96,9 +96,11 @@ func (d *directory) rank(dir string) member.Rank {
 	return member.Foreign
 }
 
-// takeOverUnusedDir takes over the state directory of a server that is not running. It prefers a directory that is in
-// the roster, and then the most recently written. The flag swap means that this server already has a directory, which
-// is not in the roster. That is only exchanged for a directory that is in the roster.
+// takeOverUnusedDir takes over the state directory of a server that is not running. It prefers one whose server the
+// cluster's manifest lists in its roster, and then the most recently written.
+//
+// swap is set if this server already has a directory, which the roster does not list. That one is only exchanged for a
+// listed one.
 func (d *directory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
@@ -149,8 +151,9 @@ func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 	return all, err
 }
 
-// retire moves the whole directory to a sibling that no server uses. It returns the new path, and a phrase for the log
-// that says how long it is kept. The first such sibling is never deleted, while later ones displace each other.
+// retire renames the state directory, so that no server uses it anymore. It returns the new path, and a phrase for the
+// log that says how long it is kept. The first retired directory is never deleted, and later ones expire as package
+// retention decides.
 func (d *directory) retire() (path, until string, err error) {
 	first := d.Dir + retiredSuffix
 	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {

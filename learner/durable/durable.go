@@ -47,9 +47,9 @@ type Options struct {
 	// Period is the time between checkpoints of a model that changes. Zero means five minutes.
 	Period time.Duration
 
-	// Default is set if the user has not chosen Dir. Its folder then has the directories of other
-	// servers of the cluster on this machine, too: a new server can take over one of these. A
-	// model that does not fit the configuration is replaced by an empty one.
+	// Default is set if the user has not chosen Dir. The parent of Dir then also contains the directories of the
+	// cluster's other servers on this machine, and a new server may take over an unused one. A stored model that does
+	// not fit the configuration is then replaced by an empty one.
 	Default bool
 
 	// ID is the cluster's id. It is only used with Default.
@@ -78,13 +78,13 @@ type Options struct {
 	Cluster string
 	// Foreign is the value of engine.Env.Foreign, which is recorded in each checkpoint.
 	Foreign bool
-	// Mixing returns, for an engine, the functions that replay the changes which the linear mixer has made to its
-	// model.
+	// Mixing returns the functions that replay a recorded MIX on the given engine.
 	Mixing func(engine.Engine) Mixing
-	// Ring returns the server's id in the manifest, and the present placement if the manifest has a ring. Ring itself
-	// is nil if the server uses no manifest.
+	// Ring returns this server's id in the cluster's manifest, and the present assignment of keys to servers, if the
+	// manifest has a hash ring. The field is nil if the server uses no manifest.
 	Ring func() (server string, placement *manifest.Placement)
-	// Shared describes the model that the servers of the cluster have in common. Model guards it.
+	// Shared points to the version of the model, which says which changes it has in common with the other servers'
+	// models. Model guards it.
 	Shared *changes.Model
 	// Floor returns the cluster's low-water mark: the changes that all its models must contain. The journal keeps the
 	// records of all later changes. If Floor is nil, the journal only reaches back to the oldest checkpoint.
@@ -236,7 +236,8 @@ func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 }
 
 // ClearOutdated clears the model if Options.Floor shows that the cluster's model was cleared or replaced while this
-// server was away. Only an engine.Keeper needs this, because it keeps its data when it adopts another server's model.
+// server was away. Other engines lose their outdated data when they adopt another server's model, so only an
+// engine.Keeper needs this.
 func (s *Store) ClearOutdated(ctx context.Context) error {
 	if !s.replica.Rejoin.Keeps || s.Floor == nil {
 		return nil

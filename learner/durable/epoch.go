@@ -56,8 +56,8 @@ func (r *recorder) replayClear(number uint64, c engine.Change) error {
 	return err
 }
 
-// reset installs a model by calling commit, unless that is nil, and gives it version. since is the record at which that
-// model's epoch began. The model is locked.
+// reset installs a model by calling commit, unless that is nil, and sets the model's version. since is the number of
+// the journal record with which that model's epoch began. The model is locked.
 func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
@@ -111,8 +111,8 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil:
-		// Nothing is replayed or cleared here: the engine keeps its data, and finds out what was cleared when it
-		// compares them with those of other servers.
+		// Nothing needs to be replayed or cleared. This engine keeps its own data when it adopts a model, and finds out
+		// about a missed clear when it compares them with other servers' data.
 	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
 		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
 		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
@@ -150,7 +150,7 @@ func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 	return r.ignoreIfBestEffort(r.journal.Commit())
 }
 
-// Updated reports whether this server may have executed an update since the model was cleared or loaded.
+// Updated reports whether this server may have executed a client's update since the model was last cleared or loaded.
 func (r *recorder) Updated() bool {
 	r.Model.RLock()
 	defer r.Model.RUnlock()

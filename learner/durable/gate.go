@@ -27,7 +27,7 @@ type gate struct {
 	closing atomic.Pointer[closeAttempt]
 }
 
-// closeAttempt is an attempt to close the gate.
+// closeAttempt is one time-limited attempt to shut the gate, that is, to block updates for a checkpoint or a MIX.
 type closeAttempt struct {
 	// opened is closed when the gate is open again.
 	opened chan struct{}
@@ -35,7 +35,8 @@ type closeAttempt struct {
 	// deadline is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
 	deadline time.Time
 
-	// yieldBetweenParts is set if a call that is executed in parts should leave the gate between two parts.
+	// yieldBetweenParts is set if a long update, which unlocks the model between its parts, should pause at the next
+	// such point, so that the gate can be shut before the update ends.
 	yieldBetweenParts bool
 }
 

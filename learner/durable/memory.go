@@ -69,8 +69,8 @@ func (m memoryUsage) fitsChild(size int64) bool {
 // estimateNextSize returns an upper estimate of the size of the checkpoint after c. written is the journal's total
 // number of bytes, and m the present memory.
 //
-// The checkpoint is assumed to grow at least as much as the heap has. It grows more if it repeats names that the heap
-// stores only once, which shows in the size of c or of the journal.
+// A checkpoint grows at least as much as the heap does. It can grow more, because it repeats names that the heap stores
+// only once. The size of c and the growth of the journal indicate by how much.
 func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
@@ -119,8 +119,8 @@ func (c *checkpointer) CheckMemory() error {
 	return err
 }
 
-// checkMemory measures the memory, and returns an errNoMemoryForCopy if a copy of the model may not fit. Otherwise, it
-// makes sure that the copy does not come on top of memory that the runtime has not returned to the system yet.
+// checkMemory measures the memory, and returns an errNoMemoryForCopy if a copy of the model may not fit. Otherwise it
+// returns free memory to the operating system if necessary, so that the copy does not push the process over its limit.
 func (c *checkpointer) checkMemory() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)

@@ -97,7 +97,7 @@ type mixRecord struct {
 	// before and after are the model's versions before and after the MIX.
 	before, after changes.Model
 
-	// calls are the clients' calls for all servers that were distributed with the result of the MIX.
+	// calls are the broadcast updates, which every server must apply, that were distributed with the result of the MIX.
 	calls []engine.Change
 }
 
@@ -111,8 +111,8 @@ func readMixRecord(c engine.Change) (x mixRecord, err error) {
 	return x, d.Err()
 }
 
-// Carried returns the clients' calls for all servers that were distributed with the result of a MIX, given c, the
-// journal record of that MIX. It returns nil if c is another kind of record.
+// Carried returns the broadcast updates that were distributed with the result of a MIX, given c, the journal record of
+// that MIX. It returns nil if c is another kind of record.
 func Carried(c engine.Change) []engine.Change {
 	if c.Method != putDiff {
 		return nil

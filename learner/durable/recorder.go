@@ -38,8 +38,8 @@ type recorder struct {
 	// wakeCheckpointer wakes an idle checkpointer.
 	wakeCheckpointer chan struct{}
 
-	// bestEffort is set for a directory that an agent has provided. While that cannot be written, changes are accepted
-	// without records, and a later checkpoint catches up with them.
+	// bestEffort is set if the state directory was provided by an agent, and not requested by the user. Disk errors
+	// then refuse no updates: these are not journaled, and a later checkpoint stores them.
 	bestEffort bool
 
 	// journal and the following three fields are set by open.
@@ -59,7 +59,8 @@ type recorder struct {
 	// epochStart is the number of the first record since the model was last cleared or replaced.
 	epochStart uint64
 
-	// afterLastUpdate is the number of the record after this run's last call. It changes only under Model.
+	// afterLastUpdate is the number that follows the journal record of this process's latest update. It changes only
+	// while Options.Model is locked.
 	afterLastUpdate atomic.Uint64
 
 	// diffSent is set from sending a diff until the result of that MIX is in the model.
@@ -244,8 +245,8 @@ func (r *recorder) Mixed(result []byte, includesOwnDiff bool, before changes.Mod
 	r.Committed(result, includesOwnDiff, before, nil)
 }
 
-// Committed journals a mixed diff as Mixed does, together with the clients' calls for all servers that were distributed
-// with it. The calls go into the same record, because the model's new version counts them as applied.
+// Committed journals a mixed diff as Mixed does, together with calls, the broadcast updates that were distributed with
+// it. They go into the same record, because the model's new version counts them as applied.
 func (r *recorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.receivedMixResult.Store(true)
@@ -329,9 +330,11 @@ func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	return x, err
 }
 
-// noteCut is called at the point of a checkpoint, and returns how many changes that cannot be replayed
-// (r.unreplayableChanges) the checkpoint includes. A checkpoint does not record that a diff was sent, so the result of
-// a MIX in progress cannot be replayed after it, and counts as one more such change.
+// noteCut is called at the point in the journal at which a checkpoint is made. It returns the value of
+// r.unreplayableChanges that the checkpoint covers.
+//
+// A MIX in progress raises that counter, so that another checkpoint follows: this one does not record that a diff was
+// sent, so the result of the MIX cannot be replayed after it.
 func (r *recorder) noteCut() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {

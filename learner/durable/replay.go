@@ -168,8 +168,8 @@ func (r *restorer) replayMix(c engine.Change) error {
 	otherModel := x.before.Name != r.Shared.Name || x.before.Clears != r.Shared.Clears
 	lacksSentDiff := x.includesOwnDiff && !r.diffSent
 	if otherModel || lacksSentDiff {
-		// When the model is restored only to be read, still apply the clients' calls that came with the result, because
-		// no catch-up from another server follows.
+		// A model that is restored only to be read does not catch up from another server afterwards. So apply the
+		// broadcast updates that came with the result, which it would otherwise lack.
 		if r.purpose == restoreToRead {
 			return r.rec.replica.Replay(x.calls)
 		}
@@ -192,7 +192,7 @@ func (r *restorer) replayMix(c engine.Change) error {
 }
 
 // replayMissing replays this server's changes that its newly adopted model lacks, and returns their number. It skips
-// the calls that proxies send to all servers: the model has them already, or was changed again since.
+// broadcast updates, because the server from which the model came has received them, too.
 func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) {
 	has, runs := r.Shared.Changes, r.rec.runsUpToRecord(r.rec.journal.Stats().Next)
 	from, ok := firstMissingRecord(runs, has)
@@ -271,8 +271,8 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	if r.purpose == restoreToRead {
 		return nil
 	}
-	// linkState may replace a directory that an earlier replay has preserved for the same checkpoint. Nothing is lost,
-	// because the journal still has all records of that directory.
+	// If an earlier start has preserved a directory of this name, linkState replaces it. That loses nothing, because
+	// the journal still has all records that were in it.
 	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().nextRecord), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)

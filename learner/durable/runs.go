@@ -73,10 +73,11 @@ func (r *recorder) Updates() changes.Set {
 	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
-// firstNeededRecord returns the number of the first record that must stay in the journal. from is the first that the
-// oldest checkpoint needs, and kept are the mixed changes that all checkpoints have.
+// firstNeededRecord returns the number of the first record that must stay in the journal.
 //
-// An earlier record must stay if a model that this server may adopt could lack it, or if no MIX has shared it yet.
+// That is at most from, the first record that the oldest checkpoint needs. An earlier record must stay if no MIX has
+// shared it yet, or if a model that this server may adopt could lack it. kept is the set of mixed changes that all
+// checkpoints contain.
 func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil

@@ -64,8 +64,9 @@ func (b *backlog) clear() {
 	b.oldestUnshared, b.oldestUnsent = time.Time{}, time.Time{}
 }
 
-// delays returns the age of the oldest unshared update, and the sustained delay: the least time that the oldest update
-// had to wait in any of the latest rounds. sustained is 0 once the node has had nothing to share for a while.
+// delays returns how long the oldest unshared update has waited so far, and the sustained delay. For the latter, it
+// takes the longest wait of an update in each of the latest rounds, and returns the smallest of these, so that one slow
+// round does not count. sustained is 0 once the node has had nothing to share for a while.
 func (b *backlog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -157,7 +157,7 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
 func translateUnsupported(err error) error {
-	// The error means that put_part exists, but not the method that it was asked to call.
+	// The node supports chunked calls, but not the method that was called through them.
 	if outcome.Has(err, outcome.NoMethod) {
 		return ErrMixer
 	}

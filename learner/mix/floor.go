@@ -28,13 +28,14 @@ func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f ch
 	return m.LegacyFloor(), node.Version, err
 }
 
-// First returns the version of the empty model with which a server of the cluster typ/name begins. fits reports whether
-// a model with another configuration can continue with config. If the cluster's earlier models cannot, the version is
-// newer than theirs, so that no server uses them again.
+// First returns the version for the empty model with which a new server of the cluster typ/name begins.
+//
+// fits reports whether a model that was learned with the configuration other can continue with config. If the cluster's
+// earlier models cannot, the returned version is newer than theirs, so that no server uses them again.
 func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.Model, error) {
 	r, err := manifest.Store{Coordinator: c, Type: typ, Name: name}.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		// Only a legacy cluster whose configuration no longer fits needs a change here. A cluster with a manifest
-		// handles a new configuration when it enters an epoch.
+		// Only a cluster without a manifest (Legacy) needs a new epoch here, and only if its configuration has changed
+		// incompatibly. A cluster with a manifest handles a new configuration when it enters an epoch.
 		if !m.Legacy || m.Epoch.Config == "" || fits(m.Epoch.Config) {
 			return m, nil
 		}

@@ -25,7 +25,8 @@ func anyHeldBack(mixables []engine.Mixable) bool {
 	})
 }
 
-// mixCompletely makes a MIX, and a second one if the first has not shared everything. This node is the master.
+// mixCompletely leads a MIX, and a second one if some node has left changes out of its first diff. This node must be
+// the master.
 func (m *linear) mixCompletely(ctx context.Context) error {
 	if err := m.mix(ctx); err != nil || !m.hasHeldBackChanges() {
 		return err

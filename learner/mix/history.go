@@ -15,8 +15,8 @@ type Stats struct {
 	// Delay is the age of the oldest update that is not shared yet, or 0 if there is none.
 	Delay time.Duration
 
-	// Sustained is the least time that the oldest update had to wait to be shared in any of the last three rounds. It
-	// is 0 if the node has stopped learning.
+	// Sustained is the delay of sharing that has persisted through the last three rounds: in each, an update had waited
+	// at least that long. It is 0 if the node has stopped learning.
 	Sustained time.Duration
 
 	// Rounds counts the rounds whose result this node has received. Took is their total time, and Bytes the total size

@@ -180,8 +180,8 @@ func (m *linear) run() {
 			continue
 		}
 		pause := m.scheduler.timeUntilCheck()
-		// A MIX can be due although this loop must not lead it, as in a draining node, whose last MIX is led by Drain.
-		// Wait then, or this loop would spin.
+		// A MIX can be due although this loop must not lead it: while the node shuts down, Drain leads the last one.
+		// Sleep in that case, or this loop would spin.
 		if pause <= 0 && !m.needsLock() {
 			pause = checkInterval
 		}
@@ -279,8 +279,8 @@ func (m *linear) mix(ctx context.Context) error {
 	return err
 }
 
-// mixWith leads one round of MIX. If the function seal is not nil, the round is part of a commit, and the clients'
-// calls that seal returns are distributed with the round's result.
+// mixWith leads one round of MIX. If the function seal is not nil, the broadcast updates that it returns are
+// distributed with the round's result, so that all servers apply them at the same point.
 func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err

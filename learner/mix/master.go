@@ -147,7 +147,8 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 	return got, err
 }
 
-// errNotNeeded ends the wait for the lock if another master has done the work.
+// errNotNeeded ends the wait for the master lock if another node has meanwhile done the work for which this one needed
+// it.
 var errNotNeeded = errors.New("the lock is no longer needed")
 
 func (m *master) setWaitCanceler(f func()) {
@@ -232,7 +233,8 @@ func union(a, b []coord.Identity) []coord.Identity {
 	return slices.Compact(all)
 }
 
-// Answering implements member.Master.
+// Answering implements member.Master. It returns a context that is canceled as soon as the coordination service fails
+// to confirm this node's session in time. stop ends these checks.
 func (m *master) Answering(ctx context.Context) (answering context.Context, stop func()) {
 	answering, cancel := context.WithCancel(ctx)
 	return answering, wait.Go(answering, func(ctx context.Context) {

@@ -116,7 +116,7 @@ type Node struct {
 	// function replaced, which returns the version for the new model.
 	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
 
-	// Membership is set by package learner. If it is nil, the cluster has no manifest.
+	// Membership lets the mixer follow the cluster's manifest. It is nil if the cluster has none.
 	Membership *member.Server
 
 	// Shutdown stops the node. It is called if the cluster uses another

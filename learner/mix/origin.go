@@ -12,11 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A diff or a model that goes between nodes of this implementation begins with nil and a description of its version.
-// The payloads of the original are plain arrays.
+// Between nodes of this implementation, each diff and each model is preceded by nil and its version information. The
+// nil distinguishes it from the payloads of the original Jubatus, which are plain arrays.
 
-// diffOrigin is what a node receives with a mixed diff: whose diffs are in it, and the version that results from it.
-// The original sends neither, and the first release only whose diffs are in it.
+// diffOrigin is the metadata that a node receives with a mixed diff: whose diffs are in it, and the model version that
+// results from it. A master that runs the original Jubatus sends neither, and one of the first release sends no
+// version.
 type diffOrigin struct {
 	// includesOwn is set if this node's diff is in the mixed diff.
 	includesOwn bool
@@ -24,7 +25,7 @@ type diffOrigin struct {
 	// result describes the model after the MIX. It is nil if the master has not sent that.
 	result *changes.Result
 
-	// calls are the clients' calls for all servers that a commit distributes with the result.
+	// calls are the broadcast updates that the master distributes with the result, for every server to apply.
 	calls []engine.Change
 
 	// positions are the furthest read positions in message topics that the nodes have reported.
@@ -68,11 +69,11 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	return from
 }
 
-// chooseBaseModel returns the newest model version in described that f allows, and the nodes in from whose diffs can be
-// added to that model.
+// chooseBaseModel chooses the model version on which a round builds: the newest in described that f allows.
 //
-// These are the nodes with that model, and those that describe none. They also include nodes that have missed a MIX and
-// have no journal: these could not replay their changes later, and a part of their diffs may still fit.
+// It also returns the nodes in from whose diffs may be added to that model. These are the nodes that have that version,
+// or report none. Nodes without a journal are included even if they have missed a MIX, because they could not replay
+// their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
 	// Start with a model of unknown version (Foreign), because every other model counts as newer.
 	model.Foreign = true

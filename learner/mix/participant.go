@@ -39,7 +39,8 @@ type participant struct {
 	// two fields.
 	sentIDs []uint64
 
-	// sentChanges is the set of this node's changes that were in the model or in the diff when the last diff was sent.
+	// sentChanges is the set of this node's own changes at the time of its last diff. All of them are shared once the
+	// result of that round has arrived.
 	sentChanges changes.Set
 
 	// sentInSession is the coordination session in which the last diff was made.
@@ -173,9 +174,9 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		}
 	})
 
-	// Plan another round, because the master may die after only some nodes have received its result. Skip that if some
-	// nodes have missed the last round that this node led. It leads a new round anyway once they answer pings, and two
-	// nodes that cannot deliver results to each other would otherwise trigger rounds endlessly.
+	// Schedule another round, because the master may die after only some nodes have received its result. That is
+	// unnecessary if nodes have missed the last round that this node led, because it leads a new one as soon as they
+	// answer pings. It would also make two nodes that cannot reach each other trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
 		p.scheduler.planRound(p.CallTimeout())
 	}
@@ -199,8 +200,10 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receiveResult adds diff, the mixed diff of a round, to the model, and journals it. The parameter whole has diff and
-// all the data that follow it in the payload. message is that payload as it was received, possibly compressed.
+// receiveResult adds diff, the mixed diff of a round, to the model, and journals it.
+//
+// message is the payload as it was received, possibly compressed. whole is its decompressed content, which is diff and
+// the data that follow it.
 func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) error {
 	if len(p.mixables) == 0 {
 		return errConfigNotSet
@@ -319,8 +322,8 @@ func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
 	if verdict == changes.Add && p.includesPreRestartDiff(from) {
 		return changes.Refuse
 	}
-	// The master lists this node as a contributor, although Judge has not found the node's diff in the result. That
-	// happens if the diff was sent without an id.
+	// The master lists this node as a contributor, so the result has its diff. Judge could not recognize that diff if
+	// it was sent without an id.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}

@@ -51,8 +51,7 @@ const (
 	partSize = 1<<20 - 1<<10
 	// maxCopiedPartBytes is the size up to which copying a part into the reply is cheaper than attaching it.
 	maxCopiedPartBytes = 64 << 10
-	// maxTransfers is how many calls in parts a node answers at a time, except for those
-	// that need only one part.
+	// maxTransfers limits how many chunked calls a node serves at a time. Calls that fit into one chunk do not count.
 	maxTransfers = 64
 	// transferExpiry is how long a node waits for the next request of a transfer.
 	transferExpiry = 30 * time.Second
@@ -77,9 +76,9 @@ type partsMethod struct {
 	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
 	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
-	// mayRunLong is set if a call may take longer than the time limit of a request, for example because an earlier call
-	// was slow. Only then does the method run in a goroutine of its own, which makes a MIX with small diffs a tenth
-	// more expensive (BenchmarkRound).
+	// mayRunLong is set if a call may take longer than the timeout of a request, for example because an earlier call
+	// was slow. The method then runs in a goroutine of its own. Other calls avoid that, because it makes a MIX with
+	// small diffs a tenth more expensive (BenchmarkRound).
 	mayRunLong atomic.Bool
 }
 
@@ -368,9 +367,11 @@ func (b *partBuffer) add(part []byte) error {
 	return nil
 }
 
-// call calls method on the node at addr with an argument of any size. Until turn is closed, it fetches only the first
-// part of the result. A nil turn means no waiting. Nodes of the original and of the first release return
-// rpc.ErrMethodNotFound.
+// call calls method on the node at addr, and transfers the argument and the result in chunks, so that they can have any
+// size.
+//
+// If turn is not nil, call fetches only the first chunk of the result until turn is closed. That lets a master receive
+// one large diff at a time. Nodes of the original and of the first release return rpc.ErrMethodNotFound.
 func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	return t.callWatcher.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)

@@ -15,7 +15,8 @@ var (
 	errPushShape = errors.New("push failed")
 )
 
-// getPullArgument handles the method get_pull_argument.
+// getPullArgument handles the original's method get_pull_argument, which returns a summary of the rows that this node
+// has.
 func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
@@ -23,7 +24,7 @@ func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []b
 	return appendRaw(out, m.pullArgument(func() {}))
 }
 
-// pull handles the method pull.
+// pull handles the original's method pull. Given a peer's summary of its rows, it returns the rows that the peer lacks.
 func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	argument, err := rawArgument(req)
 	if err != nil {
@@ -36,7 +37,7 @@ func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byt
 	return appendRaw(out, rows)
 }
 
-// push handles the method push.
+// push handles the original's method push, which adds the rows that a peer has sent to the model.
 func (m *pushMixer) push(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	rows, err := rawArgument(req)
 	if err != nil {

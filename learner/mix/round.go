@@ -64,7 +64,7 @@ type roundPlan struct {
 	// checkMaster returns an error unless this node is still the master.
 	checkMaster func(context.Context) error
 	// seal, unless it is nil, is called before the result is distributed. It may add to the result's version
-	// information, and returns the clients' calls to distribute with the result.
+	// information, and returns the broadcast updates to distribute with the result.
 	seal func(roundResult) []engine.Change
 }
 
@@ -132,9 +132,12 @@ func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilte
 	return cmp.Or(errors.Join(reasons...), errNoDiff)
 }
 
-// collect fetches the diffs of the nodes in list, and combines the valid ones that belong to the newest model. It
-// returns their sum, their nodes and that model. mixed is nil if there are none. It stores each diff's version
-// information in described. A node that sends such information can also receive the compact format.
+// collect fetches the diffs of the nodes in list, and sums up the valid ones that are based on the newest model
+// version. It returns the sum, the nodes whose diffs are in it, and that version. mixed is nil if there is no such
+// diff.
+//
+// It stores the version information of each diff in described. Only the nodes that send such information support the
+// compact format.
 func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
@@ -247,8 +250,9 @@ type encodedResult struct {
 	// params is the params of the original's put_diff: the diff as a raw, and its origin.
 	params []byte
 
-	// chunkedArgument is the content of params without the MessagePack headers. It is sent to nodes that need the
-	// original's format, but support calls in parts.
+	// chunkedArgument is the mixed diff in the original's format, followed by its origin, as the argument of a chunked
+	// put_diff. It is params without the MessagePack headers, and is sent to nodes that support chunked calls, but not
+	// the compact format.
 	chunkedArgument []byte
 }
 

@@ -47,13 +47,14 @@ type mixScheduler struct {
 type exampleCounts struct {
 	all, shared, sent uint64
 
-	// atModelStart is the total number of examples at the time when the present model began.
+	// atModelStart is how many examples the node had learned when its model was last cleared or replaced.
 	atModelStart uint64
 }
 
 // hasLargeUnsharedFraction reports whether the unshared examples are a large share of all that the node has added to
-// the model, as they are soon after learning begins. The nodes' models then differ most, and gain most from a MIX. The
-// number of such rounds only grows with the logarithm of the rate of examples.
+// the model. That is so soon after learning begins, when the nodes' models differ most, and an early MIX helps most.
+//
+// Such early rounds are cheap: their number grows only with the logarithm of the rate of examples.
 func (e exampleCounts) hasLargeUnsharedFraction() bool {
 	const few, share = 64, 4
 	unshared := e.all - e.shared
@@ -252,8 +253,9 @@ func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}
-	// An update that just missed the last round waits for the gap and then for the next round, which may be slower.
-	// Choose the gap so that this fits into maxShareDelay, but spend at most two thirds of the time on rounds.
+	// In the worst case, an update just misses a round, and waits for the gap and for the next round, which may be
+	// slower. Choose the gap so that this wait is at most maxShareDelay, but spend no more than two thirds of the time
+	// on rounds.
 	latest := maxShareDelay - time.Second - p.took*5/4
 	gap := min(roundTimeDivisor*p.took, max(latest, p.took*3/2))
 	if !young {

@@ -11,10 +11,11 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// tenure is a period in which this server, the keeper, holds the master lock from one round to the next.
+// tenure is a period in which this server holds the master lock across several rounds. Such a server is called the
+// keeper. The mixer's goroutine leads all these rounds, within one call of master.tryWithLock.
 //
-// The mixer's goroutine leads all of its rounds, within one call of master.tryWithLock. The data of the lock's node is
-// the keeper's address, at which other servers request rounds instead of queuing; see tenure_request.go.
+// The keeper stores its address in the lock's coordination node. Other servers then ask it for a round, instead of
+// queuing for the lock; see tenure_request.go.
 type tenure struct {
 	// lockNodeName is the name of the coordination node by which this server has the lock.
 	lockNodeName string
@@ -57,7 +58,8 @@ func (m *linear) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) 
 	return m.leadTenure(ctx, t, lastRound)
 }
 
-// leadTenure leads a round whenever one is due or requested.
+// leadTenure keeps the master lock for the tenure t, and leads a round whenever one is due, or another server requests
+// one.
 func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time) error {
 	for {
 		facts := m.tenureFacts(t, lastRound)
@@ -86,15 +88,16 @@ func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time)
 		if err := m.mix(ctx); err != nil {
 			return err
 		}
-		// Answer the requests that arrived during the round, too, because their servers took part in it. They ask again
-		// if they have later updates.
+		// Also answer the requests that arrived during the round, because the servers that sent them took part in it.
+		// They ask again if they have later updates.
 		for _, served := range append(requested, t.pendingRequests()...) {
 			close(served)
 		}
 	}
 }
 
-// pendingRequests returns the requests that wait now.
+// pendingRequests returns, without blocking, the requests for a round that other servers have sent and that have not
+// been received yet.
 func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
 	for {
 		select {
@@ -116,8 +119,9 @@ func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
 	}
 }
 
-// needsOnlyRounds reports whether this server only needs its updates shared, which a round led by any master does. That
-// is not so if it must catch up, commit or drain, or without Settings.Prompt.
+// needsOnlyRounds reports whether this server has no other use for the master lock than sharing its updates, which a
+// round led by any server does. It is false while the server must catch up, commit or shut down, and without
+// Settings.Prompt.
 func (m *linear) needsOnlyRounds() bool {
 	s := m.server.Status.State()
 	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil

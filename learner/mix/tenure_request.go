@@ -24,7 +24,8 @@ const askKeeperMethod = "ask_keeper"
 // keeperRequestTimeout is how long a server waits for the keeper's answer before it queues for the lock.
 const keeperRequestTimeout = time.Second
 
-// handleAskKeeper handles askKeeperMethod.
+// handleAskKeeper answers another server's call of ask_keeper. It returns whether this server still holds the master
+// lock under the given node name, after leading a round if the caller has asked for one.
 func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var node string
 	var round bool
@@ -67,10 +68,11 @@ func (t *tenure) answerAskKeeper(ctx context.Context, round bool) (keeps bool, e
 	}
 }
 
-// askKeeper calls the server that keeps the lock, if there is one. If round is set, it requests a round from it.
+// askKeeper calls the server that holds the master lock across rounds (the keeper), if there is one. If round is set,
+// it asks that server to lead a round. After any failure, the caller queues for the lock as usual.
 //
-// It deletes the lock's node of a keeper whose tenure has ended, which would otherwise block the cluster until its
-// session expires. After any failure, the caller queues for the lock as if there were no keeper.
+// If the keeper no longer uses the lock, askKeeper deletes the lock's node, which would otherwise block the cluster
+// until the keeper's session expires.
 func (m *master) askKeeper(ctx context.Context, round bool) {
 	ctx, cancel := context.WithTimeout(ctx, keeperRequestTimeout)
 	defer cancel()

@@ -16,8 +16,8 @@ const (
 // tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
 // a tenure.
 type tenureFacts struct {
-	// needsOnlyRounds is set if the server needs the master lock only for ordinary rounds. To commit or to copy a
-	// model, it ends the tenure and takes the lock again, because other servers may break the lock during a tenure.
+	// needsOnlyRounds is set if the server needs the master lock only for ordinary rounds. A commit or a copy of a
+	// model needs a lock that is newly acquired, because other servers may break one that is held across rounds.
 	needsOnlyRounds bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
 	// of the original and of the first release send no versions. They also do not queue for the lock, so they could not

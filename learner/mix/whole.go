@@ -198,8 +198,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadGeneration loads the model in file, in a cluster without a manifest, and returns its new version. That is based
-// on the requested version as, with the epoch raised if necessary to be later than the old model's.
+// loadGeneration loads the model in file, in a cluster without a manifest, and returns the model's new version. That is
+// the version in the parameter as, but with a higher epoch if the old model's epoch was not lower.
 func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
