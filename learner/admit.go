@@ -32,8 +32,9 @@ func callKindOf(s *service.Service, m *service.Method) lifecycle.Call {
 	return lifecycle.Update
 }
 
-// withAdmission returns the RPC handler for m. It passes a call on to the handler *to if the node's lifecycle and the
-// manifest allow that, and otherwise delays or refuses it. *to is set before the node leaves lifecycle.Starting.
+// withAdmission returns the RPC handler for m, which delays or refuses a call unless the node's lifecycle and the
+// manifest allow it. It passes allowed calls to *to. That is a pointer because the real handler only exists once the
+// node has its engine.
 func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := callKindOf(n.service, m)
 	// predict counts as an update here, because a leaving node must hand over the predictions that wait for labels.
@@ -43,7 +44,8 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		n.callTracker.countCall()
-		// A withdrawn node must refuse relayed calls itself, because proxies also call owners that have no session.
+		// A node that has withdrawn from its cluster because of a fault must refuse forwarded calls itself, because
+		// proxies still call the owner of a key after its session has ended.
 		if needsOwner && req.Relayed() {
 			if err := n.checkWithdrawn(); err != nil {
 				return nil, err
@@ -71,8 +73,9 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// Count the call before checking whether the manifest suspends calls (a hold). Then either get_status sees the
-		// call and does not confirm the hold, or the call sees the hold and is refused.
+		// The manifest can suspend updates (a hold), which get_status confirms once none is running. Count the call
+		// before checking for a hold. Then either get_status sees the call and does not confirm, or the call sees the
+		// hold and is refused.
 		if holdable && kind != lifecycle.Query {
 			n.callTracker.modelChangesInFlight.Add(1)
 			defer n.callTracker.modelChangesInFlight.Add(-1)

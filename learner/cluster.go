@@ -191,9 +191,11 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	return err
 }
 
-// keepVersion archives the cluster's model as a version before a clear or load replaces it (member.Server.Keep). It
-// only logs a failure, because clear and load must work while servers are down, and each server keeps its old model on
-// disk anyway.
+// keepVersion archives the cluster's model of the given epoch, so that a clear or load can be undone. It implements
+// member.Server.Keep.
+//
+// It only logs a failure, because clear and load must work while servers are down, and each server keeps its old model
+// on disk anyway.
 func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	if keep := c.Versions.Keep; keep != nil {
 		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch, Previous: cause == versions.Load}); err != nil {
@@ -202,8 +204,8 @@ func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	}
 }
 
-// entersRingLate reports whether the node enters the ring only once it serves. A node that owns data must enter
-// earlier, because it needs the ring to compare its data with the other owners'.
+// entersRingLate reports whether the node joins the hash ring only once it answers calls. A node that stores its own
+// part of the data must join earlier, because it needs the ring to find the servers with which it compares those data.
 func (c *cluster) entersRingLate() bool { return c.member.Epochs && !c.service.Divided }
 
 // ringEntries returns the paths of the node's entries in the ring, if the service has one.
@@ -290,10 +292,10 @@ func (c *cluster) watchOwnEntry(own string) {
 }
 
 // stopMixing shares what the node has learned since the last MIX, and stops the mixer. If leave is set, it also removes
-// the node from the roster.
+// the node from the manifest's roster. handOverPredictions passes the predictions that wait for labels to other
+// servers, because MIX does not share them.
 //
-// size is the size of the node's data in bytes, and grace is further time for the last calls. Both extend the time
-// limit. handOverPredictions hands over the data that MIX does not share.
+// The time limit grows with size, the bytes of the node's data, and with grace, the additional time for the last calls.
 func (c *cluster) stopMixing(leave bool, size int64, grace time.Duration, handOverPredictions func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
@@ -319,8 +321,7 @@ func (c *cluster) shutdown() {
 	}
 }
 
-// minHandoverBytesPerSecond is the slowest transfer of its model, in bytes per second, that a leaving node's time limit
-// allows for.
+// minHandoverBytesPerSecond is the transfer rate from which the time limit for a leaving node's handover is computed.
 const minHandoverBytesPerSecond = 256 << 10
 
 // drain removes the node from the ring, and shares what it has learned since the last MIX. See stopMixing for the

@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// pinnedKey is a key in the coordination tree that must not change while a server is registered. No command changes it
-// then, but an external etcd does not refuse manual edits. The server undoes such an edit, because the next server to
-// start would otherwise begin with an empty model.
+// pinnedKey is a key in the coordination tree, such as the configuration, that must not change while a server is
+// registered. The server undoes manual edits of it, which an external etcd does not refuse. Otherwise, the next server
+// to start would begin with an empty model.
 type pinnedKey struct {
 	c           coord.Coordinator
 	log         *slog.Logger
@@ -21,8 +21,8 @@ type pinnedKey struct {
 	// serverEntryPath is the path of the server's own entry.
 	serverEntryPath string
 
-	// session is the latest coordination session in which the key had value while the server was registered. The key is
-	// only restored within that session, because a command may change it between two sessions.
+	// session is the latest coordination session in which the key was seen with its right value. The key is only
+	// restored within that session, because a command may legitimately change it while the server has no session.
 	session string
 }
 

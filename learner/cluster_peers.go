@@ -57,10 +57,11 @@ func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer,
 // uses it to name this node's points.
 func (c *cluster) ServerID() string { return c.member.Server().ID }
 
-// Recorded implements owning.Ring.
+// Recorded implements owning.Ring. It reports whether the cluster's manifest contains the hash ring.
 func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
 
-// Releasing implements owning.Ring.
+// Releasing implements owning.Ring. It reports whether the comparison of data that runs with ctx may delete the data of
+// keys that other servers own.
 func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
 
 // Owns implements engine.Peers.

@@ -10,7 +10,8 @@ import (
 
 var _ owning.Roster = (*cluster)(nil)
 
-// Members implements owning.Roster.
+// Members implements owning.Roster. It returns the number of servers that the manifest lists, including those that are
+// down, or 0 if the manifest has no ring.
 func (c *cluster) Members() int {
 	if p := c.handover.Placement(); p != nil {
 		return len(p.Roster)
@@ -18,7 +19,8 @@ func (c *cluster) Members() int {
 	return 0
 }
 
-// Covered implements owning.Roster.
+// Covered implements owning.Roster. It reports whether this server and others together have copies of the data of all
+// remaining servers.
 func (c *cluster) Covered(others []engine.Peer) bool {
 	p := c.handover.Placement()
 	return p == nil || p.Covered(func(id string) bool {
@@ -28,7 +30,8 @@ func (c *cluster) Covered(others []engine.Peer) bool {
 	})
 }
 
-// Machine implements owning.Roster.
+// Machine implements owning.Roster. It returns the name of the machine on which the given server runs, or "" if the
+// ring does not record that.
 func (c *cluster) Machine(of engine.Peer) string {
 	p := c.handover.Placement()
 	switch {
@@ -41,8 +44,8 @@ func (c *cluster) Machine(of engine.Peer) string {
 	}
 }
 
-// Direct implements owning.Roster. Proxies add a stamp to the name in all calls that they route by the manifest's ring,
-// so a call without one comes directly from a client.
+// Direct implements owning.Roster. It reports whether the call with the cluster name in name comes directly from a
+// client. Proxies append a stamp to that name whenever they route a call by the manifest's ring.
 func (c *cluster) Direct(name []byte) bool {
 	_, stamped := manifest.ReadStamp(name)
 	return c.Recorded() && !stamped

@@ -11,7 +11,8 @@ import (
 // modelConfig returns the text of the configuration with the column declarations of the present model.
 func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present().Text }
 
-// configFor implements member.Server.ConfigFor.
+// configFor returns the configuration that the node has after loading a model that was learned with the configuration
+// learned. It implements member.Server.ConfigFor.
 func (n *Node) configFor(learned string) string {
 	c, err := n.storedEngine.Declarations.For(learned)
 	if err != nil {

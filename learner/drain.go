@@ -19,9 +19,9 @@ const (
 	maxQuietWait      = 2 * time.Second
 	quietPollInterval = 10 * time.Millisecond
 
-	// labelGrace extends maxQuietWait on a learning server with predictions that wait for labels, so that more of the
-	// labels can arrive. No other server has these predictions, so their labels are refused from when it stops until it
-	// has restarted.
+	// labelGrace is how much longer than maxQuietWait a stopping server answers calls if it has predictions that wait
+	// for labels. It only applies to the server that gets all examples of its model. No other server has these
+	// predictions, so labels that arrive later are refused until the server has restarted.
 	labelGrace = 3 * time.Second
 )
 

@@ -26,7 +26,8 @@ type exportCopy struct {
 // exportIdleTimeout is how long the copy of the model for an export is kept without being read.
 const exportIdleTimeout = time.Minute
 
-// copyModel handles versions.MethodCopy.
+// copyModel copies the model in memory for a command that exports it, and returns the id and size with which the
+// command downloads the copy. It drops any earlier copy. It handles versions.MethodCopy.
 func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
 	n, e := h.n, &h.exports
 	if err := n.checkReady(); err != nil {

@@ -226,7 +226,8 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 	return n.replaceFromFile(f, path, changes.Model.Cleared)
 }
 
-// loadBackup implements mix.Node.Load.
+// loadBackup replaces the model by the one in file, the content of a model file from a backup. It implements
+// mix.Node.Load.
 func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) changes.Model) error {
 	if err := n.journal.Ready(); err != nil {
 		return err
@@ -316,7 +317,8 @@ func (n *Node) loadsExactly(f *modelfile.File) bool {
 	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
 }
 
-// scratchEngine implements member.Server.Scratch.
+// scratchEngine returns a second engine with the model in f, without changing the node's own. It returns nil if loading
+// f would not give the node exactly that model. It implements member.Server.Scratch.
 func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 	r, err := n.checkedModelReader(f)
 	if err != nil || !n.loadsExactly(f) {

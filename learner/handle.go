@@ -58,7 +58,8 @@ func (n *Node) registerMethods() {
 	}
 }
 
-// routingLayer is the layer that decides how a call is executed: by local, the handler of this node, or by the whole cluster.
+// routingLayer is the middleware that decides whether a call of m is executed only on this node, by the handler local,
+// or by the whole cluster.
 func (n *Node) routingLayer(m *service.Method, local rpc.Handler) rpc.Handler {
 	switch {
 	case m.Name == "clear" && n.history != nil:
@@ -80,8 +81,8 @@ func (n *Node) membershipProtocol() member.Protocol {
 	return n.cluster.membership.Protocol
 }
 
-// clusterClearHandler returns the handler of the method clear in a cluster. With a manifest, it begins an epoch.
-// Otherwise it passes the call to the handler alone, which clears only this node.
+// clusterClearHandler returns the handler of the method clear in a cluster. With a manifest, it begins a new epoch,
+// which clears all servers. Otherwise it clears only this node, by calling the parameter alone.
 func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -107,9 +108,9 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 	}
 }
 
-// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, the call is
-// distributed with the result of a MIX. Without a manifest, a proxy sends the call to each node, so it is passed to the
-// handler alone, which changes only this node.
+// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, it distributes a
+// call with the result of a MIX. Without one, a proxy sends the call to each node, so the handler changes only this
+// node, by calling the parameter alone.
 func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false

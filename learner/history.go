@@ -21,8 +21,8 @@ type history struct {
 	n        *Node
 	archiver versions.Archiver
 
-	// settings is set before the node serves. Afterwards, its retention policy is constant, and its other fields may
-	// only be used while holding the archiver's lock, which archiver.Begin takes.
+	// settings is set before the node serves. Its retention policy does not change afterwards. Its other fields are
+	// guarded by the lock that archiver.Begin takes.
 	settings versions.Standalone
 
 	// lastReplacement describes the last replacement of the model, such as a load or rollback, with which the present
@@ -71,8 +71,8 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the latest archived version that is an ancestor of the model as it was at the
-// time t, or 0 if there is none.
+// versionBefore returns the number of the latest archived version from which the model descended at the time t, or 0 if
+// there is none.
 func (n *Node) versionBefore(t time.Time) uint64 {
 	entries, lineage := n.storedVersions()
 	e, _ := lineage.At(entries, t)
@@ -208,7 +208,8 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 	return l, nil
 }
 
-// keepForExport handles versions.MethodKeep.
+// keepForExport archives the present model as a version, which a command then downloads. It handles
+// versions.MethodKeep.
 func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
 	if err := h.checkVersionsAvailable(); err != nil {
 		return v, err

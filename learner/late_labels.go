@@ -33,8 +33,8 @@ func (n *Node) addLateLabels() {
 		n.server.HandleUnbounded(attemptid.Discard.Name, n.withAdmission(&attemptid.Discard, &discard))
 	}
 	if n.cluster != nil {
-		// A batch of inherited predictions counts as an update, so that a leaving node either refuses it, or waits for
-		// it and passes it on.
+		// A stopping server passes its waiting predictions on with this method. Count each call as an update, so that
+		// this node, if it is stopping too, either refuses the predictions or passes them on in turn.
 		n.server.HandleUnbounded(latelabel.MethodInherit, n.callTracker.countAsUpdate(n.lateLabels.HandleInherit))
 		n.server.HandleUnbounded(issuer.MethodHandOver, n.lateLabels.HandleHandOver)
 	}

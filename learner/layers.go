@@ -45,8 +45,8 @@ func (n *Node) layers(mode startMode) []layer {
 		// This layer is innermost, because it must only see the row updates that this node executes itself.
 		onlyIf(n.mustFetchRowsFromPeers(), n.secondCopies.noteUpdateOrigin),
 
-		// Correcting timestamps is journaled as a call of its own, so it must happen before the innermost handler
-		// begins to journal the client's call.
+		// Correcting timestamps writes a journal record of its own, so it must be finished before the client's call
+		// begins to write its records.
 		onlyIf(n.stampCorrector() != nil, n.correctStampsBeforeCopy),
 
 		// The routing layer decides whether this node alone or the whole cluster executes a call. The layers listed
@@ -54,17 +54,17 @@ func (n *Node) layers(mode startMode) []layer {
 		forEngine(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
-		// This layer delays labels if the model has a default label. It is inside the trial layer, so that it also
-		// applies to the labels that the trial layer passes on.
+		// If the model has a default label, this layer delays the learning of explicit labels. It is inside the layer
+		// for challengers (trialLayer), so that it also applies to the labels which that layer passes on.
 		forMethod("label", n.lateLabels.WrapLabel),
 
-		// These two layers read optional arguments. They are inside the trial layer, which must first remove its
-		// trial.Request from the arguments.
+		// These two layers read optional arguments at the end of a call. They are inside trialLayer, which first
+		// removes the trial.Request that a proxy may have appended.
 		forMethod("get_columns", n.skew.addSkewRemarks),
 		forMethod("predict", noAnswer.explain),
 
-		// The trial layer is inside the one that records queries. Otherwise, the queries that score a model would count
-		// as those of clients.
+		// trialLayer queries the model to score it against a challenger. It is inside the layer that records queries,
+		// or its own queries would count as those of clients.
 		n.trialLayer(),
 		beforeCalls,
 

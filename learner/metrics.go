@@ -43,8 +43,8 @@ var (
 		"Age of the oldest update that the server has not shared yet; 0 if there is none.")
 )
 
-// modelSizes maps the entries of the engine's status that say how large the model is to metrics. Entries with the same
-// metric are added up.
+// modelSizes lists the entries of an engine's status that give the size of its model, and the Prometheus metric for
+// each. Entries with the same metric are added up.
 var modelSizes = []struct {
 	key    string
 	metric *metrics.Metric

@@ -59,8 +59,8 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	ownCluster := m.isOwnCluster(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
-		// Always accept the cluster's own name, which proxies and tools use. It need not be the name of a model: the
-		// cluster may be a challenger.
+		// Always accept the name of the node's cluster, which proxies and tools send. It may differ from the model's
+		// name, as it does for a challenger.
 		return nil
 	}
 

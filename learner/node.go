@@ -61,7 +61,8 @@ type Node struct {
 	// durable is the implementation of journal. It is nil if the node has no state directory.
 	durable *durable.Store
 
-	// config is the configuration as it was given. storedEngine.Declarations has it with the present model's columns.
+	// config is the configuration as the user gave it. The model may use other column declarations, which are in
+	// storedEngine.Declarations.
 	config     *config.Value
 	configText string
 
@@ -102,7 +103,8 @@ type Node struct {
 	// stampCheckLock is held while the node checks the engine's timestamps for times in the future, and corrects them.
 	stampCheckLock waitlock.Mutex
 
-	// lastReport is returned instead of a current one while the model stays locked.
+	// lastReport is the engine's latest status and quality, which get_status returns if it cannot lock the model in
+	// time.
 	lastReport atomic.Pointer[engineReport]
 
 	tally        *changeTally

@@ -15,7 +15,8 @@ import (
 
 // This file connects a node with the ring in its cluster's manifest.
 
-// newHandover returns the node's handover, or nil if the manifest assigns no keys.
+// newHandover returns the component that moves the data of keys between this node and others when the ring changes, or
+// nil if the manifest assigns no keys to this node.
 func (n *Node) newHandover() *handover.Handover {
 	c := n.cluster
 	if !c.member.Epochs || !n.service.Divided || !n.service.Ring {
@@ -32,9 +33,11 @@ func (n *Node) newHandover() *handover.Handover {
 	})
 }
 
-// needsCompleteOwner reports whether only an owner with complete data may execute method. That applies only to
-// remove_node of a graph of edition 1, which looks for the vertex's edges in this server's data alone. Later editions
-// ask all servers for edges, so a server that substitutes for an owner can record the removal, too.
+// needsCompleteOwner reports whether method may only be executed by a server that owns its key and has all of that
+// key's data.
+//
+// That is only so for remove_node in a graph of edition 1, which looks for the vertex's edges in this server's data
+// alone. Later editions ask all servers for edges, so any substitute for the owner can record the removal.
 func (n *Node) needsCompleteOwner(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }

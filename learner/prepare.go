@@ -202,8 +202,8 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	n.configPath = path
 	if errors.Is(err, errNoConfig) {
 		if own != "" {
-			// This is only reached while a configuration is being tested, because a test does not store the local file
-			// in the coordination tree. The engine has already been built from that file.
+			// The cluster has no configuration. That can only happen in a test of the configuration, which does not
+			// store the local file. The engine has already been built from that file.
 			return nil
 		}
 		text := config.RuntimeError(errNoConfig.Error() + ": " + path).Diagnostic()

@@ -23,8 +23,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// A replacement only sets the old model aside, by hard links. This file converts the old model to a model file
-// afterwards, for the version that undoes the replacement.
+// When a model is replaced, the old one is only preserved as hard links to its checkpoint and journal. This file turns
+// these into a model file afterwards, which is archived so that the replacement can be undone.
 
 // previousModel is the model that the node had before its last replacement.
 type previousModel struct {
@@ -64,7 +64,8 @@ func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
 }
 
-// read implements member.Server.Previous.
+// read returns the content of a model file with the replaced model of the given epoch. The caller must call release
+// when it no longer needs content. It implements member.Server.Previous.
 func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
 	p, err := m.ofEpoch(epoch)
 	if err != nil {
@@ -164,7 +165,8 @@ func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 	}).Repeat(ctx)
 }
 
-// rememberPrevious implements member.Server.Retired.
+// rememberPrevious records that the present model was preserved in aside, and is replaced at the time ended. It
+// implements member.Server.Retired.
 func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	if r, err := n.reportModel(); err == nil && n.durable != nil {
 		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
@@ -174,7 +176,8 @@ func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	}
 }
 
-// handleReport handles versions.MethodReport.
+// handleReport returns the metadata for archiving a version: that of the present model or, if r asks for it, of the
+// model that was replaced last. It handles versions.MethodReport.
 func (n *Node) handleReport(_ context.Context, r versions.Request) (versions.Report, error) {
 	if !r.Previous || r.Epoch == nil {
 		return n.reportModel()

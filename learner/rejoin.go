@@ -12,7 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// This file repairs the data that an engine stores only on their owners, after the node was away.
+// This file reconciles a rejoining node's rows or graph with the copies on other servers (anti-entropy). MIX does not
+// repair these data, because only their owners store them.
 
 // mustCompareOnRejoin reports whether the node must compare its data with other nodes' before it answers.
 func (n *Node) mustCompareOnRejoin() bool {
@@ -64,8 +65,8 @@ func (n *Node) compareWithOwners(ctx context.Context) error {
 	}
 }
 
-// recompareDelays says how long after rejoining a node compares its data again. Until all processes have noticed that
-// it is back, they change data on the other nodes alone, for a few seconds at most.
+// recompareDelays says how long after rejoining a node compares its data with other servers again. That is necessary
+// because proxies leave it out of updates for a few more seconds, until they notice that it is back.
 var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // startRecomparing reconciles the node's data with other owners again after each of recompareDelays, and starts over
@@ -86,9 +87,9 @@ func (n *Node) startRecomparing(ctx context.Context) (stop func()) {
 	})
 }
 
-// awaitDivergence waits until the node's data may again differ from the copies on other owners. That is so once the id
-// of its coordination session differs from the given one, which means that the node was missing from the ring, or once
-// another owner may have only a part of a row. The channel changed signals changes of the session.
+// awaitDivergence waits until the node's data may again differ from the copies on other servers. That is so once the
+// node has another coordination session than session, because it was missing from the ring in between. It is also so
+// once another owner may have only a part of a row. The channel changed signals changes of the session.
 func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {

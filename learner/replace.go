@@ -163,7 +163,8 @@ func (r replacedModel) Save(ctx context.Context, path string, room func(int64) e
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
 
-// rollback handles versions.MethodRollback.
+// rollback replaces the model by the archived version in r or, if r.ID is set, by the file that was uploaded under that
+// id. It returns how to undo that. It handles versions.MethodRollback.
 func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)
@@ -199,7 +200,8 @@ func (h *history) checkAcceptsFiles() error {
 
 func (h *history) uploadPath(id string) string { return filepath.Join(h.n.opts.State, uploadPrefix+id) }
 
-// upload handles versions.MethodUpload.
+// upload appends part to the model file that a command is uploading under id, and returns the id. An empty id begins a
+// new upload. It handles versions.MethodUpload.
 func (h *history) upload(id string, part []byte) (string, error) {
 	if err := h.checkAcceptsFiles(); err != nil {
 		return "", err

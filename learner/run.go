@@ -48,8 +48,8 @@ func (n *Node) Run(ctx context.Context) error {
 		r.notifyServing = sync.OnceFunc(n.opts.Serving)
 	}
 	if store := n.opts.Versions.Store; store != "" {
-		// Let a full disk reclaim the space of old versions. Register the parent folder, because a default state
-		// directory can be renamed within it.
+		// Register a callback that deletes old versions when the disk is full. It is registered for the parent folder,
+		// because a default state directory can be renamed within that.
 		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)()
 	}
 	start := r.startStandalone
@@ -229,7 +229,8 @@ func (r *runner) awaitStop(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-shutdownRequested:
 	case err := <-r.serveErr:
-		// Nothing else closes the listener, so this is an error of the operating system.
+		// The node closes its listener only after this wait, so the RPC server has ended because of an error of the
+		// operating system.
 		return r.exitError(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
 	}
 	return nil

@@ -33,8 +33,8 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.firstVersion
 		}
-		// In a directory that an agent has provided, do not keep journal records until other servers have their
-		// changes: if there is never a MIX, the journal would grow without limit.
+		// A journal normally keeps its records until other servers have received their changes. Do not do that in a
+		// directory that an agent has provided: if there is never a MIX, the journal would grow without limit.
 		if n.unshared.Supervised() {
 			o.Floor = nil
 		}
@@ -62,7 +62,7 @@ func (n *Node) restore(ctx context.Context) error {
 	return n.lateLabels.Open(ctx, n.opts.State, n.opts.DefaultState)
 }
 
-// closeState writes all that belongs into the state directory.
+// closeState writes all data that are not on disk yet to the state directory, and closes it.
 func (n *Node) closeState() error {
 	err := n.lateLabels.Close()
 	return errors.Join(n.journal.Close(), err)
@@ -92,8 +92,8 @@ func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err err
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
 	}
 
-	// A clear or a load may have begun an epoch that the low-water mark does not show. A node that starts with data of
-	// its own must take the epoch of an active server, or it would drop its data as outdated when it joins.
+	// A node that starts with data of its own must take the epoch from an active server, because the low-water mark may
+	// not show a recent clear or load. With an older epoch, the node would drop its data as outdated when it joins.
 	bringsData := n.files.loaded.Load() != nil || n.mustFetchRowsFromPeers()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))

@@ -81,8 +81,8 @@ func (n *Node) status(set func(key, value string)) {
 		if last := len(mixing.Recent) - 1; last >= 0 {
 			seconds("mix_duration", mixing.Recent[last].Took)
 		}
-		// Confirm a hold, by which the manifest suspends calls, only once no call is changing the model. Read the hold
-		// before the count of calls, so that no call can change the model after the confirmation.
+		// The manifest can suspend updates (a hold). Confirm that only once no call is changing the model. Read the
+		// hold before the count of calls, so that no call can change the model after the confirmation.
 		if hold := n.cluster.member.Placement().Hold; hold != "" && n.callTracker.modelChangesInFlight.Load() == 0 {
 			set("hold", hold)
 		}

@@ -13,8 +13,9 @@ import (
 type changeTally struct {
 	run string
 
-	// changes counts the calls that change the model. The others count examples: single those sent to one server, owned
-	// those sent to several owners of a key, and shared those sent to all servers. See versions.Tally.
+	// changes counts the calls that change the model. The other three count examples by how they are routed: single for
+	// those sent to one server, owned for those sent to the owners of a key, and shared for those sent to all servers.
+	// See versions.Tally.
 	changes, single, owned, shared atomic.Uint64
 }
 
@@ -43,7 +44,8 @@ func (t *changeTally) counterFor(m *service.Method) func(examples int) {
 // qualityFigures has the names of the metrics of engine.Evaluated that are recorded with a version.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
-// reportModel describes the present model.
+// reportModel returns the metadata that are archived with a version of the present model: its configuration, its epoch,
+// its counts of updates and its quality.
 func (n *Node) reportModel() (r versions.Report, err error) {
 	if !n.isPrepared() {
 		return r, n.checkReady()

@@ -30,7 +30,8 @@ type trialHandlers struct {
 	budget             scoringBudget
 	epochStart         epochStart
 
-	// These are the inner handlers, which execute calls without a trial.Request.
+	// These are the ordinary handlers of the four methods, to which a call is passed once its trial.Request has been
+	// removed.
 	train, label, predict, query rpc.Handler
 }
 
@@ -126,8 +127,8 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
-	// The example is the label for an earlier prediction with the id r.ID. If this model has no copy of that
-	// prediction, it learns the example without a score.
+	// The example supplies the label for an earlier prediction with the id r.ID. If this model has not made that
+	// prediction, too, it learns the example without being scored.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.pendingPredictions.Peek(id); predicted && len(sample) == 1 {
 		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
@@ -166,9 +167,11 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 	return scores
 }
 
-// reportLabel executes a call of the method label, and returns its result with a trial.Report. The report has the datum
-// of the labeled prediction. It also has the prediction's score, unless the prediction was inherited from another
-// server or made before the model's epoch began.
+// reportLabel executes a call of the method label, and returns its result with a trial.Report, by which a proxy
+// compares the model with its challenger.
+//
+// The report has the datum of the labeled prediction. It also has the prediction's score, unless the prediction was
+// inherited from another server or made before the model's epoch began.
 func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
 	args := argumentsOf(req)
 	d := mpack.Decode(&args)

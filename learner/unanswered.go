@@ -23,7 +23,8 @@ type noAnswerExplainer struct {
 	// counter is nil if the model does not count its examples.
 	counter capability.Counter
 
-	// hasColumns is set if the model records its columns. Without them, no key counts as unknown.
+	// hasColumns is set if the model records the columns of its examples. Only then can an explanation name the keys
+	// that the model has never seen.
 	hasColumns bool
 }
 

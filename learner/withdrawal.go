@@ -34,7 +34,8 @@ func (n *Node) addWatchdog() {
 	c.watchdog.Handle(n.server)
 }
 
-// watchdogContents returns what the watchdog reports of the node's data.
+// watchdogContents returns the summary of the node's data that the watchdog publishes when it withdraws the node: the
+// model's version, the acknowledged updates, and whether predictions wait for labels.
 func (n *Node) watchdogContents() (c watchdog.Contents) {
 	if store := n.capabilities.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
