@@ -29,7 +29,8 @@ import (
 // the record does not refer to that node then, it can be deleted.
 
 const (
-	// configsPath is the parent node of the configurations that the record refers to. Their names are VERSION-SHA256.
+	// configsPath is the parent of the nodes that store configurations which do not fit into the Record. Each is named
+	// VERSION-SHA256, after the version of the Record's node that its writer replaces, and the checksum of its text.
 	configsPath = coord.Root + "/model_configs"
 
 	// maxRecordBytes is etcd's limit of 1.5 MiB for a request, less the rest of the transaction that writes the record.
@@ -39,13 +40,14 @@ const (
 // errTooLarge is the error for a change that was not sent, because it cannot be stored.
 var errTooLarge = errors.New("too large for the coordination service")
 
-// isConfigReference reports whether config, a configuration in the record, is the path of a node rather than the text
-// itself.
+// isConfigReference reports whether config, the value of a field such as Model.NextConfig, is the path of a node that
+// stores the configuration, rather than the configuration's text.
 func isConfigReference(config string) bool { return strings.HasPrefix(config, configsPath+"/") }
 
 func checksum(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
 
-// SameConfig reports whether recorded, a configuration in the record, equals text or refers to a node with that text.
+// SameConfig reports whether recorded, the value of a field such as Model.NextConfig, equals text or is the path of a
+// node with that text.
 func SameConfig(recorded, text string) bool {
 	if isConfigReference(recorded) {
 		return strings.HasSuffix(recorded, "-"+checksum(text))
@@ -53,7 +55,8 @@ func SameConfig(recorded, text string) bool {
 	return recorded == text
 }
 
-// ConfigText returns the text of recorded, a configuration in the record. If that is a reference, it reads the node.
+// ConfigText returns the configuration in recorded, the value of a field such as Model.NextConfig. If recorded is the
+// path of a node instead of the text, ConfigText reads that node.
 func ConfigText(ctx context.Context, c coord.Coordinator, recorded string) (string, error) {
 	if !isConfigReference(recorded) {
 		return recorded, nil
@@ -104,7 +107,8 @@ func (r Record) Encode(recordVersion int64) (text []byte, nodes map[string][]byt
 		return nil, nil, err
 	}
 
-	// If the record is still too large without its configurations, drop the oldest entries of the lineages until it fits.
+	// If the record is still too large without its configurations, drop the oldest entries from the models' lists of
+	// past loads and rollbacks (Model.Lineage) until it fits.
 	for text = r.Text(); len(text) > maxRecordBytes; text = r.Text() {
 		if !r.shortenLineages() {
 			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
@@ -113,8 +117,8 @@ func (r Record) Encode(recordVersion int64) (text []byte, nodes map[string][]byt
 	return text, nodes, nil
 }
 
-// externalizeConfigs replaces each configuration in the record by a reference, and returns the texts by path.
-// recordVersion is the current version of the record's node.
+// externalizeConfigs replaces each configuration in r by the path of a node that is to store it, and returns the texts
+// by path. recordVersion is the current version of the node that stores r.
 func (r Record) externalizeConfigs(recordVersion int64) (map[string][]byte, error) {
 	nodes := map[string][]byte{}
 	for name, m := range r.Models {
@@ -139,8 +143,8 @@ func (r Record) externalizeConfigs(recordVersion int64) (map[string][]byte, erro
 	return nodes, nil
 }
 
-// shortenLineages drops the oldest entry from each of the longest lineages. It returns false if no lineage has more
-// than one.
+// shortenLineages drops the oldest entry from the longest Model.Lineage in r, and from all others of the same length.
+// It returns false if no model has more than one entry.
 func (r Record) shortenLineages() bool {
 	longest := 0
 	for _, m := range r.Models {
@@ -159,7 +163,8 @@ func (r Record) shortenLineages() bool {
 	return true
 }
 
-// CheckReferences returns an error if any of machines runs a release that cannot read references to configurations.
+// CheckReferences returns an error if any of machines runs a release before 1.8.0, which cannot read a Record whose
+// configurations are stored in separate nodes.
 func CheckReferences(machines []Machine) error {
 	for _, m := range machines {
 		if releases.Before(m.Release, "1.8.0") {
@@ -170,8 +175,8 @@ func CheckReferences(machines []Machine) error {
 	return nil
 }
 
-// createConfigs creates the configuration nodes that Encode has returned. stored is the record's text before the
-// change.
+// createConfigs creates the nodes for the configurations that do not fit into the Record. nodes has their texts by
+// path, as Encode returns them. stored is the Record's text before the change.
 func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
 	if len(nodes) == 0 {
 		return nil
@@ -207,9 +212,11 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	return nil
 }
 
-// usableByOldReleases reports whether releases before 1.8.0 can still read and change the record whose text is stored.
-// If so, the record must not refer to configuration nodes until all machines are upgraded. A restore by such a release
-// can leave a record that is too large to change, and only such references make that cluster usable again.
+// usableByOldReleases reports whether releases before 1.8.0 can still read and change the Record whose text is stored.
+// If so, its configurations must not move to separate nodes until all machines are upgraded.
+//
+// The result is false for a Record that is too large to change, which a restore by such a release can leave behind.
+// Moving its configurations is then the only way to make the cluster usable again.
 func usableByOldReleases(stored []byte) bool {
 	// The caller has already parsed stored, so this cannot fail.
 	r, _ := Parse(stored)
@@ -231,7 +238,8 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 			case err != nil:
 				rec.Log.Debug("unused configurations were not deleted yet: " + err.Error())
 			case remain:
-				// The remaining configuration nodes are in use, so wait until the record changes before sweeping again.
+				// The remaining configuration nodes are in use, so wait until the desired state changes before sweeping
+				// again.
 				wait.For(ctx, recordChanges())
 			default:
 				return
@@ -241,8 +249,8 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 	})
 }
 
-// sweepConfigs deletes the configurations that the record no longer needs, and reports whether any configuration nodes
-// remain.
+// sweepConfigs deletes the configuration nodes that the stored Record no longer refers to, and reports whether any
+// configuration nodes remain.
 func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err error) {
 	names, err := c.Children(ctx, configsPath)
 	if err != nil || len(names) == 0 {

@@ -71,10 +71,10 @@ func (m Machine) hasNameOrHost(name string) bool {
 }
 
 // Excused counts, for each of machines, the servers of m that cannot register because of a fault. Changes of the model
-// do not wait for excused servers. registered and reports must be those of m.
+// do not wait for such servers. registered and reports must be the registered servers and the health reports of m.
 func (m Model) Excused(machines []Machine, registered manifest.Servers, reports health.Reports) map[string]int {
-	// A server's report that it has withdrawn can remain after the server is back, so ignore the reports of registered
-	// servers.
+	// A server that unregisters because of a fault publishes a health report, which can remain after the server is
+	// back. So ignore the reports of registered servers.
 	withdrawn := slices.DeleteFunc(reports.Withdrawn(), func(r health.Report) bool {
 		return slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.Identity == r.Server })
 	})

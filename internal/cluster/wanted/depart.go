@@ -13,9 +13,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
-// This file removes machines from the cluster. First their servers move (place.go), then their clients and their
-// members of the ensemble, and finally their certificates are revoked. A machine that is gone for good has nothing to
-// hand over, so its certificate is revoked at once.
+// This file removes machines from the cluster. First their servers move to other machines (place.go), then their
+// clients and their etcd members, and finally their certificates are revoked. A machine that is gone for good has
+// nothing to hand over, so its certificate is revoked at once.
 
 // Ensemble removes a machine from the coordination service, and revokes its access.
 type Ensemble interface {
@@ -36,12 +36,13 @@ type Gateway interface {
 	Stay()
 }
 
-// revocationDelay is an upper bound on how long a removed machine can still read the record after its certificate was
-// revoked. The record no longer lists the machine as leaving then, so the machine waits this long before it concludes
-// that its removal was canceled.
+// revocationDelay is an upper bound on how long a removed machine can still read the Record after its certificate was
+// revoked. Such a machine sees that it is no longer listed as leaving, just as if its removal had been canceled. So a
+// machine waits this long before it concludes that it stays.
 const revocationDelay = time.Minute
 
-// updateGateway keeps clients away while this machine is drained, and admits them again if its removal is canceled.
+// updateGateway sends clients to other machines once this machine is being removed and has no servers or data left. It
+// admits them again if the removal is canceled.
 func (r *reconcileLoop) updateGateway(record Record) {
 	switch d, leaves := record.Leaving[r.Machine.Name]; {
 	case r.Gateway == nil:
@@ -103,7 +104,8 @@ func (r *reconcileLoop) reportDrained(ctx context.Context, record Record) error 
 		return nil
 	}
 
-	// Read the manifests without the cache, which may not know yet that a server has failed to leave.
+	// Read each model's manifest without the cache. A cached manifest may not show yet that a server of this machine
+	// has exited without handing over its data.
 	for model, m := range record.Models {
 
 		// This machine is not drained while it has archived versions of a model. It keeps them until the machines with
@@ -146,8 +148,8 @@ func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Ma
 	return err
 }
 
-// drainStalled marks the stalled machine name as drained once nothing depends on it. A healthy machine does that
-// itself, in reportDrained.
+// drainStalled marks the departing machine name, whose disk hangs, as drained once no model depends on it. A healthy
+// machine marks itself, in reportDrained.
 func (p *planner) drainStalled(ctx context.Context, r Record, name string, machines []Machine) error {
 	if len(r.Uses(name)) > 0 {
 		return nil
@@ -173,9 +175,9 @@ func (r Record) markDrained(machine string) bool {
 	return true
 }
 
-// rostersHaveForgotten reports whether all rosters have dropped the servers of the departing machine d. A server's
-// session can outlast its machine's, so registered servers count too, unless a machine in staying has taken over the
-// address.
+// rostersHaveForgotten reports whether no model's manifest lists a server of the departing machine d as a member any
+// more. Members that are still registered count too, because a server's session can outlast its machine's. They are
+// ignored only if a machine in staying has taken over the address of d.
 func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
 	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isOnHost(m.Agent) })
 	for name, m := range r.Models {
@@ -192,8 +194,8 @@ func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departur
 	return true, nil
 }
 
-// advanceRemoval takes the next step to remove the machine name, which is drained or gone: it releases the machine's
-// member of the ensemble, revokes its certificate, and deletes its Departure.
+// advanceRemoval takes the next step to remove the machine name, which has no data left or is gone for good. The steps
+// are to move its etcd member to another machine, revoke its certificate, and delete its Departure.
 func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, machines []Machine) error {
 	d, staying := r.Leaving[name], r.Staying(machines)
 	if d.Gone && !p.Removed(name) {
@@ -207,8 +209,8 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 	if err != nil {
 		next.Obstacle = err.Error()
 	}
-	// Store Released one round before the certificate is revoked, so that a command that runs on the departing machine
-	// can still read that result.
+	// Revoke the certificate only after an earlier round has stored d.Released. A command that runs on the departing
+	// machine can then still read that the etcd member has moved.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
 		if done, err = p.rostersHaveForgotten(ctx, r, d, staying); err != nil {

@@ -11,15 +11,17 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
-// A server on a degraded machine cannot leave its cluster by itself. If the model no longer needs it, and the other
-// servers have all its data, the planner evicts it in two steps. First the roster forgets it, after which it refuses
-// updates. Then it is removed from the placement, unless a later report shows that it accepted an update just before.
+// A server on a degraded machine cannot leave its cluster by itself. If the model no longer needs the server, and the
+// other servers have all its data, the planner evicts it in two steps. First it drops the server from the members in
+// the model's manifest, after which the server refuses updates. Then it removes the server from Model.Machines, unless
+// a later health report shows that the server accepted an update just before.
 
-// evictionDelay is how long evicted servers stay in a model's placement after its roster has dropped them. It is longer
-// than a server needs to report that it has an unshared update.
+// evictionDelay is the time between dropping faulty servers from a model's manifest and removing them from
+// Model.Machines. It is longer than a server needs to report that it has an update which no other server has.
 const evictionDelay = 3 * time.Second
 
-// Holdings describes which servers have the data of one model.
+// Holdings has the manifest, registered servers and health reports of one model. Together, they show whether any of its
+// data exist only on one machine.
 type Holdings struct {
 	Manifest   manifest.Manifest
 	Registered manifest.Servers
@@ -45,7 +47,8 @@ func (h Holdings) countWithdrawnMembers(machines []Machine) (n int) {
 	return n
 }
 
-// Dispensable reports whether other servers are known to have all data of the members on machine that have no session.
+// Dispensable reports whether the model can lose its unregistered servers on machine, because other servers are known
+// to have all their data.
 func (h Holdings) Dispensable(machine Machine) bool {
 	if h.Manifest.Ring.Copies > 0 {
 		return h.Manifest.Covered(h.Registered.Has)
@@ -73,17 +76,18 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 		return false
 	}
 
-	// A server never withdraws from its cluster, even after a fault, if no other machine has a copy of its data: the
-	// model is fixed, or all its servers are on this machine.
+	// A server stays registered even after a fault if no other machine has a copy of its data. That is so if the
+	// model's servers cannot hand over their data, or if they are all on this machine.
 	neverWithdraw := m.Fixed() || placed == totalServers(m.Machines)
 	return neverWithdraw || !h.Dispensable(machine)
 }
 
-// machineToEvict returns a degraded machine from which the withdrawn servers of m should be evicted now.
+// machineToEvict returns a degraded machine whose faulty, unregistered servers of m should be removed from the model
+// now.
 //
-// Eviction is only necessary if the machine is leaving, or if a surplus server cannot hand its rows to the withdrawn
-// ones. Otherwise, these stay until the fault has ended, because only their health reports keep new servers off the
-// machine.
+// That is only necessary if the machine is leaving, or if a surplus server cannot leave because it would have to hand
+// rows to the faulty servers. Otherwise, the faulty servers stay until the fault has ended, because only their health
+// reports keep new servers off the machine.
 func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
 	if !f.hasEnoughServers(m, c) {
 		return Machine{}, false
@@ -99,9 +103,9 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 	return Machine{}, false
 }
 
-// shouldForgetAbsent reports whether the roster of m should drop its servers on absent machines now, because another
-// server has to leave and cannot hand its rows to absent ones. The dropped servers stay in the placement, and rejoin if
-// their machines return.
+// shouldForgetAbsent reports whether the servers of m on disconnected machines should be dropped from the model's
+// manifest now. That is necessary if another server has to leave, because it cannot hand its rows to them. The dropped
+// servers stay in m.Machines, and rejoin if their machines return.
 func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
@@ -130,8 +134,8 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 
 	if shouldForgetAbsent(*m, f, c, h) {
 		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
-			// Check again with the latest manifest, because another owner may have failed since the cached one was
-			// read.
+			// Check again with the latest manifest that every row is on a registered server, because another server may
+			// have failed since the cached manifest was read.
 			if latest.Covered(registered.Has) {
 				return latest.Away(registered)
 			}

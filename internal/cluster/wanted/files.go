@@ -13,10 +13,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// Files is the path of the directory in which a machine stores the files of sources until they are loaded.
+// Files is the path of the directory in which a machine keeps model files and backups until they are loaded into
+// servers.
 type Files string
 
-// abandonedFileAge is the age at which a file is deleted if no model has ever named it as its source.
+// abandonedFileAge is the age at which an uploaded file is deleted if no Model.Source has ever referred to it.
 const abandonedFileAge = time.Hour
 
 // Path returns the path of the source file with the given name.
@@ -84,7 +85,7 @@ func (f Files) Link(file, path string) error {
 }
 
 // deleteUnneeded deletes the files that are not in the list needed. The list before has the files that were needed at
-// the previous call. A file in neither list may be an upload whose source is not recorded yet, so it is kept for
+// the previous call. A file in neither list may be a new upload that no model refers to yet, so it is kept for
 // abandonedFileAge.
 func (f Files) deleteUnneeded(needed, before []string) {
 	// The directory does not exist on most machines, and then there is nothing to delete.

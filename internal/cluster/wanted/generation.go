@@ -8,15 +8,15 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// generation identifies which model, with which configuration, currently has a name. A machine can miss that a model
-// was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to find its outdated
-// servers.
+// generation identifies the model that currently has a given name, together with its configuration. A machine can miss
+// that a model was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to find
+// the servers that it must restart.
 type generation struct {
 	// id changes when the model is deleted and created again under the same name, or is restored from a backup.
 	id string
 
-	// hasFallback is set if the model had a Fallback when it was last read, which shows that its configuration was being
-	// changed.
+	// hasFallback is set if Model.Fallback was set when the model was last read, which shows that its configuration was
+	// being changed.
 	hasFallback bool
 
 	// config is the stored configuration. It is empty until it has been read for this generation.
@@ -26,12 +26,13 @@ type generation struct {
 	changedAt time.Time
 }
 
-// withModel returns the generation after the machine has read m from the record. g is zero at the first reading.
+// withModel returns g updated for m, the model's latest desired state. It sets changedAt to now if the model has been
+// replaced or reconfigured since g, unless g is zero.
 func (g generation) withModel(m Model, now time.Time) generation {
 	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
 
-	// The configuration has changed if a Fallback has appeared. A Fallback stays until all servers run with the new
-	// configuration, so a second change in that time shows only in NextConfig.
+	// A change of the configuration sets m.Fallback to the previous one. That field stays set until all servers run
+	// with the new configuration, so a second change in that time shows only in m.NextConfig.
 	reconfigured := next.hasFallback && (!g.hasFallback || m.NextConfig != "")
 	if g.id != "" && (next.id != g.id || reconfigured) {
 		next.config, next.changedAt = "", now
@@ -39,7 +40,8 @@ func (g generation) withModel(m Model, now time.Time) generation {
 	return next
 }
 
-// withConfig returns the generation after the machine has read config, the model's stored configuration.
+// withConfig returns g updated for config, the model's stored configuration. It sets changedAt to now if g has a
+// different configuration.
 func (g generation) withConfig(config string, now time.Time) generation {
 	if g.config != "" && g.config != config {
 		g.changedAt = now
@@ -48,9 +50,9 @@ func (g generation) withConfig(config string, now time.Time) generation {
 	return g
 }
 
-// updateGenerations updates the generations after the record has been read. A machine that was frozen or cut off may
-// have missed a whole change of configuration, including its Fallback, so it compares the configurations in each new
-// session.
+// updateGenerations notes which models in record have been replaced or reconfigured, so that their outdated servers get
+// restarted. A machine that was frozen or cut off may have missed a whole change of configuration, so it also compares
+// the stored configurations in each new session.
 //
 // version is the version of the record's node. If a configuration differs although version has not grown, the
 // coordination data were restored from an earlier snapshot. Servers then keep running, because a restart with the

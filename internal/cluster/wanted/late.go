@@ -40,10 +40,10 @@ func (s suspects) names() map[string]bool {
 }
 
 // lateStarts maps the id of a model to the time since which this machine, which was degraded recently, has put off
-// starting its servers.
+// starting its servers of that model.
 //
-// The first server of an empty model is the only one in its roster, so all later servers wait for it, even if they
-// cannot reach it. It should therefore not run on such a machine.
+// The first server of an empty model becomes its only member, so all later servers wait for that server, even if they
+// cannot reach it. The first server should therefore not run on an unreliable machine.
 type lateStarts map[string]time.Time
 
 // shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the

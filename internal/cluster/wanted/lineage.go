@@ -8,8 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
-// Traced returns the lineage of m with an entry for the load, rollback or other replacement with which the epoch e
-// began. e is the present epoch in the model's manifest. A replacement that is still under way is left out.
+// Traced returns m.Lineage, the list of the model's past loads, rollbacks and other replacements, with an entry for the
+// replacement that began the epoch e. e is the current epoch in the model's manifest. A replacement that is still under
+// way is left out.
 func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage
@@ -18,12 +19,14 @@ func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	last := m.Lineage.Latest()
 	switch {
 	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0):
-		// No version was archived before this epoch, so the lineage's first entry needs no time or cause.
+		// No version was archived before this epoch, so the first entry in the model's list of replacements needs no
+		// time or cause.
 		r.Time = time.Time{}
 	case m.Restored != "" && m.Loaded == nil && e.Cause == manifest.Backup && e.Began().After(last.Time):
 		r.Cause = versions.Restore
 	case last.Model != "" && last.Model != m.ID:
-		// The lineage ends with another model, so this one was promoted by release 1.4.0, which does not record promotions.
+		// The last entry is for a model with another ID. So m was promoted by release 1.4.0, which does not record
+		// promotions.
 		r.Time, r.Cause = now, versions.Promote
 	case e.Cause == manifest.Clear:
 		r.Cause = versions.Clear

@@ -16,9 +16,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// A name belongs to a current model, and perhaps also to a challenger. Servers cannot change the name of their cluster,
-// so a promotion swaps the roles of the two clusters NAME and NAME@2. The record's keys are these cluster names, while
-// users and backups call the models NAME and NAME@challenger. The name of a new model cannot contain @.
+// A name belongs to a current model, which answers clients, and perhaps also to a challenger, a candidate to replace
+// it. Servers cannot change the name of their cluster, so a promotion swaps the roles of the two clusters NAME and
+// NAME@2. The keys of Record.Models are these cluster names, while users and backups call the models NAME and
+// NAME@challenger. The name of a new model cannot contain @.
 
 const (
 	// alternateClusterSuffix turns NAME into NAME@2, the other of the two clusters in which the models called NAME can
@@ -56,7 +57,7 @@ func Side(cluster string) int {
 	return 0
 }
 
-// TalliesPath returns the node under which proxies store their counts for the trial of the challenger of name.
+// TalliesPath returns the node under which proxies store the scores that compare the model name with its challenger.
 func TalliesPath(name string) string { return coord.Root + "/trials/" + Base(name) }
 
 // Rival returns NAME@2 for the cluster NAME, and NAME for the cluster NAME@2.
@@ -67,8 +68,8 @@ func Rival(cluster string) string {
 	return Base(cluster)
 }
 
-// Name returns the name by which users know the model in cluster: NAME or NAME@challenger. A cluster that is not a
-// wanted model keeps its own name.
+// Name returns the name by which users know the model in cluster: NAME or NAME@challenger. A cluster that is not in
+// r.Models keeps its own name.
 func (r Record) Name(typ, cluster string) string {
 	switch {
 	case !r.Has(typ, cluster):
@@ -79,7 +80,7 @@ func (r Record) Name(typ, cluster string) string {
 	return Base(cluster)
 }
 
-// Find returns the cluster of the wanted model that users know as name.
+// Find returns the key in r.Models, which is a cluster's name, of the model that users know as name.
 func (r Record) Find(name string) (cluster string, ok bool) {
 	for _, cluster := range Clusters(name) {
 		if m, ok := r.Models[cluster]; ok && r.Name(m.Type, cluster) == name {
@@ -90,7 +91,7 @@ func (r Record) Find(name string) (cluster string, ok bool) {
 }
 
 // Cluster returns the cluster of the model that users know as name, and so is the inverse of Name. It returns name
-// itself if no wanted model of type typ has it.
+// itself if r has no model of type typ with that name.
 func (r Record) Cluster(typ, name string) string {
 	if cluster, ok := r.Find(name); ok && r.Has(typ, cluster) {
 		return cluster
@@ -108,8 +109,8 @@ type Pair struct {
 
 	// Challenger is the challenger's cluster, or empty if there is none.
 	Challenger string `json:"challenger,omitempty"`
-	// Trial is set while the challenger gets copies of updates. It is an id for the two models that stays the same when
-	// a promotion swaps their roles.
+	// Trial identifies the comparison of the two models, and is set while the challenger gets copies of updates. It
+	// stays the same when a promotion swaps their roles.
 	Trial string `json:"trial,omitempty"`
 }
 
@@ -146,8 +147,8 @@ func (r Record) Promote(challenger string) {
 	r.Models[challenger], r.Models[Rival(challenger)] = next, earlier
 }
 
-// NotePromotion adds the promotion of the cluster promoted to its lineage, and starts the trial t for the former
-// current model, which is now the challenger.
+// NotePromotion records a promotion in the Lineage of the model that runs in the cluster promoted. It also sets the
+// Trial of the demoted model, which is now the challenger, to t.
 func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	next, earlier := r.Models[promoted], r.Models[Rival(promoted)]
 	earlier.Trial = t
@@ -161,8 +162,8 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 // a challenger does not change it.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
-// fillInFamilies sets the Family of each model in a cluster NAME@2 that has none to the FamilyID of the model in the
-// cluster NAME.
+// fillInFamilies sets Model.Family where release 1.4.0 has left it empty: a model in the cluster NAME@2 gets the
+// FamilyID of the model in the cluster NAME.
 func (r Record) fillInFamilies() {
 	for cluster, m := range r.Models {
 		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {
@@ -212,8 +213,8 @@ func Resolve(ctx context.Context, c coord.Coordinator, typ, name string) (cluste
 	return names.Cluster(typ, name), err
 }
 
-// ReadNames reads the name mapping from the coordination service. If the record is damaged or has a later format, the
-// mapping is empty rather than an error, so that tools can still repair the cluster.
+// ReadNames reads the mapping between clusters and model names from the coordination service. If the stored Record is
+// damaged or has a later format, the mapping is empty rather than an error, so that tools can still repair the cluster.
 func ReadNames(ctx context.Context, c coord.Coordinator) (Names, error) {
 	node, err := readNode(ctx, c)
 	if err != nil {

@@ -28,7 +28,8 @@ type fleet struct {
 	// maxServers is Machine.MaxServers of each connected machine.
 	maxServers map[string]int
 
-	// leaving, degraded and newlyJoined are sets of connected machines.
+	// leaving, degraded and newlyJoined are the sets of the connected machines that are being removed, that have a
+	// fault, and that joined less than newMachineAge ago.
 	leaving     map[string]bool
 	degraded    map[string]bool
 	newlyJoined map[string]bool
@@ -36,7 +37,7 @@ type fleet struct {
 	// absentFor says for how long each machine that has servers has been without a session.
 	absentFor map[string]time.Duration
 
-	// givenUp is the set of the absent machines that the operator has given up.
+	// givenUp is the set of the absent machines that the operator has declared permanently lost.
 	givenUp map[string]bool
 
 	// replaceAfter is how long a machine may be absent before others take over its servers.
@@ -45,11 +46,12 @@ type fleet struct {
 	// The remaining fields describe the model that is being placed. excused counts, for each machine, that model's
 	// servers that cannot register because of a fault.
 	excused map[string]int
-	// withdrawnServers counts the servers in the roster that have no session and are on degraded machines, even if the
-	// placement no longer has them there.
+	// withdrawnServers counts the model's members that have no session and are on degraded machines, even if
+	// Model.Machines no longer assigns servers to those machines.
 	withdrawnServers int
 
-	// modelOwnsRows is set if the model's servers own rows, which they hand to all other members when they leave.
+	// modelOwnsRows is set if the model's rows are partitioned among its servers. A server that leaves must then hand
+	// its rows to all other members.
 	modelOwnsRows bool
 }
 
@@ -101,8 +103,8 @@ func (f fleet) hasEnoughServers(m Model, c census) bool {
 }
 
 // mayShrink reports whether a server of m could hand over its data and leave now. expected is the number of servers on
-// absent machines that may still return. The handover waits neither for those servers nor for servers on degraded
-// machines, unless the model's servers own rows.
+// absent machines that may still return. If the model's rows are partitioned, the handover needs all members.
+// Otherwise, it waits neither for the expected servers nor for those on degraded machines.
 func (f fleet) mayShrink(m Model, c census, expected int) bool {
 	tolerated := expected + max(totalServers(f.excused), f.withdrawnServers)
 	if f.modelOwnsRows {
@@ -129,9 +131,9 @@ func (f fleet) machineToShrink(m Model, ranked []string) string {
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// chooseExporter returns the machine that should export the fixed model m to a file, so that its surplus servers can
-// stop. It returns "" if there is no surplus, or until all servers are active. Surplus servers are on machines that are
-// leaving, or remain from a canceled removal.
+// chooseExporter returns the machine that should export m to a file, so that its surplus servers can stop. That is only
+// necessary if they cannot hand over their data; see Model.Fixed. Surplus servers are on machines that are leaving, or
+// remain from a canceled removal. The result is "" if there is no surplus, or until all servers are active.
 func chooseExporter(m Model, f fleet, c census) (machine string) {
 	connected, staying := f.countPlaced(m)
 	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isSteady(connected) {
@@ -145,8 +147,8 @@ func chooseExporter(m Model, f fleet, c census) (machine string) {
 	return machine
 }
 
-// dropSurplus shrinks the placement of m after its data were exported to a file. It removes the servers on the machines
-// in leaving, and then servers on the fullest machines while m has too many.
+// dropSurplus removes the surplus servers from m.Machines after the model was exported to a file: those on the machines
+// in leaving, and then those on the fullest machines while m has too many.
 func (m *Model) dropSurplus(leaving map[string]Departure) {
 	maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { _, leaves := leaving[machine]; return leaves })
 	surplus := -m.Servers
@@ -184,8 +186,9 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
 		case f.givenUp[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
-			// The operator has given up this machine, so drop it even while servers on other machines are away. Its removal
-			// still waits, in planner.rostersHaveForgotten, until the roster has dropped its own servers.
+			// The operator has declared this machine permanently lost, so drop it even while servers on other machines
+			// are away. The machine's removal from the cluster still waits until no manifest lists its servers; see
+			// planner.rostersHaveForgotten.
 			delete(next, name)
 		}
 	}
@@ -236,7 +239,8 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 	return next
 }
 
-// awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not given up.
+// awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not declared permanently
+// lost.
 func (f fleet) awaitsAbsentMachine(m Model) bool {
 	for name := range f.absentFor {
 		if m.Machines[name] > 0 && !f.givenUp[name] {
@@ -255,8 +259,8 @@ const absentForever = time.Duration(1<<63 - 1)
 func (f fleet) shouldReplace(m Model, c census, absentFor time.Duration) bool {
 	switch {
 	case m.Fixed():
-		// A new server of a fixed model cannot get its data from other servers. So wait for the absent machine, unless
-		// the operator has given it up.
+		// The servers of this model cannot hand over their data, so a new server would start empty. Wait for the absent
+		// machine, unless it will never return.
 		return absentFor == absentForever
 	case absentFor >= f.replaceAfter:
 		return true

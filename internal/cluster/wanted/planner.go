@@ -25,9 +25,9 @@ const defaultReplaceAfter = 10 * time.Minute
 // whole record, so with one write per change, the cost of a restore would be quadratic in the number of models.
 const maxPlanBatchTime = time.Second
 
-// planner decides where servers run, and writes that to the record. Every machine has one, but only that of the first
-// connected machine that is not leaving acts. The others only track since when machines are absent, so that they can
-// take over.
+// planner decides where servers run, and writes that to the stored Record. Every machine has a planner, but only the
+// one on the first connected machine that is not leaving acts. The others only track since when machines are absent, so
+// that they can take over.
 type planner struct {
 	*Reconciler
 	c    coord.Coordinator
@@ -36,19 +36,19 @@ type planner struct {
 	rosters  *rosterCache
 	suspects suspects
 
-	// reports are the health reports that were read together with the record.
+	// reports are the health reports that were read together with the cached Record.
 	reports health.Reports
 
 	// absentSince maps each absent machine to the time at which the planner first found it without a session.
 	absentSince map[string]time.Time
 
-	// evictionBeganAt maps the id of a model to the time at which its roster was first seen without the servers that are
-	// being evicted. They leave the placement evictionDelay later.
+	// evictionBeganAt maps the id of a model to the time at which its manifest was first seen without the faulty
+	// servers that are being removed. They are removed from Model.Machines evictionDelay later.
 	evictionBeganAt map[string]time.Time
 }
 
-// plan takes the next step for each model in r, and stores the changes. If no model changes, it advances the removal of
-// machines.
+// plan takes the next step toward the desired state of each model in r, such as placing a server, and stores the
+// changes. If no model changes, it advances the removal of machines.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
 	// A removed machine can still have a session after its certificate was revoked. That machine must neither get
 	// servers nor be expected to plan.
@@ -74,8 +74,9 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 
-		// A record that was restored from another cluster must first be assigned to this cluster's authority.
-		// storeChanges drops all changes in that round, so planning more would be wasted.
+		// A record that was restored from another cluster names that cluster's certificate authority. storeChanges then
+		// only corrects the authority and clears the placements, and drops all planned changes. So planning more would
+		// be wasted.
 		foreign := r.Authority != p.Authority
 		if len(changes) > 0 && (foreign || time.Since(began) >= maxPlanBatchTime) {
 			break
@@ -152,8 +153,8 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 	return f
 }
 
-// nextModelState takes the next step for the model name, and returns its new entry in the record. It returns nil once
-// the model's deletion is complete.
+// nextModelState takes the next step toward the desired state of the model name, and returns its new entry for
+// r.Models. It returns nil once the model's deletion is complete.
 func (p *planner) nextModelState(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
@@ -163,8 +164,8 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 		}
 	}
 
-	// Loading the source file needs every placed server, so also keep new servers off machines that were degraded
-	// recently.
+	// The model is about to be loaded from a file, which needs all its servers. So keep new servers off the machines
+	// that were degraded recently, too.
 	if m.Source != nil {
 		f.degraded = p.suspects.names()
 	}
@@ -235,10 +236,10 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	return &m, err
 }
 
-// ensureStopped reports whether all servers of the paused model m have stopped.
+// ensureStopped reports whether all servers of m, which is being deleted or reconfigured, have stopped.
 //
-// A stalled agent cannot stop its servers, and an idle server does not notice the hung disk. So once only such servers
-// are left, ensureStopped deletes their coordination nodes, which makes them exit.
+// An agent whose disk hangs cannot stop its servers, and an idle server does not notice the hung disk. So once only
+// such servers are left, ensureStopped deletes their coordination nodes, which makes them exit.
 func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
@@ -263,7 +264,8 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 	return err == nil, err
 }
 
-// beginTrial lets a challenger receive updates, and notes the epochs of both models.
+// beginTrial starts the comparison of the challenger m with the current model: it lets m receive copies of updates, and
+// notes the epoch of each model in m.Trial.
 func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Model) error {
 	if current := r.Models[Rival(name)]; current.Paused() || current.Source != nil && current.Source.File == current.Restored {
 		// The current model is paused or still being restored, so its epoch is not final. A later round begins the trial.
@@ -278,15 +280,16 @@ func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Mode
 		epochs[side] = now.Epoch.Number
 	}
 
-	// Release 1.4.0 does not record Answered. Assume that a challenger that already receives updates in the cluster NAME
-	// was the current model before.
+	// Trial.Answered says that the challenger was the current model before, but release 1.4.0 does not record it.
+	// Assume so for a challenger that already receives updates and runs in the cluster NAME.
 	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0
 	m.Trial.Noted, m.Trial.Epochs = true, epochs
 	m.Receives = true
 	return nil
 }
 
-// errModelChanged means that a step was skipped, because it was planned from an outdated entry of the record.
+// errModelChanged means that the planner has skipped a step, because the model's desired state had changed since the
+// step was planned.
 var errModelChanged = errors.New("the model has just changed")
 
 // doIfUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged otherwise.

@@ -25,7 +25,8 @@ import (
 type Agent interface {
 	// Servers returns the machine's servers in the order in which they were started.
 	Servers(ctx context.Context) ([]Server, error)
-	// Do executes s, which is neither Erase nor Revert. It does not wait for processes to start or exit.
+	// Do starts or stops servers as s says. The verb of s is neither Erase nor Revert. Do does not wait for processes
+	// to start or exit.
 	Do(ctx context.Context, s Step) error
 }
 
@@ -33,24 +34,26 @@ type Agent interface {
 type Saves interface {
 	// Dir returns the directory for the saves of the cluster name. A challenger shares it with its current model.
 	Dir(typ, name string) string
-	// Claim assigns the directory that Dir returns to the model whose FamilyID is id. It sets aside the saves of an
-	// earlier model with the same name, which Reconciler.Erase then leaves alone.
+	// Claim assigns the directory that Dir returns to the model whose FamilyID is id. It moves away the saved files of
+	// an earlier model with the same name, so that Reconciler.Erase does not delete them.
 	Claim(typ, name, id string) error
 }
 
 // SavesEraser is implemented by a Saves that can delete the saves of a model. name is either of the model's clusters.
 type SavesEraser interface{ EraseSaves(typ, name string) error }
 
-// Reconciler makes the servers on one machine match the record. Set its fields, and then call Run.
+// Reconciler makes the servers on one machine match the desired state in the stored Record. Set its fields, and then
+// call Run.
 type Reconciler = Keeper
 
 // Keeper is the type for which Reconciler is an alias. It cannot be renamed, because it is the type of the released
 // field visor.Options.Wanted.
 type Keeper struct {
-	// Machine describes this machine to the others.
+	// Machine is the entry with which this machine registers in the coordination service.
 	Machine Machine
 
-	// Authority names this cluster's certificate authority; see Record.Authority.
+	// Authority names this cluster's certificate authority. A Record with another one was restored from another
+	// cluster.
 	Authority string
 
 	// Removed reports whether machine was removed from the cluster.
@@ -66,10 +69,10 @@ type Keeper struct {
 	ReplaceAfter time.Duration
 	Log          *slog.Logger
 
-	// Files stores the source files that this machine has received.
+	// Files stores the model files and backups that this machine has received, until they are loaded.
 	Files Files
 
-	// Transfer loads source files into servers, and exports servers' models to such files.
+	// Transfer loads model files and backups into servers, and exports servers' models to files.
 	Transfer Transfer
 
 	// Ensemble removes departing machines from the coordination service.
@@ -88,7 +91,8 @@ type Keeper struct {
 	// Probes lets other parts of the machine request a probe of the disk. It may be nil.
 	Probes DiskProbes
 
-	// DataDir and Options are for the command lines of the servers.
+	// DataDir is the directory for the servers' saved models, and Options are further arguments for their command
+	// lines.
 	DataDir string
 	Options []string
 
@@ -100,8 +104,8 @@ type Keeper struct {
 	record   atomic.Pointer[Record]
 	machines atomic.Pointer[[]Machine]
 
-	// claimedFamilies maps a cluster's name to the Model.FamilyID to which its directory of saved models was last
-	// assigned, so that the assignment need not be repeated. Only Run uses it.
+	// claimedFamilies maps a cluster's name to the Model.FamilyID of the model that owns its directory of saved files,
+	// so that Saves.Claim need not be called again. Only Run uses it.
 	claimedFamilies map[string]string
 }
 
@@ -125,8 +129,8 @@ func (rec *Reconciler) cachedState() (*Record, []Machine) {
 	return nil, nil
 }
 
-// Has reports whether a cluster is a wanted model, according to the record that was last read. Any goroutine may call
-// it.
+// Has reports whether the cluster typ/name is a model in the Record that was last read, which means that "jubatus
+// model" manages it. Any goroutine may call it.
 func (rec *Reconciler) Has(typ, name string) bool {
 	if rec == nil {
 		return false
@@ -152,7 +156,7 @@ const (
 	reconcileTimeout = 10 * time.Second
 )
 
-// Run registers the machine and directs its agent until ctx is done.
+// Run registers the machine, and makes agent start and stop servers to match the desired state, until ctx is done.
 func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord.View, agent Agent) {
 	presence := coord.NewPresence(c, rec.Log)
 	defer func() {
@@ -197,7 +201,8 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 		case <-tick.C:
 		}
 
-		// A round that takes long may be waiting for a hung disk, which the other machines need to know.
+		// A round of reconciling that takes long may be waiting for a hung disk. Probe the disk then, so that the other
+		// machines learn of it.
 		late := time.AfterFunc(slowRoundThreshold, probes.Begin)
 		err := r.reconcile(ctx)
 		late.Stop()
@@ -220,17 +225,19 @@ type reconcileLoop struct {
 	agent   Agent
 	planner *planner
 
-	// recordReread wakes runSources after the record has been read again.
+	// recordReread wakes runSources, which loads model files, after the Record has been read again.
 	recordReread chan<- struct{}
 
 	// drainedAt is when this machine was last known to be drained: leaving the cluster, with no servers or data left to
 	// move.
 	drainedAt time.Time
 
-	// cacheIsFresh is cleared when the record, the machines or their health change, and set when they have been read.
+	// cacheIsFresh is cleared when the stored Record, the list of machines or the health reports change, and set when
+	// they have been read again.
 	cacheIsFresh bool
 
-	// generations has the generation of each model, by cluster.
+	// generations maps a cluster's name to the identity and configuration of its model, by which outdated servers are
+	// found.
 	generations map[string]generation
 
 	// lastReadSession and lastRecordVersion are the coordination session and the version of the record's node at the
@@ -298,8 +305,8 @@ func (rec *Reconciler) claimSaves(record Record) {
 			continue
 		}
 
-		// For a cluster NAME@2, repeat the claim every time: servers of release 1.4.0 write that cluster's saves to
-		// another directory, in which new files may have appeared.
+		// For a cluster NAME@2, call claimModelSaves even if the directory already belongs to the model. Servers of
+		// release 1.4.0 write that cluster's saves to another directory, in which new files may have appeared.
 		done := rec.claimedFamilies[name] == m.FamilyID() && Side(name) == 0
 		if done || rec.claimModelSaves(name, m) {
 			claimed[name] = m.FamilyID()
@@ -364,8 +371,9 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 
 // startServers executes the Start step s for the model m, unless servers on other machines should become active first.
 func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error {
-	// If s.Count exceeds the placement, the step restarts a server that has not finished leaving. That server cannot
-	// leave while another owner of rows is away, so put it back into the placement instead.
+	// If s.Count is more than m assigns to this machine, the step restarts a server that exited before it had handed
+	// over its rows. It cannot hand them over while another server with rows is away, so assign it to this machine
+	// again instead.
 	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isRowOwnerAway(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
@@ -406,8 +414,8 @@ func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) erro
 func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) error {
 	m := record.Models[s.Name]
 
-	// A machine that was absent may still have the saves of an earlier model with this name. Claiming the directory
-	// sets those aside, so that they are not erased with this model's.
+	// A machine that was absent may still have the saved files of an earlier model with this name. claimModelSaves
+	// moves them away, so that they are not erased with this model's.
 	r.claimModelSaves(s.Name, m)
 	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
@@ -451,8 +459,8 @@ func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
 	return err
 }
 
-// isDroppedFromRoster reports whether the server s has withdrawn from its cluster because of a fault, and the cached
-// roster of m no longer lists it.
+// isDroppedFromRoster reports whether the server s has unregistered itself because of a fault, and the cached manifest
+// of m no longer lists it as a member.
 func (r *reconcileLoop) isDroppedFromRoster(s Server, m Model) bool {
 	known, counted := r.planner.rosters.byModelID[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
@@ -460,8 +468,8 @@ func (r *reconcileLoop) isDroppedFromRoster(s Server, m Model) bool {
 	})
 }
 
-// findStrandedModels returns the models whose roster has a server without a session, although that server's state
-// directory is on this machine. Such a server has not finished leaving. own lists the servers that run on this machine.
+// findStrandedModels returns the models with a member that has no session, although its state directory is on this
+// machine. Such a server has exited before it had handed over its data. own lists the servers that run on this machine.
 func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, own []Server) (names map[string]bool, err error) {
 	names = map[string]bool{}
 	for name, m := range record.Models {

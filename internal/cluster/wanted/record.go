@@ -24,18 +24,20 @@ const (
 	// machinesPath has one ephemeral child for each connected machine, which contains its Machine as JSON.
 	machinesPath = coord.Root + "/machines"
 
-	// recordFormatVersion is the version of the record's format. Release 1.3.0 reads version 1, and would drop sources,
-	// departures, versions and challengers when it changes the record. So only a record without these is written as
-	// version 1.
+	// recordFormatVersion is the version of the Record's format. Release 1.3.0 reads only version 1, and would drop
+	// newer fields when it writes the Record: files to load, departing machines, version histories and challengers. So
+	// only a Record without any of these is written as version 1.
 	recordFormatVersion = 2
-	// configRefsFormatVersion is the format version of a record that refers to configurations; see configs.go.
+	// configRefsFormatVersion is the format version of a Record in which some configurations are replaced by the paths
+	// of the nodes that store them.
 	configRefsFormatVersion = 3
 
 	// DefaultMaxServers is how many servers a machine can run without --max_servers.
 	DefaultMaxServers = 16
 )
 
-// Record is the desired state of the cluster: all wanted models, and the machines that are being removed.
+// Record is the desired state of the cluster: all models that "jubatus model" manages, and the machines that are being
+// removed.
 type Record struct {
 	Version uint64 `json:"version"`
 	// Authority names the certificate authority of the cluster to which the machines in Models belong. It differs from
@@ -52,19 +54,21 @@ type Record struct {
 type Departure struct {
 	Host string `json:"host"`
 
-	// Slot is the machine's slot in the ensemble, or empty if that is not known.
+	// Slot identifies the machine's place for an etcd member. It is empty if that is not known.
 	Slot string `json:"slot,omitempty"`
 
 	// Gone is set if the machine will never return, so that nothing can be moved from it.
 	Gone bool `json:"gone,omitempty"`
 
-	// Drained is set once the machine runs no server, and has no state directory that a roster still needs.
+	// Drained is set once the machine runs no server, and has no state directory of a server that is still a member of
+	// a model.
 	Drained bool `json:"drained,omitempty"`
 
-	// Released is set once the machine has no member of the ensemble either, so that only its certificate is left.
+	// Released is set once the machine's etcd member has been removed too, so that only its certificate is left to
+	// revoke.
 	Released bool `json:"released,omitempty"`
 
-	// Obstacle says why the machine's member of the ensemble cannot be moved yet.
+	// Obstacle says why the machine's etcd member cannot be moved to another machine yet.
 	Obstacle string `json:"obstacle,omitempty"`
 }
 
@@ -76,7 +80,8 @@ type Model struct {
 
 	// Servers is the number of servers that the user has asked for.
 	Servers int `json:"servers"`
-	// Restored is the Source.File of the last restore. Servers that started before that restore must restart.
+	// Restored is the name of the backup file (Source.File) from which the model was last restored. Servers that
+	// started before that restore must restart.
 	Restored string `json:"restored,omitempty"`
 
 	// Machines is the placement: the number of servers on each machine, by the name in the machine's certificate.
@@ -93,8 +98,8 @@ type Model struct {
 	Rejected string `json:"rejected,omitempty"`
 	// Source is set while a file waits to be loaded. If NextConfig is set too, the model starts over from that file.
 	Source *Source `json:"source,omitempty"`
-	// Loaded is the result of the last source that was to replace the model. If its Error is set, the model is
-	// unchanged. Otherwise, its Epoch is the epoch that the load began.
+	// Loaded is the result of the last attempt to replace the model from a file. If its Error is set, the model is
+	// unchanged. Otherwise, its Epoch is the number of the epoch that began with the load.
 	Loaded *Source `json:"loaded,omitempty"`
 	// Deleted is set from the user's command until all servers have exited and their data are erased.
 	Deleted bool `json:"deleted,omitempty"`
@@ -105,20 +110,20 @@ type Model struct {
 	// Receives is set once a challenger gets copies of the clients' updates, which is when its servers are first
 	// active.
 	Receives bool `json:"receives,omitempty"`
-	// Trial is zero unless the model is a challenger.
+	// Trial has the starting point of a challenger's comparison with the current model. It is zero for other models.
 	Trial Trial `json:"trial,omitzero"`
 	// Family is the ID of the first model that had this name. It stays the same when challengers are promoted, and is
 	// empty in that first model. Parse fills it in for records of release 1.4.0.
 	Family string `json:"family,omitempty"`
-	// Versions describes the model's history. It is zero for a challenger, and for a model that has never kept a
-	// version.
+	// Versions has the id and the retention policy of the model's archived versions. It is zero for a challenger, and
+	// for a model that has never archived a version.
 	Versions Versions `json:"versions,omitzero"`
 	// Lineage lists the loads, rollbacks and other replacements of the model within the history that Versions
 	// describes.
 	Lineage versions.Lineage `json:"lineage,omitempty"`
 }
 
-// Trial records how a challenger relates to the current model.
+// Trial records the state of a challenger and of the current model when their comparison began.
 type Trial struct {
 	// Noted is set once Epochs has been recorded, which distinguishes real zeros from missing values.
 	Noted bool `json:"noted,omitempty"`
@@ -135,8 +140,8 @@ type Trial struct {
 	Version  uint64 `json:"version,omitempty"`
 }
 
-// Versions describes a model's history of archived versions. The history belongs to the name, so it passes to a
-// challenger that is promoted. Each machine with a server of the model has a full copy.
+// Versions identifies a model's history of archived versions, and has the policy for keeping them. The history belongs
+// to the name, so it passes to a challenger that is promoted. Each machine with a server of the model has a full copy.
 type Versions struct {
 	ID string `json:"id"`
 	versions.Policy
@@ -188,8 +193,8 @@ type Source struct {
 	// Broken is set if the servers must restart because they cannot use their present model.
 	Broken bool `json:"broken,omitempty"`
 
-	// Restarted is set once the servers have been restarted without their data, as the field Config or Broken requests.
-	// Loading the file then overwrites no model.
+	// Restarted is set once the servers have been restarted without their data, because the field Config or Broken was
+	// set. The load then has no model to replace.
 	Restarted bool `json:"restarted,omitempty"`
 	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`
@@ -208,7 +213,7 @@ func (m Model) Paused() bool { return m.Deleted || m.NextConfig != "" }
 // Fixed reports whether the model's servers cannot hand their data to others.
 func (m Model) Fixed() bool { return m.Type == "stat" }
 
-// Has reports whether the cluster typ/name is a wanted model.
+// Has reports whether r has a model of type typ for the cluster name.
 func (r Record) Has(typ, name string) bool {
 	m, ok := r.Models[name]
 	return ok && m.Type == typ
@@ -275,7 +280,8 @@ func (r Record) CheckSource(s *Source) error {
 	return nil
 }
 
-// Refuse returns an error if typ/name is a wanted model, which other tools must not start, stop or configure.
+// Refuse returns an error if "jubatus model" manages the model typ/name, so that other tools must not start, stop or
+// configure it.
 func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	r, err := Read(ctx, c)
 	if err == nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name))) {
@@ -293,7 +299,7 @@ func Read(ctx context.Context, c coord.Coordinator) (Record, error) {
 	return Parse(node.Data)
 }
 
-// readNode returns the record's node, which is empty if it does not exist.
+// readNode returns the coordination node that stores the Record, or an empty node if it does not exist.
 func readNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
 	node, err := c.Get(ctx, Path)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {
@@ -435,7 +441,7 @@ func Change(ctx context.Context, c coord.Coordinator, change func(*Record) error
 	return err
 }
 
-// Machine describes one process of "jubatus up", which runs wanted servers.
+// Machine is the registration of one process of "jubatus up", which runs servers for the models in the Record.
 type Machine struct {
 	Name string `json:"-"`
 
@@ -447,14 +453,14 @@ type Machine struct {
 	// Release is the version of Jubatus that the machine runs. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
 
-	// Slot is the slot that the machine offers to the ensemble.
+	// Slot identifies the place for an etcd member that the machine offers.
 	Slot string `json:"slot,omitempty"`
 
 	// MaxServers limits the number of servers on the machine. Zero means DefaultMaxServers.
 	MaxServers int `json:"max_servers,omitempty"`
 
-	// Degraded is set if the machine is stalled, or one of its servers has withdrawn from its cluster because of a
-	// fault. Only MachinesByHealth sets it.
+	// Degraded is set if Stalled is set, or if one of the machine's servers has unregistered itself because of a fault.
+	// Only MachinesByHealth sets it.
 	Degraded bool `json:"-"`
 
 	// Stalled is set if the machine's agent is blocked by a hung disk, and so cannot start or stop servers.
@@ -484,7 +490,8 @@ func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err erro
 	return all, err
 }
 
-// CheckReleases returns an error if any of machines runs a release that cannot read version 2 of the record.
+// CheckReleases returns an error if any of machines runs release 1.3.0, which cannot read version 2 of the Record's
+// format.
 func CheckReleases(machines []Machine) error {
 	for _, m := range machines {
 		if m.Release == "" {

@@ -20,7 +20,8 @@ const (
 	modelsPerRosterPoll = 32
 )
 
-// rosterCache remembers the roster of each model, and since when its members are away.
+// rosterCache remembers the roster of each model, which is the list of the servers that have its data, and since when
+// any of them has had no session.
 type rosterCache struct {
 	c    coord.Coordinator
 	view *coord.View
@@ -31,7 +32,8 @@ type rosterCache struct {
 
 // roster is what was last read about the members of a model.
 type roster struct {
-	// readAt is when the roster was read, and registered and active are the servers that the view showed then.
+	// readAt is when the roster was read. registered and active are the model's servers that were registered and active
+	// then, according to the cached coord.View.
 	readAt             time.Time
 	registered, active []coord.Identity
 
@@ -39,7 +41,7 @@ type roster struct {
 	// noticed.
 	awaySince map[string]time.Time
 
-	// servers are the registered servers with their details.
+	// servers has the registrations of the model's servers, as read together with manifest.
 	servers  manifest.Servers
 	manifest manifest.Manifest
 }
@@ -98,7 +100,8 @@ func (r roster) awayRowsAreCovered() bool { return r.manifest.Dispensable(r.mani
 
 // readRoster returns the registered servers and the manifest.
 func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {
-	// Read the servers before the roster. In the other order, a server that leaves in between would seem to be away.
+	// Read the registered servers before the manifest's members. In the other order, a server that leaves in between
+	// would seem to be a member without a session.
 	servers, err := s.Registered(ctx)
 	if err != nil {
 		return nil, manifest.Manifest{}, err
@@ -107,10 +110,11 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 	return servers, record.Manifest, err
 }
 
-// readStoppedMembers returns the ids of the servers in the roster of s that have no session. own lists the servers that
-// run on this machine. If one of those belongs to the model and has no session, the result is empty, because that
-// running server could be mistaken for a stopped one. It reads without the cached view, which may not show yet that a
-// server has withdrawn.
+// readStoppedMembers returns the ids of the members of the model in s that have no session. It bypasses the cached
+// view, which may not show yet that a server has unregistered.
+//
+// own lists the servers that run on this machine. If one of them belongs to the model and has no session, the result is
+// empty, because that running server could be mistaken for a stopped one.
 func readStoppedMembers(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {

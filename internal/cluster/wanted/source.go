@@ -17,12 +17,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file loads the source files that this machine has. A hold is the name of a file in the manifest's field Hold.
-// While one is set, servers acknowledge no update, so a load can be repeated after any failure. Clearing the hold
-// commits the load.
+// This file loads the model files and backups on this machine into servers. During a load, the field Hold of the
+// model's manifest has the file's name. While Hold is set, servers acknowledge no update, so a load can be repeated
+// after any failure. Clearing Hold commits the load.
 //
-// A source that replaces a model is staged first, while the old model still answers. The hold covers only the switch,
-// in which the servers set the old model aside. Afterwards, the old model is archived as a version if possible.
+// A file that replaces a running model is sent to the servers first, while the old model still answers. Hold is then
+// set only for the switch, in which the servers set the old model aside. Afterwards, the old model is archived as a
+// version if possible.
 
 // Transfer moves data between a file and the servers of a cluster.
 type Transfer interface {
@@ -50,10 +51,11 @@ type Importer interface {
 }
 
 const (
-	// sourcePollPeriod is how often runSources checks the cached record while this machine has a source.
+	// sourcePollPeriod is how often runSources checks the cached Record while this machine has a file to load into a
+	// model.
 	sourcePollPeriod = 100 * time.Millisecond
 
-	// sourceRetryDelay is how long runSources waits after a failed attempt to load a source.
+	// sourceRetryDelay is how long runSources waits after a failed attempt to load a file into a model.
 	sourceRetryDelay = 5 * time.Second
 
 	// holdConfirmTimeout is how long servers have to confirm that they have suspended or resumed client calls. It is
@@ -71,7 +73,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 	failed := map[string]time.Time{}
 	waiting := map[string]Model{}
 
-	// used lists the source files that the record named for this machine in the previous iteration.
+	// used lists the files that this machine had to load in the previous iteration.
 	var used []string
 	for swept := time.Now(); wait.Sleep(ctx, sourcePollPeriod); {
 		r := rec.record.Load()
@@ -143,8 +145,8 @@ func (rec *Reconciler) sourceAwaitsServers(ctx context.Context, view *coord.View
 	return err == nil && !complete
 }
 
-// advanceSource takes the next step to load the source of a model, if its servers are ready. cached is the model's
-// entry in the cached record.
+// advanceSource takes the next step to load the file Model.Source into a model's servers, if they are ready. cached is
+// the model's entry in the cached Record.
 func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cached Model) error {
 	// The cache can lag behind this goroutine's own last write, and a step must not be taken twice.
 	r, err := Read(ctx, s.Coordinator)
@@ -246,8 +248,8 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 		return err
 	}
 
-	// The source is no longer in the record, which a restore has replaced meanwhile. Clear the manifest's Hold here, or
-	// client calls would stay suspended.
+	// A restore has replaced the model's entry meanwhile, so the file is no longer to be loaded. Clear the manifest's
+	// Hold here, or client calls would stay suspended.
 	if begun.Source == nil {
 		return setHold(ctx, s, file, "", false)
 	}
@@ -272,8 +274,8 @@ func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model
 	file := m.Source.File
 
 	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. The
-	// wait also detects an unreachable server before the load makes it an owner of rows, which could no longer withdraw
-	// from the cluster.
+	// wait also detects an unreachable server before the load assigns rows to it. With rows, that server could no
+	// longer unregister itself because of its fault.
 	if failed = rec.awaitHold(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
@@ -288,8 +290,8 @@ func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model
 	return !undone, errors.Join(failed, err)
 }
 
-// finishSource removes the source of m from the record after the manifest's Hold was cleared, and stores the result for
-// the user's command. failed is why the load did not happen, or nil.
+// finishSource clears m.Source in the stored Record once the servers may resume client calls, and stores the load's
+// result for the user's command. failed is why the load did not happen, or nil.
 func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
 	// Wait until the servers have resumed client calls. A failure is harmless: a server that does not answer now reads
 	// the manifest before it serves again.
@@ -309,8 +311,8 @@ func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Mod
 	})
 }
 
-// restartWithSource makes m start over with the configuration and the file of its source. undo is the version that
-// contains the replaced model.
+// restartWithSource changes the stored Record so that the servers of m restart without data, with the configuration in
+// m.Source, and then load its file. undo is the archived version that contains the replaced model.
 func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
@@ -325,7 +327,7 @@ func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo vers
 // setAsideHint completes a message that says why a replaced model was not archived as a version.
 const setAsideHint = "Its servers have set it aside in their state directories; see their logs"
 
-// archiveReplacedModel archives the model that the source of m replaces as a version. A failure does not prevent the
+// archiveReplacedModel archives a version of the model that the file m.Source replaces. A failure does not prevent the
 // replacement, which may be the repair of a model that cannot be saved.
 func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
 	if rec.History == nil || !m.Versions.Keeps() {
@@ -358,9 +360,9 @@ func (m *Model) endSource(failed error) {
 	m.Source = nil
 }
 
-// abandonSource gives up source if the servers still have their whole old model, and reports whether they do. It then
-// clears the manifest's Hold, so that they resume client calls. Once a load has begun a new epoch, it can only be
-// completed.
+// abandonSource cancels the load or export of source if the servers still have their whole old model, and reports
+// whether it did. It clears the manifest's Hold then, so that they resume client calls. A load that has begun a new
+// epoch cannot be canceled, only completed.
 func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
@@ -393,7 +395,8 @@ func allServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool,
 	return placed > 0 && len(registered) == placed, nil
 }
 
-// exportModel saves the fixed model m to its source file, and then removes its surplus servers from the placement.
+// exportModel saves m, whose servers cannot hand over their data, to the file m.Source. Then it removes the surplus
+// servers from the model's Machines.
 func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
 	err := rec.Files.createDir()

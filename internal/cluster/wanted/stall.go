@@ -12,11 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// An agent records each change of its servers on its disk. If the disk hangs, the agent keeps its session, but executes
-// no step. It then publishes a health report, so that other machines and commands do not wait for it.
+// An agent writes each start and stop of a server to its disk. If the disk hangs, the agent keeps its session, but can
+// start and stop nothing. The machine then publishes a health report, so that other machines and commands do not wait
+// for it.
 
 const (
-	// slowRoundThreshold is how long a round may take before the reconciler probes its disk.
+	// slowRoundThreshold is how long a round of reconciling may take before the reconciler probes its disk.
 	slowRoundThreshold = time.Second
 	// HungProbe is how long a probe may take before the disk counts as hung. Servers have the same limit.
 	HungProbe = 3 * time.Second

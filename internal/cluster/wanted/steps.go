@@ -19,7 +19,7 @@ type Server struct {
 	// ID is the server's address as ip_port.
 	ID string
 
-	// Wanted is set if the server was started for a wanted model, and not by jubactl.
+	// Wanted is set if the server was started for a model in the Record, and not by jubactl.
 	Wanted bool
 
 	Stopping, Failed bool
@@ -30,14 +30,15 @@ type Server struct {
 	// Age is the time since the process was last started.
 	Age time.Duration
 
-	// The Reconciler sets the remaining fields from the coordination service.
+	// Registered is set if the server has registered in the coordination service, and Active if it is also listed as
+	// active. The Reconciler sets these and the remaining fields.
 	Registered, Active bool
 
 	// Outdated is set if the server was started for an earlier model with this name, or with another configuration.
 	Outdated bool
 
-	// Forgotten is set if the server has withdrawn from its cluster because of a fault, and the roster no longer lists
-	// it.
+	// Forgotten is set if the server has unregistered itself because of a fault, and its model's manifest no longer
+	// lists it as a member.
 	Forgotten bool
 
 	// Others counts the other active servers of its cluster, on all machines.
@@ -47,16 +48,16 @@ type Server struct {
 // Verb is the kind of a Step.
 type Verb uint8
 
-// The verbs.
+// These are the actions that a Step can take.
 const (
 	Start  Verb = iota // start servers of a model until there are Count, and replace failed ones
-	Pause              // stop a server, which stays in the roster
+	Pause              // stop a server, which stays a member of its model
 	Retire             // make a server leave its cluster
 	Erase              // delete the state directories of a model, which has no servers here
 	Revert             // return to a model's earlier configuration, because a server does not start
 )
 
-// Step is one action that brings a machine's servers closer to the record.
+// Step is one action that brings a machine's servers closer to the desired state.
 type Step struct {
 	Verb       Verb
 	Type, Name string
@@ -72,10 +73,11 @@ type Step struct {
 // delay after which a failed server is started again.
 const serverStartupTimeout = time.Minute
 
-// planSteps returns what machine must do next so that its servers, own, match r.
+// planSteps returns what machine must do next so that its servers, which are listed in own, match r.
 //
-// stranded has the models with a member that is away although its state directory is on this machine. Such a server has
-// not finished leaving, so it is started again, and then retired like any other surplus server.
+// stranded is the set of the models with a member that has no session although its state directory is on this machine.
+// Such a server has exited before it had handed over its data. It is started again, and then retired like any other
+// surplus server.
 func planSteps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
 	byCluster := map[activity.Cluster][]Server{}
 	for _, s := range own {
@@ -104,7 +106,8 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
 		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
-			// A surplus server of a fixed model must run until its data have been exported to a file, or they would be lost.
+			// The servers of this model cannot hand over their data. So a surplus server must run until the model has
+			// been exported to a file, or its data would be lost.
 			continue
 		case len(servers) > want:
 			last := servers[len(servers)-1]
@@ -113,7 +116,8 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 			}
 			joining := !last.Active && !last.Failed && !last.Forgotten && last.Age < serverStartupTimeout
 			if last.Others < m.Servers || joining {
-				// Do not retire the server yet. It may have the only copy of the model, or updates that it has not shared.
+				// Do not retire the server yet. It may have the only copy of the model, or updates that no other server
+				// has.
 				continue
 			}
 			step.Verb, step.ID = Retire, last.ID
