@@ -45,8 +45,8 @@ func timeoutPause(n int) time.Duration {
 	return min(500*time.Millisecond<<min(n, 10), 30*time.Second)
 }
 
-// unneededProbeDuration is how long a server is still probed after the last call that would have used it. After that,
-// it has probably left the cluster.
+// unneededProbeDuration is how long a failed server is still probed after the last call that would have used it. After
+// that, the server has probably left the cluster.
 const unneededProbeDuration = 30 * time.Second
 
 // backend is the proxy's view of one server: its address, health and load.
@@ -65,18 +65,19 @@ type backend struct {
 	readOnlyUntil   atomic.Int64
 	probeValidUntil atomic.Int64
 
-	// missedUpdates counts the updates of the server's keys that have bypassed it. reportedMisses is the value of
-	// missedUpdates when the server was last told to catch up.
+	// missedUpdates counts the updates of the server's keys that went to other servers because it could not be reached.
+	// reportedMisses is the value of missedUpdates when the server was last told to catch up.
 	missedUpdates, reportedMisses atomic.Uint64
 
 	// reportingMisses is set while a goroutine is trying to tell the server that it has missed updates.
 	reportingMisses atomic.Bool
 
-	// withdrawn is set while the server has withdrawn from its cluster. It then counts as unreachable, whatever its
-	// condition is.
+	// withdrawn is set while the server has unregistered itself because of a fault. It then counts as unreachable,
+	// whatever its condition is.
 	withdrawn atomic.Bool
 
-	// nearPredictionLimit is set if the server has reported that it is near its limit of waiting predictions.
+	// nearPredictionLimit is set if the server has reported that it can store few more predictions that wait for a
+	// label.
 	nearPredictionLimit atomic.Bool
 
 	condition atomic.Uint32
@@ -231,8 +232,8 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	if now == healthy || s.ctx.Err() != nil {
 		return
 	}
-	// Many calls often time out together. Count only one timeout for each pause in probing, or the pause would grow too
-	// fast.
+	// Many calls often time out together. Each counted timeout doubles the time for which the server is not probed, so
+	// count no further one until that time has passed.
 	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
 		b.consecutiveTimeouts++
 		b.noProbeBefore = time.Now().Add(timeoutPause(b.consecutiveTimeouts))

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// backlog describes the unanswered calls of one class on one server. Times are those of the proxy's clock.
+// backlog tracks the unanswered calls of one workload.Class, such as queries or updates, on one server. Its times come
+// from backendSet.clock.
 type backlog struct {
 	// sentCalls counts the calls that have been sent and have not ended.
 	sentCalls atomic.Int32
@@ -21,8 +22,8 @@ type backlog struct {
 	totalWait atomic.Int64
 }
 
-// begin counts a call that is sent at the time now. Like end, it stores the time first, so that age never sees the new
-// count with an old time.
+// begin counts a call that is sent at the time now. It updates lastProgress before sentCalls, so that the method age
+// never sees the new count with an old time.
 func (l *backlog) begin(now time.Duration) {
 	if l.sentCalls.Load() == 0 {
 		l.lastProgress.Store(int64(now))
@@ -30,7 +31,7 @@ func (l *backlog) begin(now time.Duration) {
 	l.sentCalls.Add(1)
 }
 
-// end counts the end of a call.
+// end counts a call that has been answered or has failed at the time now.
 func (l *backlog) end(now time.Duration) {
 	l.lastProgress.Store(int64(now))
 	l.sentCalls.Add(-1)

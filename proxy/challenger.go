@@ -17,8 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file forwards the calls for a name that has a challenger, or whose cluster has another name. Each update
-// that has succeeded is copied to the other model. So are predictions, whose labels then test both models alike.
+// This file forwards the calls for a model that has a challenger (a candidate to replace it), or that runs in a cluster
+// with another name than its own. Each update that has succeeded is copied to the other model. So are predictions,
+// whose labels then test both models alike.
 
 // isCopiedToChallenger reports whether calls of m are also sent to a challenger. That includes clear, so that a
 // promotion cannot bring back what was cleared.
@@ -40,21 +41,23 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 	o := &originalCall{client: reply, outgoing: r, contest: p.contests.getOrStart(pair), executingCluster: pair.Current, seed: rand.Uint64()}
 	o.params, o.key = withClusterName(r.params, pair.Challenger), bytes.Clone(key)
 	if m.Routing == service.Issuer && !p.hasIssued(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasIssued(ctx, req.Batch, pair.Type, pair.Challenger, key) {
-		// The challenger has issued this id, while it was still the current model, so it must execute the call.
+		// The prediction's id comes from the challenger, which was the current model at that time. So the challenger
+		// must execute the call.
 		o.executingCluster = pair.Challenger
 	}
 	o.start(ctx, req.Batch)
 }
 
-// hasIssued reports whether an active server of the cluster typ/name has issued the prediction id.
+// hasIssued reports whether id comes from a prediction or choice that an active server of the cluster typ/name has
+// made.
 func (p *Proxy) hasIssued(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
 	c := p.clusterNamed(typ, name)
 	_, err := findIssuer(name, c.actives(ctx, b), c.roster.Load(), id)
 	return err == nil
 }
 
-// originalCall is a client's call that is copied to the other model of a trial if it succeeds. Its params already name
-// the challenger's cluster.
+// originalCall is a client's call for a model that has a challenger. One of the two models executes it, and if that
+// succeeds, the other gets a copy. Its params already name the challenger's cluster.
 type originalCall struct {
 	outgoing
 	client  replier
@@ -63,17 +66,18 @@ type originalCall struct {
 	// executingCluster is the cluster that executes the call and answers the client.
 	executingCluster string
 
-	// seed makes both models pick the same examples for their comparison; see trial.Request.
+	// seed makes both models score the same random sample of the call's examples, so that their scores can be compared.
 	seed uint64
 
-	// wantsReport is set if the call carries a trial.Request, so that its result includes a trial.Report.
+	// wantsReport is set if the call asks the server for a trial.Report, which has the model's scores for the call's
+	// examples.
 	wantsReport bool
 
 	// labelRefusal is the error with which the cluster that was asked first has refused a label, or nil.
 	labelRefusal error
 }
 
-// otherMirror returns the mirror of the cluster that does not execute the call, and therefore gets the copy.
+// otherMirror returns the queue of copies for the model that does not execute the call.
 func (o *originalCall) otherMirror() *mirror {
 	return o.contest.mirrors[1-wanted.Side(o.executingCluster)]
 }
@@ -92,7 +96,7 @@ func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
 	p.start(ctx, b, r, p.clusterNamed(o.m.table.Type, o.executingCluster), o)
 }
 
-// Send implements replier.
+// Send implements replier. It queues a copy of the call for the other model, and passes result on to the client.
 func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 	c := &copiedCall{m: o.m, params: o.params}
 	if o.m.Routing == service.Random && o.key != nil {
@@ -141,8 +145,8 @@ func (o *originalCall) labelToTrain(datum []byte) (m forwardedMethod, params []b
 	return m, trial.Request{Limit: 1, ID: o.key}.AddTo(params)
 }
 
-// Fail implements replier. If one model does not know the prediction id of a call of label, Fail retries the call on
-// the other model, which may have issued or inherited that id.
+// Fail implements replier. If the call is a label for a prediction that the model does not know, Fail retries it on the
+// other model, which may have that prediction. Otherwise, it passes the error on to the client.
 func (o *originalCall) Fail(b *rpc.Batch, err error) {
 	p := o.contest.p
 	switch {
@@ -153,8 +157,8 @@ func (o *originalCall) Fail(b *rpc.Batch, err error) {
 			return
 		}
 	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && isLabelRefused(err):
-		// Both models have refused the label. Return the first error, which says more than that of the model that was only
-		// a fallback.
+		// Both models have refused the label. Return the error of the model that was asked first, which is the more
+		// informative one.
 		err = o.labelRefusal
 	}
 	o.client.Fail(b, err)

@@ -21,27 +21,28 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// contest is one proxy's share in the trial of a challenger: it copies calls to the other model, and tallies how both
-// have scored. A promotion swaps the roles of the models, but continues the contest.
+// contest is this proxy's part in comparing a model with its challenger: it copies clients' calls to the model that did
+// not execute them, and adds up the scores of both. It continues after a promotion has swapped the models' roles.
 type contest struct {
 	p    *Proxy
 	name string
 
-	// mirrors has the queue of copies for each of the two clusters, indexed by wanted.Side.
+	// mirrors has the queues of copied calls for the clusters NAME and NAME@2, indexed by wanted.Side.
 	mirrors [2]*mirror
 	stop    context.CancelFunc
 
-	// tallyWriteMu is held while the tally is written, so that an older tally cannot overwrite a newer one.
+	// tallyWriteMu is held while the scores and counts in tally are written to the coordination service, so that older
+	// ones cannot overwrite newer ones.
 	tallyWriteMu sync.Mutex
 
 	mu    sync.Mutex
 	tally paired.Tally
 
-	// tallyChanged is set if tally differs from the stored one.
+	// tallyChanged is set if tally has changed since it was last written to the coordination service.
 	tallyChanged bool
 }
 
-// countCopy adds the outcome of the copy c, which is result or err, to the tally.
+// countCopy adds the outcome of the copied call c, which is result or err, to the scores and counts in t.tally.
 func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	side := wanted.Side(c.mirror.cluster)
 	var reports [2]trial.Report
@@ -70,10 +71,12 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	}
 }
 
-// tallyStorePeriod is the time between two writes of a tally that changes.
+// tallyStorePeriod is how often the proxy writes the scores of a model and its challenger to the coordination service,
+// if they have changed.
 const tallyStorePeriod = 5 * time.Second
 
-// storeTally writes the tally to the coordination service if it has changed, so that it outlasts the proxy.
+// storeTally writes the scores and counts in t.tally to the coordination service if they have changed, so that they
+// outlast the proxy.
 func (t *contest) storeTally(ctx context.Context) {
 	t.tallyWriteMu.Lock()
 	defer t.tallyWriteMu.Unlock()
@@ -99,24 +102,25 @@ func (t *contest) countPending() int64 {
 	return t.mirrors[0].pendingCopies.Load() + t.mirrors[1].pendingCopies.Load()
 }
 
-// contestSet holds the contests of one proxy.
+// contestSet holds this proxy's state for all running comparisons of models with their challengers.
 type contestSet struct {
 	p *Proxy
 
 	mu sync.RWMutex
 
-	// byTrial has the contests, keyed by wanted.Pair.Trial.
+	// byTrial maps the id of a comparison, wanted.Pair.Trial, to its state.
 	byTrial map[string]*contest
 }
 
-// find returns the contest for trial, or nil if this proxy has not copied a call for it yet.
+// find returns the state of the comparison whose id is trial, or nil if this proxy has not copied a call for it yet.
 func (s *contestSet) find(trial string) *contest {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.byTrial[trial]
 }
 
-// getOrStart returns the contest for pair, which must have a Trial, and starts it if necessary.
+// getOrStart returns the state of the comparison of the two models in pair, and starts it if necessary. pair.Trial must
+// be set.
 func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	if t := s.find(pair.Trial); t != nil {
 		return t
@@ -132,7 +136,8 @@ func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	return t
 }
 
-// startContest creates the contest for pair, and starts its goroutines.
+// startContest creates the state for comparing the two models in pair, and starts the goroutines that send the copied
+// calls and store the scores.
 func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	p := s.p
 	ctx, stop := context.WithCancel(p.ctx)
@@ -156,19 +161,20 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 	return t
 }
 
-// isRunning reports whether the trial with the given id is still in progress for any model.
+// isRunning reports whether any model is still being compared with its challenger under the id trial.
 func (s *contestSet) isRunning(trial string) bool {
 	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
 }
 
-// sweep ends the contests of challengers that were stopped.
+// sweep stops copying calls for the challengers that were stopped, and drops their state. It keeps those that still
+// have pending copies.
 func (s *contestSet) sweep() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dropEnded()
 }
 
-// dropEnded stops and removes the contests whose trial has ended and that have no pending copies. The caller holds the
+// dropEnded stops and removes the comparisons that have ended and have no pending copied calls. The caller holds the
 // lock.
 func (s *contestSet) dropEnded() {
 	maps.DeleteFunc(s.byTrial, func(trial string, t *contest) bool {
@@ -180,7 +186,8 @@ func (s *contestSet) dropEnded() {
 	})
 }
 
-// flush waits until no copy is pending and the tallies are recorded, or ctx is done.
+// flush waits until no copied call is pending, and then writes the scores to the coordination service. It gives up when
+// ctx is done.
 func (s *contestSet) flush(ctx context.Context) {
 	s.mu.RLock()
 	all := maps.Clone(s.byTrial)
@@ -194,7 +201,8 @@ func (s *contestSet) flush(ctx context.Context) {
 	}
 }
 
-// handleTally handles the RPC method paired.Method, which returns this proxy's tally for a trial.
+// handleTally serves the RPC method paired.Method, which returns the scores and counts that this proxy has collected
+// for a model and its challenger.
 func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var trial string
 	r := mpack.NewReader(req.Params)
@@ -219,8 +227,8 @@ func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
 		return routes.Copies{}
 	}
 
-	// Count the pending copies before reading the tally. In the other order, a copy that ends in between would be
-	// missing from both.
+	// Count the pending copies before reading the counts of the finished ones. In the other order, a copy that ends in
+	// between would be missing from both.
 	pending := uint64(max(t.countPending(), 0))
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -12,15 +12,15 @@ import (
 
 // This file decides which of a key's two servers to believe in a cluster without a manifest.
 //
-// The original sends a key to two neighboring points of the ring. If both belong to one server, that is the key's
-// primary: only it has what the original's programs have written, so its answer decides. This proxy also writes
-// to a second server, which answers while the primary is down.
+// The original C++ Jubatus sends a key to two neighboring points of the ring. If both belong to one server, that is the
+// key's primary: only it has what the C++ programs have written, so its answer decides. This proxy also writes to a
+// second server, which answers while the primary is down.
 //
-// Other keys go to the same two servers in both implementations. One of these may have joined without the key's
-// data, so an answer with data is preferred to an empty one.
+// Other keys go to the same two servers in both implementations. One of these may have joined without the key's data,
+// so an answer with data is preferred to an empty one.
 
-// primaryIndex finds out whether a key of ring has a primary: a server that owns both the key's point and the next one,
-// so that the original's proxy writes the key only to it.
+// primaryIndex finds the keys of ring for which one server owns both the key's point and the next one. The proxy of the
+// original C++ Jubatus writes such a key only to that server, which is called its primary.
 type primaryIndex struct {
 	ring *coord.Ring
 
@@ -46,8 +46,8 @@ func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
 	return &primaryIndex{ring: ring, shiftedRing: coord.NewRing(next)}
 }
 
-// isPrimary reports whether first, the owner of the point for key on ring, also owns the next point. The original's
-// proxy then writes the key only to that server, which is called its primary.
+// isPrimary reports whether first, the owner of the point for key on ring, also owns the next point. The proxy of the
+// original C++ Jubatus then writes the key only to that server, which is called its primary.
 func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
@@ -59,16 +59,16 @@ func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	return n.shiftedRing.Successors(memory[:0], key, 1)[0] == first.id
 }
 
-// copiesMayDiffer reports whether the two servers of the call's key can have different data, because the original's
-// proxy may have written to only one of them.
+// copiesMayDiffer reports whether the two servers of the call's key can have different data, because a proxy of the
+// original C++ Jubatus may have written to only one of them.
 func (c *call) copiesMayDiffer() bool {
-	// Only a cluster without a manifest can also be used by the original's proxy, and never one behind a gateway.
+	// A proxy of the original C++ Jubatus can only use a cluster that has no manifest and is not behind a gateway.
 	unmanaged := c.placement == nil && c.p.routes == nil
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
 }
 
-// decisiveAttempt returns the index of the attempt whose outcome counts for the whole call, if there is one. The caller
-// holds the lock.
+// decisiveAttempt returns the index of the attempt whose outcome counts for the whole call, in case the key's two
+// servers have different data. ok is false if no attempt takes precedence. The caller holds the lock.
 func (c *call) decisiveAttempt() (i int, ok bool) {
 	if !c.copiesMayDiffer() {
 		return 0, false
@@ -78,15 +78,15 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 		err := c.attempts[i].err
 		switch {
 		case !c.isRead():
-			// The primary's success is enough if the second server has answered too, even with an error: it may reject
-			// the update because it lacks the key.
+			// The update has succeeded if c.primary has executed it and the second server has answered too, even with
+			// an error: that server may reject the update because it lacks the key.
 			_, missed := c.findEndedAttempt(func(a *attempt) bool { return !wasAnswered(a.err) })
 			return i, err == nil && !missed
 		case wasAnswered(err):
 			return i, true
 		case errors.Is(err, rpc.ErrTimeout) && !c.hasData():
-			// The primary has timed out, and the second server has no data. Report the timeout, because the empty answer may
-			// be wrong.
+			// c.primary, which may have the only copy of the key, has timed out, and the second server has no data.
+			// Report the timeout, because the empty answer may be wrong.
 			return i, true
 		}
 	}
@@ -97,8 +97,8 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 	return 0, false
 }
 
-// awaitsBetterCopy reports whether a read that one server has answered must still wait for slowServer, because that may
-// have better data. The caller holds the lock.
+// awaitsBetterCopy reports whether a read that one server has answered must still wait for slowServer, because
+// slowServer may have data for the key that the other server lacks. The caller holds the lock.
 func (c *call) awaitsBetterCopy(slowServer *backend) bool {
 	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
 	// no need to wait.

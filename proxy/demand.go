@@ -45,9 +45,9 @@ func (l concurrency) overloadsOneServer() bool {
 }
 
 const (
-	// learningTimeConstant and queryTimeConstant are the time constants of the moving averages in demand. Examples are
-	// spread over all servers only after two seconds of overload, so that one server learns a small import. Spreading
-	// queries only makes answers older, so it begins sooner.
+	// learningTimeConstant and queryTimeConstant are the time constants of the moving averages that decide when calls
+	// are spread over all servers instead of going to one. Examples are spread only after two seconds of overload, so
+	// that one server learns a small import. Spreading queries only makes answers less current, so it begins sooner.
 	learningTimeConstant = 3 * time.Second
 	queryTimeConstant    = 500 * time.Millisecond
 	// demandLifetime is how long a measured overload stays in effect without a new survey of the servers' load. It must
@@ -55,14 +55,14 @@ const (
 	demandLifetime = 3 * time.Second
 )
 
-// demand estimates how often a cluster's calls would overload a single server, which decides whether they go to the
-// learning server or to all. The zero value describes an idle cluster that uses its learning server.
+// demand estimates how often a cluster's calls would overload a single server, which decides whether they all go to one
+// server or are spread over all. The zero value stands for an idle cluster, whose calls go to one server.
 type demand struct {
 	// surveyedAt is when the servers were last asked for their load.
 	surveyedAt time.Time
 
-	// alwaysSpread is set if the cluster cannot use a learning server, because a server runs one of the original's
-	// algorithms, or cannot report its load.
+	// alwaysSpread is set if calls must always be spread over all servers, because a server runs an algorithm of the
+	// original C++ Jubatus, or cannot report its load.
 	alwaysSpread bool
 
 	// learningOverloadShare is the recent share of the time in which updates and predictions would have overloaded one
@@ -89,7 +89,7 @@ func (d demand) afterSurvey(now time.Time, learning, querying concurrency) deman
 	}
 }
 
-// shouldSpread reports whether calls of class currently go to all servers instead of the learning server.
+// shouldSpread reports whether calls of class are currently spread over all servers, instead of going to a single one.
 func (d *demand) shouldSpread(class workload.Class) bool {
 	share := d.learningOverloadShare
 	if class == workload.Query {

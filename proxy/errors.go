@@ -108,7 +108,8 @@ func isNotExecutedError(err error) bool {
 	return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere
 }
 
-// isOutdatedError reports whether a server has refused a call because it has a later manifest than the proxy.
+// isOutdatedError reports whether a server has refused a call because it was routed by an older manifest than the
+// server's.
 func isOutdatedError(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
 // isMisroutedError reports whether a call has reached a server of another model, which may also have another type.

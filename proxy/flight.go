@@ -8,7 +8,7 @@ import (
 )
 
 // inFlight tracks the calls that one server has yet to answer. Every call updates it twice, so it uses only atomics.
-// Times are those of the proxy's clock.
+// Its times come from backendSet.clock.
 type inFlight struct {
 	// load counts the calls that have not ended.
 	load atomic.Int32
@@ -23,7 +23,7 @@ type inFlight struct {
 	// latencies has a latencyEstimate for each forwarded method.
 	latencies []atomic.Int64
 
-	// backlogs has the calls of each class. Calls of the class Other are not counted.
+	// backlogs tracks the unanswered calls of each workload.Class, except for workload.Other.
 	backlogs [workload.Classes]backlog
 }
 

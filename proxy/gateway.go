@@ -29,8 +29,8 @@ type forwardedMethod struct {
 	class       workload.Class
 }
 
-// methodsOf returns the methods that a proxy for the service only forwards. If only is nil, it returns those of all
-// services.
+// methodsOf returns the methods that a proxy forwards for the service in the parameter only, or for all services if
+// that is nil.
 func methodsOf(only *service.Service) (all []forwardedMethod) {
 	services := service.Services()
 	if only != nil {

@@ -2,8 +2,8 @@ package proxy
 
 import "time"
 
-// This file decides when a call is also sent to another server, and when a server
-// has stopped answering. Times are those of the proxy's clock.
+// This file decides when a call is also sent to another server, and when a server has stopped answering. Times come
+// from backendSet.clock.
 
 const (
 	// minHedgeDelay is the least time to wait for a server before another one is called, too.
@@ -36,8 +36,8 @@ func silenceBeforeProbe(usual time.Duration) time.Duration {
 }
 
 // conditionAfterSilence returns the condition of a server that was in condition c, and has answered neither a probe nor
-// a call for the duration silent. Becoming unreachable takes five times as long as becoming suspect, because other
-// servers then take over its keys.
+// a call for the duration silent. It becomes suspect after twice the duration patience. It becomes unreachable only
+// after ten times that duration, because other servers then take over its keys.
 func conditionAfterSilence(c condition, silent, patience time.Duration) condition {
 	switch {
 	case silent >= 10*patience:

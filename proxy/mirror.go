@@ -16,8 +16,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// mirror sends copies of clients' calls to one cluster of a trial, in the background. It drops a copy, which then
-// counts as missed, if the queue is full, or if the copy has not succeeded within the time limit of a call.
+// mirror sends copies of clients' calls to one of the two models that are being compared, in the background. It drops a
+// copy, which then counts as missed, if the queue is full, or if the copy has not succeeded within the time limit of a
+// call.
 type mirror struct {
 	contest  *contest
 	cluster  string
@@ -37,25 +38,27 @@ type mirror struct {
 }
 
 const (
-	// maxQueuedCopies is the capacity of a mirror's queue of copies.
+	// maxQueuedCopies is how many copied calls can wait to be sent to a challenger.
 	maxQueuedCopies = 1 << 16
 
-	// maxQueuedBytes limits the total size of a mirror's pending copies. The limit is lowered to an eighth of the memory
-	// for calls if that is less.
+	// maxQueuedBytes limits the total size of the copied calls that are queued or in flight for a challenger. The limit
+	// is lowered to an eighth of the memory for calls if that is less.
 	maxQueuedBytes = 32 << 20
 
-	// maxCopiesInFlight limits the copies that a mirror has sent and that have not ended.
+	// maxCopiesInFlight limits the copied calls that have been sent to a challenger and have not ended.
 	maxCopiesInFlight = 256
 
 	// scoreBytes is roughly the memory that one trial.Score takes.
 	scoreBytes = 96
 )
 
-// copiedCall is the copy of a client's call for the other model of a trial. It implements replier.
+// copiedCall is the copy of a client's call for the model that did not execute it, which is usually the challenger. It
+// implements replier.
 type copiedCall struct {
 	m forwardedMethod
 
-	// params is nil if the copy could not be built, as for a label without a datum.
+	// params is nil if the copy could not be built, as for a call of label whose server did not return the predicted
+	// datum.
 	params []byte
 
 	// id identifies the prediction that the call makes or labels, and is nil for other calls.
@@ -64,9 +67,9 @@ type copiedCall struct {
 	// originalReport has the scores of the model that has executed the client's call.
 	originalReport trial.Report
 
-	// affinity is the routing key of a call from a topic's consumer, or nil. It sends a redelivered record to the same
-	// server, the only one that can recognize the duplicate until the next MIX. The key is stored here because it
-	// cannot be parsed from params once a trial.Request is appended.
+	// affinity is the routing key of a call that a consumer of a message topic has made, or nil. The key sends a
+	// redelivered message to the same server, the only one that can recognize the duplicate until the next MIX. It is
+	// stored here because it cannot be parsed from params once a trial.Request is appended.
 	affinity []byte
 
 	mirror   *mirror
@@ -95,8 +98,8 @@ func (m *mirror) isBacklogged() bool {
 	return m.pendingCopies.Load() > maxQueuedCopies/2 || m.pendingBytes.Load() > m.maxBytes/2
 }
 
-// mirrorStallTimeout is how long a cluster may leave copied calls unanswered before the proxy stops asking the two
-// models to score examples.
+// mirrorStallTimeout is how long a challenger may leave copied calls unanswered before the proxy stops asking it and
+// the current model to score examples.
 const mirrorStallTimeout = time.Second
 
 // isStalled reports whether the cluster has fallen behind: the queue is more than half full, or copies are pending and
@@ -131,7 +134,8 @@ func (m *mirror) enqueue(c *copiedCall) {
 
 var errMissed = errors.New("the copy was not sent")
 
-// recordEnd adds the result or error of the copied call c to the trial's tally, and stops counting c as pending.
+// recordEnd adds the result or error of the copied call c to the counts of the comparison, and stops counting c as
+// pending.
 func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
 	if err == nil {
 		m.unansweredSince.Store(0)
@@ -182,8 +186,8 @@ func (m *mirror) send(ctx context.Context, c *copiedCall) {
 }
 
 // chooseHealthyByHash returns the healthy one of servers that ranks highest for id, or nil. With this rendezvous
-// hashing, all proxies choose the same server, so a copied label reaches the server that has the copied prediction even
-// if the cluster has no learning server.
+// hashing, all proxies choose the same server. So the copy of a label reaches the server that got the copy of its
+// prediction, even if calls are spread over all servers.
 func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 	var highest uint64
 	for _, server := range servers {
@@ -202,10 +206,11 @@ func (c *copiedCall) end(result []byte, err error) {
 	c.mirror.recordEnd(c, result, err)
 }
 
-// Send implements replier.
+// Send implements replier. It counts the copied call as executed.
 func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
-// Fail implements replier. A copy that has not reached any server is sent again, unless its order matters.
+// Fail implements replier. If no connection could be made, it sends a randomly routed copy again. Other copies count as
+// failed, because a retry could change their order or apply them twice.
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	p := c.mirror.contest.p
 	again := func() {

@@ -8,9 +8,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// parseRoutingKey reads from params what routing a call of m needs: the cluster's name and a key. The key is the first
-// argument of a hashed method or of one that takes an id, the affinity of a consumer's call, and otherwise nil. Both
-// results alias params. An error means that the client's arguments are invalid.
+// parseRoutingKey returns the cluster's name and the routing key from params, the arguments of a call of m. The key is
+// the first argument if m is routed by a key or by a prediction's id. For a call from the consumer of a message topic,
+// it is the result of positions.Affinity. Otherwise, it is nil.
+//
+// Both results alias params. An error means that the client's arguments are invalid.
 func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err error) {
 	r := mpack.NewReader(params)
 	n, err := r.ArrayHeader()
@@ -34,8 +36,9 @@ func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err er
 	return name, key, nil
 }
 
-// appendStamped appends params, which must be valid, to out. It replaces the manifest stamp that follows the cluster's
-// name, by which servers detect outdated routing, with stamp. A zero stamp only removes the old one.
+// appendStamped appends params, which must be valid, to out, with stamp after the cluster's name. A stamp is the
+// version of the manifest that has routed a call, by which servers detect outdated routing. Any earlier stamp is
+// removed, and a zero stamp is not added.
 func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)

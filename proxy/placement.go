@@ -9,11 +9,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A proxy gets the manifest from servers, which refuse calls that were routed by an earlier one. So
-// it follows the ring even while it cannot reach the coordination service.
+// A proxy gets the manifest from the servers, which refuse calls that were routed by an older manifest. So the proxy
+// learns of changes to the ring even while it cannot reach the coordination service.
 
-// placementFor returns the manifest's placement by which calls of m are routed. It returns nil if they are routed by
-// the servers that the coordination service lists; see View.
+// placementFor returns the cached manifest that routes calls of m. It returns nil if they are instead routed by the
+// list of servers in the coordination service.
 func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 	if !m.Commits && m.Routing != service.Hashed {
 		return nil
@@ -66,8 +66,8 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	}
 }
 
-// supersedes reports whether next is a later placement than known. It also compares the manifests' revisions, because
-// nothing else changes when an owner gets a new address.
+// supersedes reports whether next comes from a later manifest than known. If their stamps are equal, it compares their
+// revisions, because a server's change of address changes only the revision.
 func supersedes(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
@@ -92,8 +92,8 @@ func (p *Proxy) fetchPlacement(ctx context.Context, server *backend) (*manifest.
 
 // adoptPlacement routes all further calls by next instead of previous, which may be nil.
 //
-// Owners that have rejoined since the placement previous are marked as healthy at once. An owner catches up only on the
-// updates that it missed before it rejoined, so no later update may bypass it.
+// Servers that have rejoined the ring since previous are marked as healthy at once. Such a server catches up only on
+// the updates that it missed before it rejoined, so no later update may skip it.
 func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if previous == nil || previous.Cluster != next.Cluster || progress.Returned > previous.Ring.Version {
@@ -110,7 +110,7 @@ func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
 	var memory [4]string
 	for _, id := range placement.Successors(memory[:0], key, n) {
-		// Skip duplicates, which occur if a new server has the address of one that is away.
+		// Skip duplicates, which occur if a new server has taken the address of a member that is down.
 		dst = appendUnique(dst, p.backends.get(placement.Identity(id)))
 	}
 	return dst

@@ -10,11 +10,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file discards the predictions that hedges and retries leave on servers; see package attemptid.
+// A server stores each prediction until its label arrives. This file discards the duplicates that hedges and retries
+// leave on servers; see package attemptid.
 
-// prediction is the state of a call of predict. It is zero for other calls.
+// prediction has the id by which servers can discard the duplicate predictions of a hedged or retried call of predict.
+// It is zero for other calls.
 type prediction struct {
-	// id is the attempt id in the call's params.
+	// id is the id in the call's params, which is that of its first attempt.
 	id       attemptid.ID
 	attempts atomic.Uint32
 }
@@ -29,7 +31,8 @@ func (c *call) assignPredictionID() {
 		return
 	}
 
-	// The client's id would follow the name and the datum, so look for one only if params has at least three elements.
+	// A client's attempt id would follow the cluster's name and the datum, so look for one only if params has at least
+	// three elements. 0x93 is MessagePack's header for an array of three.
 	const shortHeaderOfThree = 0x93
 	var id attemptid.ID
 	if c.params[0] >= shortHeaderOfThree {
@@ -81,7 +84,8 @@ func (c *call) discardPrediction(a *attempt) {
 	a.id = 0
 }
 
-// discardEverywhere handles a client's call of attemptid.Discard. The client does not know which server has the prediction.
+// discardEverywhere forwards a client's request to discard predictions to all active servers, because the client does
+// not know which of them has the predictions. It replies without waiting for the servers.
 func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []byte, to *cluster, reply replier) {
 	ids, err := attemptid.ReadParams(params)
 	if err != nil {

@@ -132,7 +132,7 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 			return nil
 		}
 
-		// A gateway reports its start only once it knows the models.
+		// Wait until the gateway knows the models, so that it does not report its start before it can route calls.
 		for p.routes.Ready() != nil && ctx.Err() == nil {
 			time.Sleep(minRetryPause)
 		}

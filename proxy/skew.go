@@ -11,17 +11,20 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// Any server can list the columns, but each knows only the skew of its own queries. A call of get_columns that asks
-// for skew therefore goes to all healthy servers. Unlike a broadcast, it succeeds if any of them answers.
+// A column's skew is a warning that its values in queries differ from those in the examples. Any server can list the
+// columns, but each knows only the skew of the queries that it has answered. A call of get_columns that asks for skew
+// therefore goes to all healthy servers. Unlike a broadcast, it succeeds if any of them answers.
 //
-// The columns are those of the server that has learned the most. An idle server lacks the examples since the last MIX.
+// The columns are taken from the server that has learned the most, because an idle server lacks the examples since the
+// last MIX.
 
-// skewGatherTimeout is how long a call of get_columns that asks for skew waits for further servers after the first has
-// answered.
+// skewGatherTimeout is how long a call of get_columns that goes to several servers waits for the others after the first
+// has answered.
 const skewGatherTimeout = 250 * time.Millisecond
 
-// gatherSkew handles a call of get_columns that asks for the columns' skew: it sends r to all healthy servers and
-// merges their answers. It reports false, and does nothing, for other calls or if fewer than two servers are healthy.
+// gatherSkew sends r to all healthy servers and merges their answers, if r is a call of get_columns that asks for skew:
+// how the columns' values in queries differ from those in the examples. It reports false, and does nothing, for other
+// calls or if fewer than two servers are healthy.
 func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) bool {
 	if r.m.Name != "get_columns" || r.server != nil {
 		return false
@@ -64,7 +67,7 @@ type skewMerger struct {
 	skew  map[string]string
 }
 
-// Send implements replier.
+// Send implements replier. It merges one server's result, and replies to the client after the last server's.
 func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	skew, err := optional.ReadSkew(result)
 	if err != nil {
@@ -94,7 +97,7 @@ func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	}
 }
 
-// Fail implements replier.
+// Fail implements replier. The client gets err only if all servers have failed.
 func (g *skewMerger) Fail(b *rpc.Batch, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

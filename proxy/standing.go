@@ -28,8 +28,8 @@ const (
 	catchUpTime = 3 * time.Second
 )
 
-// registerPingMethod registers the method with which clients ping the proxy. Its answer is the proxy's standing:
-// whether it is ready, unready, or isolated from the rest of the cluster.
+// registerPingMethod registers the method with which clients ping the proxy. Its answer says whether the proxy is
+// ready, unready, or isolated from the rest of the cluster.
 func (p *Proxy) registerPingMethod() {
 	var q *quorumChecker
 	if p.opt.Coordinator != nil {
@@ -65,8 +65,7 @@ type quorumChecker struct {
 
 	mu sync.Mutex
 
-	// pingedAt is when a ping first asked for the standing since the last read from the coordination service ended, or
-	// zero.
+	// pingedAt is the time of the first client's ping since the last read from the coordination service ended, or zero.
 	pingedAt time.Time
 
 	// confirmedAt is when the last read from the coordination service ended, or zero if that read failed.
@@ -118,8 +117,8 @@ func (q *quorumChecker) read(ctx context.Context) {
 	q.readEnded = make(chan struct{})
 }
 
-// check returns the proxy's standing, judged by recent reads from the coordination service, and requests another read.
-// It waits for that read, for at most pingQuorumWait, only if there is no recent result.
+// check returns whether the proxy is ready, unready or isolated, judged by recent reads from the coordination service,
+// and requests another read. It waits for that read, for at most pingQuorumWait, only if there is no recent result.
 func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	q.mu.Lock()
 	if q.pingedAt.IsZero() {

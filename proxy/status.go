@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// status handles the method get_proxy_status. It ignores the params.
+// status serves the RPC method get_proxy_status, which returns the proxy's options and counters. It ignores the params.
 func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	p.requests.Add(1)
 	o := &p.opt

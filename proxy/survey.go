@@ -18,10 +18,10 @@ const (
 	// surveyInterval is the minimum time between two surveys, in which the proxy asks a cluster's servers for their
 	// load.
 	surveyInterval = 250 * time.Millisecond
-	// alwaysSpreadSurveyInterval replaces surveyInterval for a cluster that cannot use a learning server, so that its
-	// calls always go to all servers. It is long, because only a restart of servers can change that.
+	// alwaysSpreadSurveyInterval is the minimum time between two requests for the servers' load in a cluster whose
+	// calls must always be spread over all servers. It is long, because only a restart of servers can change that.
 	alwaysSpreadSurveyInterval = 5 * time.Second
-	// firstSurveyWait is how long the first calls of a cluster wait for the first survey of its servers' load.
+	// firstSurveyWait is how long the first calls to a cluster wait for its servers to report their load.
 	firstSurveyWait = 100 * time.Millisecond
 	// workloadReportTimeout is how long a server may take to report its load.
 	workloadReportTimeout = time.Second
@@ -29,11 +29,11 @@ const (
 
 // survey is the state with which the proxy periodically asks one cluster's servers for their load.
 type survey struct {
-	// latestDemand is the latest estimate of the cluster's load. It is nil until the first survey has ended, or a call
-	// has given up waiting for that.
+	// latestDemand is the latest estimate of the cluster's load. It is nil until the servers have been asked for their
+	// load once, or a call has given up waiting for their answers.
 	latestDemand atomic.Pointer[demand]
 
-	// firstDone is closed when the first survey has ended.
+	// firstDone is closed when the servers have been asked for their load for the first time.
 	firstDone chan struct{}
 	running   atomic.Bool
 
@@ -57,8 +57,8 @@ func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 		b.Flush()
 	}
 	wait.Within(ctx, s.firstDone, firstSurveyWait)
-	// If the survey has not ended yet, assume an idle cluster, whose calls go to the learning server. A wrong guess
-	// does no harm, because the survey soon corrects it.
+	// If the servers have not reported their load yet, assume an idle cluster, whose calls all go to one server. A
+	// wrong guess does no harm, because their reports soon correct it.
 	s.latestDemand.CompareAndSwap(nil, new(demand))
 	return s.latestDemand.Load()
 }
@@ -148,11 +148,11 @@ func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
 	result, err := p.probePool.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {
 	case isRemote(err):
-		// The server does not know the method, so it runs the original or an earlier release.
+		// The server does not know the method, so it runs the original C++ Jubatus or an earlier release.
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:
 		// Probe the server, because it may get no calls that would reveal its failure. Otherwise, it would still seem
-		// healthy when it has to replace the learning server.
+		// healthy when it has to take over the calls of another server.
 		p.backends.probeSoon(server)
 		return workload.Report{}, false
 	}

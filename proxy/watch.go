@@ -83,8 +83,8 @@ type callWatcher struct {
 	p     *Proxy
 	batch rpc.Batch
 
-	// hedgeBudget is the number of hedges that are allowed now, and requestsAtRefill is the count of calls at its last
-	// refill.
+	// hedgeBudget is the number of hedges that are allowed now. requestsAtRefill is the number of clients' calls that
+	// the proxy had received when the budget was last increased.
 	hedgeBudget      float64
 	requestsAtRefill uint64
 	servers          []*backend

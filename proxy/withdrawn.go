@@ -11,14 +11,14 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// A server that has withdrawn still accepts connections, and may answer probes. So a proxy reads the servers' reports,
-// and treats it like one whose process has ended.
+// A server that has withdrawn, that is, unregistered itself because of a fault, still accepts connections and may
+// answer probes. So a proxy reads the servers' health reports, and treats such a server like one whose process has
+// ended.
 
 // healthReadTimeout is the timeout for reading the servers' health reports from the coordination service.
 const healthReadTimeout = 5 * time.Second
 
-// followWithdrawals tracks which servers have withdrawn from their clusters because of a fault, until the proxy is
-// closed.
+// followWithdrawals tracks which servers have unregistered themselves because of a fault, until the proxy is closed.
 func (p *Proxy) followWithdrawals() {
 	c := p.opt.Coordinator
 	reported := c.Watch(p.ctx, health.Path)
@@ -35,7 +35,7 @@ func (p *Proxy) followWithdrawals() {
 
 		retry = nil
 
-		// Without a session, the proxy would never learn that withdrawn servers are back, so it stops avoiding them.
+		// Without a session, the proxy would never learn that faulty servers have recovered, so it stops avoiding them.
 		if !c.Session().Valid {
 			p.setWithdrawn(nil)
 			continue
@@ -52,8 +52,8 @@ func (p *Proxy) followWithdrawals() {
 	}
 }
 
-// setWithdrawn marks the servers that have an entry in reports as withdrawn from their clusters, and clears that mark
-// on all others.
+// setWithdrawn marks the servers that have an entry in reports as having unregistered themselves because of a fault,
+// and clears that mark on all others.
 func (p *Proxy) setWithdrawn(reports health.Reports) {
 	for _, r := range *p.withdrawalReports.Swap(&reports) {
 		if !reports.Has(r.Server) {
@@ -87,16 +87,17 @@ func (p *Proxy) closeConnections(b *backend) {
 // connsPerServer returns how many calls of this proxy a server can execute at a time.
 func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
-// isLastResort reports whether the server that has withdrawn from its cluster with the health report r may still get
-// this proxy's calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold
-// the entire model rather than a partition. That lets a machine that is cut off from the others keep answering.
+// isLastResort reports whether the faulty, unregistered server with the health report r may still get this proxy's
+// calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold the entire
+// model rather than a partition. That lets a machine that is cut off from the others keep answering.
 func (p *Proxy) isLastResort(r health.Report) bool {
 	table, known := service.Lookup(r.Type)
 	return known && !(table.Divided && table.Ring) && r.Server.Host == p.opt.Addr && r.Disk == ""
 }
 
-// orLastResort returns chosen if that server can be reached. Otherwise, it returns a withdrawn server that isLastResort
-// accepts and that is not in tried, or chosen if there is none. chosen may be nil.
+// orLastResort returns chosen, which may be nil, if that server can be reached. Otherwise, it returns a local server
+// that is not in tried and can still answer although it has unregistered itself; see isLastResort. If there is none, it
+// returns chosen.
 func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	if chosen != nil && chosen.state() != unreachable {
 		return chosen
@@ -110,14 +111,14 @@ func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
 	return chosen
 }
 
-// isDegraded reports whether a server on the proxy's own host has withdrawn from its cluster because of a fault. The
-// proxy probably has the same fault.
+// isDegraded reports whether a server on the proxy's own host has unregistered itself because of a fault. The proxy
+// probably has the same fault.
 func (p *Proxy) isDegraded() bool {
 	return slices.ContainsFunc(*p.withdrawalReports.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
-// isCutOff reports whether this machine seems to be cut off from the others: a local server has withdrawn from its
-// cluster, and a server on another host cannot be reached.
+// isCutOff reports whether this machine seems to be cut off from the others: a local server has unregistered itself
+// because of a fault, and a server on another host cannot be reached.
 func (p *Proxy) isCutOff() bool { return p.isDegraded() && p.backends.countFailedHosts(p.opt.Addr) > 0 }
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")
