@@ -79,13 +79,14 @@ func (s *Server) Access() *access.Policy { return s.opt.Access }
 // acceptsTLS reports whether the server accepts TLS.
 func (s *Server) acceptsTLS() bool { return s.Certs() != nil }
 
-// isRestricted reports whether access control applies to m. It does not apply to authentication and health probes.
-func (m *method) isRestricted() bool { return m.name != methodAuthenticate && !m.isProbe }
+// isAccessControlled reports whether access control applies to m. It does not apply to authentication and health
+// probes.
+func (m *method) isAccessControlled() bool { return m.name != methodAuthenticate && !m.isProbe }
 
-// assignRole sets the role that callers of m need, according to the server's access policy, and whether its calls are
-// audited.
-func (s *Server) assignRole(m *method) {
-	if a := s.opt.Access; a != nil && m.isRestricted() {
+// assignRequiredRole sets the role that callers of m need, according to the server's access policy, and whether its
+// calls are audited.
+func (s *Server) assignRequiredRole(m *method) {
+	if a := s.opt.Access; a != nil && m.isAccessControlled() {
 		m.role = a.Role(m.name)
 		m.allowsQueryRole = m.role == role.Read && a.Query != nil && a.Query(m.name)
 		m.audited = m.role == role.Admin && a.Audit != nil
@@ -98,7 +99,7 @@ func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
 		c.role = role.Node
-		c.setLimits()
+		c.setSizeAndIdleLimits()
 	case as != nil:
 		c.setCaller(*as)
 	default:
@@ -110,10 +111,10 @@ func (c *conn) identifyCaller(as *cert.Caller) {
 func (c *conn) setCaller(caller cert.Caller) {
 	c.req.Caller = caller
 	c.role = role.Parse(caller.Role)
-	c.setLimits()
+	c.setSizeAndIdleLimits()
 }
 
-func (c *conn) setLimits() {
+func (c *conn) setSizeAndIdleLimits() {
 	c.idleTimeout = c.s.opt.IdleTimeout
 	c.in.defaultLimit = min(MaxRequest, c.s.maxFrame())
 	if c.role == role.None || c.limitErr != nil {
@@ -149,7 +150,7 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	c.certExpiry = clientCertExpiry(caller, t.State())
 	c.s.mu.Unlock()
 	c.r, c.w = sock.NewReader(t, false), sock.NewWriter(t, false)
-	c.memory.Add(-budgetedSize(len(c.in.buf)))
+	c.memory.Add(-bytesCountedInBudget(len(c.in.buf)))
 	c.in = c.newMessageReader()
 	c.encrypted = true
 	c.changeCaller(caller)
@@ -203,9 +204,9 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// permitOrDeny is called if the caller's role does not include m. If the caller's address belongs to a member of the
-// cluster, it grants the role node and returns m. Otherwise it returns a method that fails.
-func (c *conn) permitOrDeny(m *method) *method {
+// admitMemberOrDeny is called if the caller's role does not include m. If the caller's address belongs to a member of
+// the cluster, it grants the role node and returns m. Otherwise it returns a method that fails.
+func (c *conn) admitMemberOrDeny(m *method) *method {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
 		c.changeCaller(cert.Caller{Role: cert.Node})
@@ -226,9 +227,9 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// accessTerms says how a call must be audited and its result redacted. It is copied from the request, which may no
-// longer be valid when the call ends.
-type accessTerms struct {
+// auditAndRedaction says how a call must be audited and its result redacted. It is copied from the request, which may
+// no longer be valid when the call ends.
+type auditAndRedaction struct {
 	// redact filters the result, unless it is nil.
 	redact access.Redactor
 
@@ -240,17 +241,17 @@ type accessTerms struct {
 	forwarded bool
 }
 
-// accessTermsFor returns how the current call of m must be audited and redacted, or nil if it needs neither.
-func (c *conn) accessTermsFor(m *method) *accessTerms {
+// auditAndRedactionFor returns how the current call of m must be audited and redacted, or nil if it needs neither.
+func (c *conn) auditAndRedactionFor(m *method) *auditAndRedaction {
 	if redact := c.redactor(m); redact != nil {
-		return &accessTerms{redact: redact}
+		return &auditAndRedaction{redact: redact}
 	}
 	ownTraffic := m.name == methodMix && c.role == role.Node
 	if !m.audited || ownTraffic {
 		return nil
 	}
 
-	t := &accessTerms{audited: true, forwarded: c.role == role.Node && c.req.Relayed()}
+	t := &auditAndRedaction{audited: true, forwarded: c.role == role.Node && c.req.Relayed()}
 	if modelOf := c.s.opt.Access.Model; modelOf != nil {
 		t.model = modelOf(m.name, c.req.Params).Name
 	}
@@ -258,7 +259,7 @@ func (c *conn) accessTermsFor(m *method) *accessTerms {
 }
 
 // auditCall writes a call of m that ended with err to the audit file, if t requires that. t may be nil.
-func (c *conn) auditCall(m *method, t *accessTerms, err error) {
+func (c *conn) auditCall(m *method, t *auditAndRedaction, err error) {
 	if t == nil || !t.audited {
 		return
 	}
@@ -349,7 +350,7 @@ func (s *Server) closeUnauthorizedConns() {
 			wait.Wake(s.connAdded)
 		}
 		for c := range s.conns {
-			if c.lostAccess(certs) {
+			if c.hasInvalidCredentials(certs) {
 				c.nc.Close()
 			}
 		}
@@ -357,8 +358,8 @@ func (s *Server) closeUnauthorizedConns() {
 	}
 }
 
-// lostAccess reports whether the certificate or token of c is no longer valid. The caller holds Server.mu.
-func (c *conn) lostAccess(certs *cert.Folder) bool {
+// hasInvalidCredentials reports whether the certificate or token of c is no longer valid. The caller holds Server.mu.
+func (c *conn) hasInvalidCredentials(certs *cert.Folder) bool {
 	revoked := c.certName != "" && certs.Revoked(c.certName)
 	expired := !c.certExpiry.IsZero() && time.Now().After(c.certExpiry)
 	tokenEnded := c.token != (token.Token{}) && !certs.Valid(c.token)
@@ -368,7 +369,7 @@ func (c *conn) lostAccess(certs *cert.Folder) bool {
 // Caller returns the caller of the HTTP request whose context is ctx. secret is the request's token, and may be empty.
 // A wrong token causes ErrToken.
 func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error) {
-	c, _ := ctx.Value(connKey{}).(*conn)
+	c, _ := ctx.Value(connContextKey{}).(*conn)
 	if c == nil || s.opt.Access == nil {
 		return cert.Caller{Role: cert.Node}, nil
 	}
@@ -395,9 +396,9 @@ func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, ne
 	if role.Parse(caller.Role) == role.None {
 		need = role.None
 	}
-	c := ctx.Value(connKey{}).(*conn)
+	c := ctx.Value(connContextKey{}).(*conn)
 	return s.deny(what, need, c.req.Remote, caller, c.encrypted)
 }
 
-// connKey is the key of an HTTP connection in the context of its requests.
-type connKey struct{}
+// connContextKey is the key of an HTTP connection in the context of its requests.
+type connContextKey struct{}

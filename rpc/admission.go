@@ -20,9 +20,9 @@ const (
 	maxAdmissionWait = 30 * time.Second
 )
 
-// An admission is the receipt of a query that the server's overload gate has let through, with which the gate is told
-// of the query's end. It is zero for other calls.
-type admission struct {
+// A queryAdmission is the receipt of a query that the server's overload gate has let through, with which the gate is
+// told of the query's end. It is zero for other calls.
+type queryAdmission struct {
 	isQuery bool
 
 	// modelHash is the hash of the name of the queried model.
@@ -35,26 +35,26 @@ type admission struct {
 
 // admitQuery blocks while the model that the call in c.req queries is overloaded, and returns once a proxy may forward
 // the call.
-func (c *conn) admitQuery(m *method) admission {
+func (c *conn) admitQuery(m *method) queryAdmission {
 	if m.role != role.Read {
-		return admission{}
+		return queryAdmission{}
 	}
 
-	a := admission{isQuery: true, modelHash: overload.Key(modelName(c.req.Params))}
+	a := queryAdmission{isQuery: true, modelHash: overload.Key(modelName(c.req.Params))}
 	if !c.schedule.clientGone {
 		a.ticket = c.s.gate.Enter(a.modelHash)
 	}
-	if a.ticket != nil && !c.awaitTicket(a.ticket) {
+	if a.ticket != nil && !c.awaitAdmission(a.ticket) {
 		c.s.gate.Skip(a.ticket)
 	}
 	a.clientGone = c.schedule.clientGone
 	return a
 }
 
-// awaitTicket waits until the overload gate admits the query with the ticket t, and reports whether it did. If not, the
-// query is forwarded anyway, because a client that seems to have disconnected may still be waiting for its replies. If
-// it really has disconnected, the proxy soon cancels the query.
-func (c *conn) awaitTicket(t *overload.Ticket) bool {
+// awaitAdmission waits until the overload gate admits the query with the ticket t, and reports whether it did. If not,
+// the query is forwarded anyway, because a client that seems to have disconnected may still be waiting for its replies.
+// If it really has disconnected, the proxy soon cancels the query.
+func (c *conn) awaitAdmission(t *overload.Ticket) bool {
 	c.batch.Flush()
 	for range maxAdmissionWait / admissionPollInterval {
 		select {
@@ -74,8 +74,8 @@ func (c *conn) awaitTicket(t *overload.Ticket) bool {
 	return false
 }
 
-// leaveGate tells the overload gate that a call which it has admitted has ended.
-func (s *Server) leaveGate(a admission, abandoned bool) {
+// leaveOverloadGate tells the overload gate that a call which it has admitted has ended.
+func (s *Server) leaveOverloadGate(a queryAdmission, abandoned bool) {
 	if a.isQuery {
 		s.gate.End(a.modelHash, a.ticket, abandoned || a.clientGone)
 	}

@@ -23,7 +23,7 @@ func (r *Reply) Announce(b *Batch) {
 	a.mu.Lock()
 	due := r == a.head && r.bytesSentEarly == 0
 	if due {
-		a.appendEarlyByte()
+		a.appendReplyByteAhead()
 	}
 	a.mu.Unlock()
 
@@ -48,31 +48,31 @@ const (
 	maxProbers = 4096
 )
 
-// probers is the set of hosts that have recently sent a health probe, as all hedging clients do. Only they get the
+// probingHosts is the set of hosts that have recently sent a health probe, as all hedging clients do. Only they get the
 // first byte of a reply in advance (see Reply.Announce). Other clients gain nothing from that, and a simple one may
 // expect a short reply to arrive in one piece.
-type probers struct {
+type probingHosts struct {
 	mu              sync.Mutex
 	lastProbeByHost map[string]time.Time
 }
 
-func (p *probers) add(client net.Addr) {
+func (p *probingHosts) add(client net.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// Bound the map by emptying it when it is full. Hosts that still wait will send another probe.
 	if p.lastProbeByHost == nil || len(p.lastProbeByHost) == maxProbers {
 		p.lastProbeByHost = map[string]time.Time{}
 	}
-	p.lastProbeByHost[proberHost(client)] = time.Now()
+	p.lastProbeByHost[hostOfClient(client)] = time.Now()
 }
 
-func (p *probers) has(client net.Addr) bool {
+func (p *probingHosts) has(client net.Addr) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Since(p.lastProbeByHost[proberHost(client)]) < proberRetention
+	return time.Since(p.lastProbeByHost[hostOfClient(client)]) < proberRetention
 }
 
-func proberHost(client net.Addr) string {
+func hostOfClient(client net.Addr) string {
 	// The error is ignored, so all clients whose address has no port count as one host.
 	host, _, _ := net.SplitHostPort(client.String())
 	return host

@@ -37,8 +37,8 @@ type Reply struct {
 	buf            []byte
 
 	// auditAndRedaction is nil unless the call is audited or redacted.
-	auditAndRedaction *accessTerms
-	admission         admission
+	auditAndRedaction *auditAndRedaction
+	admission         queryAdmission
 }
 
 // Send replies with result, one MessagePack object, and does not retain it. An empty result means nil. Send never waits
@@ -115,11 +115,11 @@ func (c *conn) startAsync(m *method) {
 	}
 	admission := c.admitQuery(m)
 	if !c.acquireThread(m) {
-		c.s.leaveGate(admission, true)
+		c.s.leaveOverloadGate(admission, true)
 		return
 	}
 	r := a.add(m, &c.req)
-	r.auditAndRedaction = c.accessTermsFor(m)
+	r.auditAndRedaction = c.auditAndRedactionFor(m)
 	r.admission = admission
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)
@@ -182,7 +182,7 @@ func (a *replyQueue) add(m *method, req *Request) *Reply {
 // replies that were ready before it. Otherwise the reply waits, so that the client receives replies in request order.
 func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
-	c.s.leaveGate(r.admission, r.Abandoned())
+	c.s.leaveOverloadGate(r.admission, r.Abandoned())
 	if err == nil && r.auditAndRedaction != nil && r.auditAndRedaction.redact != nil {
 		result, err = r.auditAndRedaction.redact(result)
 	}
@@ -210,11 +210,11 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 		return
 	}
 	if r != a.head {
-		a.outOfOrderBytes -= budgetedSize(cap(r.buf))
+		a.outOfOrderBytes -= bytesCountedInBudget(cap(r.buf))
 		r.buf = r.append(r.buf[:0], result, err)
-		a.outOfOrderBytes += budgetedSize(cap(r.buf))
+		a.outOfOrderBytes += bytesCountedInBudget(cap(r.buf))
 		r.ready = true
-		a.countMemory()
+		a.updateMemoryBudget()
 		a.mu.Unlock()
 		return
 	}
@@ -236,11 +236,11 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 		}
 		a.out = append(a.out, r.buf...)
 		if cap(r.buf) > minBufferSize {
-			a.outOfOrderBytes -= budgetedSize(cap(r.buf))
+			a.outOfOrderBytes -= bytesCountedInBudget(cap(r.buf))
 			r.buf = nil
 		}
 	}
-	a.countMemory()
+	a.updateMemoryBudget()
 	more := len(a.out) > 0 && !c.madeByExecute
 	a.signalChange()
 	a.mu.Unlock()
@@ -254,7 +254,7 @@ func (r *Reply) append(out, result []byte, err error) []byte {
 	if r.notify {
 		return out
 	}
-	out = appendHead(out, r.id)
+	out = appendResponseHeader(out, r.id)
 	if err != nil {
 		return appendError(out, err)
 	}
@@ -300,7 +300,7 @@ func (a *replyQueue) beginWrite() (buf []byte) {
 	buf = a.out
 	a.out, a.spare = a.spare[:0], nil
 	a.writing = true
-	a.writingBytes = budgetedSize(cap(buf))
+	a.writingBytes = bytesCountedInBudget(cap(buf))
 	a.mu.Unlock()
 	a.c.countBytes(0, uint64(len(buf)))
 	a.c.deadline.extend(a.c.nc)
@@ -319,15 +319,15 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 	case cap(buf) <= 4*busyBufferSize && !a.c.s.opt.Memory.Scarce():
 		a.spare = buf[:0]
 	}
-	a.countMemory()
+	a.updateMemoryBudget()
 	a.signalChange()
 }
 
-// countMemory updates Options.Memory with the size of all buffers. The caller holds a.mu.
-func (a *replyQueue) countMemory() {
+// updateMemoryBudget updates Options.Memory with the size of all buffers. The caller holds a.mu.
+func (a *replyQueue) updateMemoryBudget() {
 	size := 0
 	if !a.closed {
-		size = budgetedSize(cap(a.out)) + budgetedSize(cap(a.spare)) + a.writingBytes + a.outOfOrderBytes
+		size = bytesCountedInBudget(cap(a.out)) + bytesCountedInBudget(cap(a.spare)) + a.writingBytes + a.outOfOrderBytes
 	}
 	if size != a.countedBytes {
 		a.c.s.opt.Memory.Add(size - a.countedBytes)
@@ -404,7 +404,7 @@ func (a *replyQueue) takeReplies(canceled <-chan struct{}) (out []byte, ok bool)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	out, a.out = a.out, nil
-	a.countMemory()
+	a.updateMemoryBudget()
 	return out, true
 }
 
@@ -416,7 +416,7 @@ func (a *replyQueue) close() {
 	}
 	a.mu.Lock()
 	a.closed = true
-	a.countMemory()
+	a.updateMemoryBudget()
 	writing := a.writing
 	a.mu.Unlock()
 	if writing {

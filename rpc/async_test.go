@@ -156,7 +156,7 @@ func TestAsyncBoundsCallsInFlight(t *testing.T) {
 			t.Fatalf("too many calls started before %d was answered", i)
 		}
 		h.finish(i, []byte{byte(i) & 0x7f}, nil)
-		want := append(appendHead(nil, uint32(i)), 0xc0, byte(i)&0x7f)
+		want := append(appendResponseHeader(nil, uint32(i)), 0xc0, byte(i)&0x7f)
 		reply := make([]byte, len(want))
 		if _, err := io.ReadFull(nc, reply); err != nil || !bytes.Equal(reply, want) {
 			t.Fatalf("reply % x, %v", reply, err)
@@ -211,7 +211,7 @@ func TestProxy(t *testing.T) {
 	var send, want []byte
 	for i := range 1000 {
 		send = append(send, request(uint32(i), "echo", 0x91, byte(i%100))...)
-		want = append(appendHead(want, uint32(i)), 0xc0, 0x91, byte(i%100))
+		want = append(appendResponseHeader(want, uint32(i)), 0xc0, 0x91, byte(i%100))
 	}
 	addr := serve(t, s)
 	if got := exchange(t, addr, send); !bytes.Equal(got, want) {
@@ -223,7 +223,7 @@ func TestProxy(t *testing.T) {
 	for i, size := range []int{1, 2 * largeParamsSize, 1, 3 * largeBufferSize, largeParamsSize, 1} {
 		params := mpack.AppendRaw([]byte{0x91}, make([]byte, size))
 		send = append(send, request(uint32(i), "echo", params...)...)
-		want = append(append(appendHead(want, uint32(i)), 0xc0), params...)
+		want = append(append(appendResponseHeader(want, uint32(i)), 0xc0), params...)
 	}
 	if got := exchange(t, addr, send); !bytes.Equal(got, want) {
 		t.Error("replies to large requests differ")

@@ -36,9 +36,9 @@ func (r *Request) MaxResult() int {
 	return r.conn.s.opt.Memory.MaxReply()
 }
 
-// reserveResult charges the memory budget for a result that has made out grow, or that has an attached body. It returns
-// an error if the budget is exhausted, unless m is a method for other nodes.
-func (c *conn) reserveResult(m *method, out []byte) error {
+// reserveResultMemory charges the memory budget for a result that has made out grow, or that has an attached body. It
+// returns an error if the budget is exhausted, unless m is a method for other nodes.
+func (c *conn) reserveResultMemory(m *method, out []byte) error {
 	memory, node := c.s.opt.Memory, m.role == role.Node
 	if !node {
 		if err := memory.Reply(len(out) - len(c.out)); err != nil {
@@ -55,7 +55,7 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 			release()
 		}
 	}
-	c.chargeOutBuffer(max(cap(out), cap(c.out)))
+	c.accountForOutBuffer(max(cap(out), cap(c.out)))
 	// If memory is scarce, flush early instead of collecting replies.
 	c.flushThreshold = busyBufferSize
 	if memory.Full() {
@@ -64,15 +64,16 @@ func (c *conn) reserveResult(m *method, out []byte) error {
 	return nil
 }
 
-// chargeOutBuffer charges the memory budget for a capacity of size bytes in c.out, in place of its previous capacity.
-func (c *conn) chargeOutBuffer(size int) {
+// accountForOutBuffer charges the memory budget for a capacity of size bytes in c.out, in place of its previous
+// capacity.
+func (c *conn) accountForOutBuffer(size int) {
 	size = max(minBufferSize, size)
 	c.memory.Add(size - c.chargedOutSize)
 	c.chargedOutSize = size
 }
 
-// sendAttached writes the buffered replies, followed by the body that Request.Attach has added to the last of them.
-func (c *conn) sendAttached() {
+// sendAttachedBody writes the buffered replies, followed by the body that Request.Attach has added to the last of them.
+func (c *conn) sendAttachedBody() {
 	defer c.req.releaseAttachment()
 	body := c.req.attached.body
 	c.flush()

@@ -37,7 +37,7 @@ var errCanceled = errors.New("the call was canceled")
 // wait for them.
 func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
-		params := c.cancelParams(shouldCancel)
+		params := c.encodeCancellation(shouldCancel)
 		if params == nil {
 			continue
 		}
@@ -49,9 +49,9 @@ func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int)
 	}
 }
 
-// cancelParams returns the params of methodCancel for the calls that shouldCancel selects and that have not been
+// encodeCancellation returns the params of methodCancel for the calls that shouldCancel selects and that have not been
 // canceled yet, or nil if there are none.
-func (c *Client) cancelParams(shouldCancel func(h ResponseHandler, index int) bool) []byte {
+func (c *Client) encodeCancellation(shouldCancel func(h ResponseHandler, index int) bool) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.state != stateOpen {
@@ -133,8 +133,8 @@ func (s *Server) findConnFromPort(peer net.Addr, port int) *conn {
 	return nil
 }
 
-// cancellations is the set of ids of a connection's canceled calls. Any goroutine may add to it.
-type cancellations struct {
+// canceledCallIDs is the set of ids of a connection's canceled calls. Any goroutine may add to it.
+type canceledCallIDs struct {
 	// nonEmpty is set if ids has elements. It spares most calls the lock.
 	nonEmpty atomic.Bool
 	mu       sync.Mutex
@@ -143,28 +143,28 @@ type cancellations struct {
 	ids []uint32
 }
 
-// compareIDs orders two call ids by when a Client issued them. It allows for wraparound, and ignores relayBit.
-func compareIDs(a, b uint32) int { return int(int32((a - b) << 1)) }
+// compareCallIDs orders two call ids by when a Client issued them. It allows for wraparound, and ignores relayBit.
+func compareCallIDs(a, b uint32) int { return int(int32((a - b) << 1)) }
 
-func (x *cancellations) add(ids []uint32) {
+func (x *canceledCallIDs) add(ids []uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	room := maxCanceledIDs - len(x.ids)
 	x.ids = append(x.ids, ids[:min(len(ids), room)]...)
-	slices.SortFunc(x.ids, compareIDs)
+	slices.SortFunc(x.ids, compareCallIDs)
 	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
 // has reports whether the call with the given id is canceled. It also forgets the ids of earlier calls, because the
 // client will reuse them.
-func (x *cancellations) has(current uint32) bool {
+func (x *canceledCallIDs) has(current uint32) bool {
 	if !x.nonEmpty.Load() {
 		return false
 	}
 
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	i, found := slices.BinarySearchFunc(x.ids, current, compareIDs)
+	i, found := slices.BinarySearchFunc(x.ids, current, compareCallIDs)
 	x.ids = x.ids[i:]
 	x.nonEmpty.Store(len(x.ids) > 0)
 	return found

@@ -83,7 +83,7 @@ func TestUpdateIsNotCanceled(t *testing.T) {
 // An id that arrives after its call has ended does not cancel the call that gets this id next.
 func TestCancellationsWrapAround(t *testing.T) {
 	const last, first = ^uint32(0), uint32(relayBit)
-	var x cancellations
+	var x canceledCallIDs
 	x.add([]uint32{first + 1, last, last - 2})
 
 	for _, step := range []struct {

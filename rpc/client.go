@@ -159,13 +159,13 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	p.timer.Stop()
 	result, err := p.result, p.err
 	p.result, p.err = nil, nil
-	c.opt.Memory.Add(-budgetedSize(len(result)))
+	c.opt.Memory.Add(-bytesCountedInBudget(len(result)))
 	c.pendingPool.Put(p)
 	if kind == nil {
 		return result, err
 	}
 	if kind == ErrTimeout && c.pool != nil {
-		c.pool.drop(c)
+		c.pool.dropAndCloseWhenIdle(c)
 	}
 	return nil, &CallError{Kind: kind, Addr: c.addr}
 }
@@ -190,13 +190,13 @@ func (p *Pending) wait(ctx context.Context) (kind error) {
 	}
 }
 
-// pendingHandler is a Pending in its role as the ResponseHandler of its call.
-type pendingHandler Pending
+// pendingResponseHandler is a Pending in its role as the ResponseHandler of its call.
+type pendingResponseHandler Pending
 
 // HandleResponse implements ResponseHandler.
-func (w *pendingHandler) HandleResponse(_ *Batch, _ int, result []byte, err error) {
+func (w *pendingResponseHandler) HandleResponse(_ *Batch, _ int, result []byte, err error) {
 	// The result counts against the memory budget until Wait returns it.
-	w.c.opt.Memory.Add(budgetedSize(len(result)))
+	w.c.opt.Memory.Add(bytesCountedInBudget(len(result)))
 	w.result, w.err = result, err
 	w.done <- struct{}{}
 }

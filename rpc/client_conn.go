@@ -141,7 +141,7 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 	c.pendingPool.New = func() any {
 		p := &Pending{c: c, done: make(chan struct{}, 1), timer: time.NewTimer(time.Hour)}
 		p.timer.Stop()
-		p.call.handler = (*pendingHandler)(p)
+		p.call.handler = (*pendingResponseHandler)(p)
 		return p
 	}
 	go func() {
@@ -153,15 +153,15 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 			reader.Wait()
 		}
 		if pool != nil {
-			pool.remove(c)
+			pool.removeEnded(c)
 		}
 	}()
 	return c
 }
 
-// retire closes the connection as soon as no call is in flight, and refuses
+// closeWhenIdle closes the connection as soon as no call is in flight, and refuses
 // new ones.
-func (c *Client) retire() {
+func (c *Client) closeWhenIdle() {
 	c.mu.Lock()
 	c.retired = true
 	idle := len(c.pending) == 0
@@ -232,7 +232,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 		c.queuedBuffers = append(c.queuedBuffers, c.out, body[:len(body):len(body)])
 		c.out = nil
 	}
-	c.countMemory()
+	c.updateMemoryBudget()
 	ca.endOffset = c.queuedBytes
 	if !ca.deadline.IsZero() {
 		ca.deadline = ca.deadline.Add(c.timeToSendQueued())
@@ -258,7 +258,7 @@ func (c *Client) beginWrite() (buf []byte) {
 	} else {
 		buf = c.out
 		c.out, c.spare = c.spare[:0], nil
-		c.writingBytes = budgetedSize(cap(buf))
+		c.writingBytes = bytesCountedInBudget(cap(buf))
 	}
 	c.writing, c.currentWriteLen = true, len(buf)
 	c.writtenBytes += uint64(len(buf))
@@ -287,14 +287,14 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 	case !c.writingQueuedBuffer && cap(buf) <= largeBufferSize && !c.opt.Memory.Scarce():
 		c.spare = buf[:0]
 	}
-	c.countMemory()
+	c.updateMemoryBudget()
 }
 
-// countMemory updates ClientOptions.Memory with the size of the buffers for requests. The caller holds c.mu.
-func (c *Client) countMemory() {
+// updateMemoryBudget updates ClientOptions.Memory with the size of the buffers for requests. The caller holds c.mu.
+func (c *Client) updateMemoryBudget() {
 	size := 0
 	if c.state != stateClosed {
-		size = budgetedSize(cap(c.out)) + budgetedSize(cap(c.spare)) + c.writingBytes
+		size = bytesCountedInBudget(cap(c.out)) + bytesCountedInBudget(cap(c.spare)) + c.writingBytes
 	}
 	if size != c.countedBytes {
 		c.opt.Memory.Add(size - c.countedBytes)
@@ -359,7 +359,7 @@ func (c *Client) expireCalls() {
 	last := c.retired && len(c.pending) == 0
 	c.mu.Unlock()
 	if len(late) > 0 && c.pool != nil {
-		c.pool.drop(c)
+		c.pool.dropAndCloseWhenIdle(c)
 	}
 	for _, ca := range late {
 		ca.handler.HandleResponse(nil, ca.index, nil, &CallError{Kind: ErrTimeout, Addr: c.addr})
@@ -449,7 +449,7 @@ func (c *Client) shutdown(kind, cause error) {
 	written := c.writtenBytes
 	nc := c.nc
 	c.queuedBuffers, c.out = nil, nil
-	c.countMemory()
+	c.updateMemoryBudget()
 	if c.expiry != nil {
 		c.expiry.Stop()
 	}

@@ -53,7 +53,7 @@ func (c *Client) readLoop() {
 		case ca == nil:
 			// The call for this response has timed out, so the response is dropped.
 		case len(errObj) == 1 && errObj[0] == 0xc0:
-			if _, keeps := ca.handler.(*pendingHandler); keeps {
+			if _, keeps := ca.handler.(*pendingResponseHandler); keeps {
 				result = in.retainBytes(result)
 			}
 			ca.handler.HandleResponse(&batch, ca.index, result, nil)

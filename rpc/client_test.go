@@ -64,7 +64,7 @@ func TestRemoteErrors(t *testing.T) {
 		{"81 a1 6b c3", `{"k"=>true}`, nil},
 		{"c2", "false", nil},
 	} {
-		reply := append(append(appendHead(nil, 1), hexBytes(t, tc.object)...), 0x2a)
+		reply := append(append(appendResponseHeader(nil, 1), hexBytes(t, tc.object)...), 0x2a)
 		c, err := Dial(t.Context(), peer(t, func(nc *net.TCPConn) {
 			io.ReadFull(nc, make([]byte, 9))
 			nc.Write(reply)

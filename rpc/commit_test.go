@@ -62,7 +62,7 @@ func testCommit(t *testing.T) {
 	}
 	full := errors.New("disk full")
 	failure.Store(&full)
-	want := append(appendError(appendHead(nil, 2), full), appendError(appendHead(nil, 1), full)...)
+	want := append(appendError(appendResponseHeader(nil, 2), full), appendError(appendResponseHeader(nil, 1), full)...)
 	if got, err := exchange(append(bytes.Clone(ask), change...), len(want)); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("after a failed commit: %q, %v", got, err)
 	}

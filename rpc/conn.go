@@ -95,7 +95,7 @@ type conn struct {
 	async    *replyQueue
 	batch    Batch
 	schedule callSchedule
-	canceled cancellations
+	canceled canceledCallIDs
 
 	// isInMemory is set if Server.Dial or Server.Execute has made the connection.
 	isInMemory bool
@@ -117,8 +117,8 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 		r: sock.NewReader(nc, s.opt.RawSyscalls), w: sock.NewWriter(nc, s.opt.RawSyscalls),
 		deadline: writeDeadline{timeout: writeTimeout},
 	}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnKey{}, c))
-	c.memory = s.opt.Memory.Account(func() bool { return !c.executing.Load() }, c.interrupt)
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnContextKey{}, c))
+	c.memory = s.opt.Memory.Account(func() bool { return !c.executing.Load() }, c.interruptToReleaseMemory)
 	c.in = c.newMessageReader()
 	c.req.Conn = serial
 	c.req.Remote = nc.RemoteAddr()
@@ -129,7 +129,8 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	return c
 }
 
-// newMessageReader returns a reader for the connection's messages. Its size limit is not set until setLimits is called.
+// newMessageReader returns a reader for the connection's messages. Its size limit is not set until setSizeAndIdleLimits
+// is called.
 func (c *conn) newMessageReader() *messageReader {
 	in := newMessageReader(0)
 	in.memory, in.ctx = c.memory, c.ctx
@@ -164,7 +165,7 @@ func (c *conn) serve() {
 		c.s.stats.closedForBadMessage.Add(1)
 	}
 	if garbage || c.stopReading {
-		c.linger()
+		c.closeWriteAndDiscardInput()
 	}
 }
 
@@ -251,16 +252,16 @@ func (c *conn) executeAll() (executed bool, err error) {
 func (c *conn) dispatch() {
 	if c.refusingRequests {
 		if !c.req.Notify {
-			c.out = appendError(appendHead(c.out, c.req.ID), c.s.opt.Stopping)
+			c.out = appendError(appendResponseHeader(c.out, c.req.ID), c.s.opt.Stopping)
 		}
 		return
 	}
-	c.extendIdleForRelay()
+	c.extendIdleTimeoutForProxy()
 	m := c.lookupMethod()
-	if m != nil && c.req.Caller.Models != "" && m.isRestricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
+	if m != nil && c.req.Caller.Models != "" && m.isAccessControlled() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.deniedMethod(m, role.Node)
 	} else if m != nil && !c.mayCall(m) {
-		m = c.permitOrDeny(m)
+		m = c.admitMemberOrDeny(m)
 	}
 	if m != nil && m.async != nil {
 		c.startAsync(m)
@@ -280,7 +281,7 @@ func (c *conn) dispatch() {
 		return
 	}
 	start := len(c.out)
-	c.out = appendHead(c.out, c.req.ID)
+	c.out = appendResponseHeader(c.out, c.req.ID)
 	switch {
 	case m == nil && c.isCancellation():
 		c.answerCancellation()
@@ -301,7 +302,7 @@ func (c *conn) dispatch() {
 	}
 	c.resetIdle(c.cachedNow)
 	if c.req.attached != nil {
-		c.sendAttached()
+		c.sendAttachedBody()
 	} else if len(c.out) >= c.flushThreshold {
 		c.flush()
 	}
@@ -315,12 +316,12 @@ func (c *conn) execute(m *method) {
 	c.out = mpack.AppendNil(c.out)
 	out, err := c.invoke(m)
 	if err == nil && (cap(out) > c.chargedOutSize || c.req.attached != nil) {
-		err = c.reserveResult(m, out)
+		err = c.reserveResultMemory(m, out)
 	}
 	c.releaseThread()
 	c.requests++
 	if m.audited {
-		c.auditCall(m, c.accessTermsFor(m), err)
+		c.auditCall(m, c.auditAndRedactionFor(m), err)
 	}
 	switch {
 	// A canceled call is not counted as a failure, because a proxy also cancels the slower call of a hedged pair.
@@ -381,7 +382,7 @@ func (c *conn) reportFailure(req *Request, err error) {
 	}
 	// An exhausted memory budget can fail many calls at once, so limit the rate of log lines.
 	if errors.Is(err, budget.ErrFull) {
-		c.s.logExcess(c.req.Remote, err)
+		c.s.logLimitExceeded(c.req.Remote, err)
 		return
 	}
 	if c.s.opt.Failed != nil {
@@ -417,7 +418,7 @@ func (c *conn) flush() {
 		c.out = nil
 	}
 	if max(minBufferSize, cap(c.out)) != c.chargedOutSize {
-		c.chargeOutBuffer(cap(c.out))
+		c.accountForOutBuffer(cap(c.out))
 	}
 }
 
@@ -430,16 +431,16 @@ func (c *conn) commit() {
 		return
 	}
 	c.s.log.Error("calls fail that have been executed: "+err.Error(), "peer", c.req.Remote)
-	failed, ok := replaceReplies(c.out, err)
+	failed, ok := replaceRepliesWithError(c.out, err)
 	c.out = failed
 	if !ok {
 		c.abort()
 	}
 }
 
-// replaceReplies turns each encoded reply in replies into an error reply with err and the same id. ok is false if the
-// last reply is incomplete, because its body is sent separately (see Request.Attach).
-func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
+// replaceRepliesWithError turns each encoded reply in replies into an error reply with err and the same id. ok is false
+// if the last reply is incomplete, because its body is sent separately (see Request.Attach).
+func replaceRepliesWithError(replies []byte, err error) (failed []byte, ok bool) {
 	for r := mpack.NewReader(replies); r.Len() > 0; {
 		var id uint32
 		d := mpack.Decode(&r)
@@ -447,7 +448,7 @@ func replaceReplies(replies []byte, err error) (failed []byte, ok bool) {
 		if d.Err() != nil {
 			return nil, false
 		}
-		failed = appendError(appendHead(failed, id), err)
+		failed = appendError(appendResponseHeader(failed, id), err)
 	}
 	return failed, true
 }
@@ -468,9 +469,10 @@ func (c *conn) abort() {
 	c.nc.Close()
 }
 
-// linger is called after an invalid message. It closes the sending side, and discards incoming bytes for a moment.
-// Closing a connection with unread bytes would reset it, and the client could lose replies that are on their way.
-func (c *conn) linger() {
+// closeWriteAndDiscardInput is called after an invalid message. It closes the sending side, and discards incoming bytes
+// for a moment. Closing a connection with unread bytes would reset it, and the client could lose replies that are on
+// their way.
+func (c *conn) closeWriteAndDiscardInput() {
 	half, ok := c.nc.(interface{ CloseWrite() error })
 	if !ok || c.broken.Load() || half.CloseWrite() != nil {
 		return
@@ -487,7 +489,7 @@ func (c *conn) linger() {
 	}
 }
 
-// appendHead appends the first fields of a response to out: the array header, the message type and id.
-func appendHead(out []byte, id uint32) []byte {
+// appendResponseHeader appends the first fields of a response to out: the array header, the message type and id.
+func appendResponseHeader(out []byte, id uint32) []byte {
 	return mpack.AppendUint(append(out, 0x94, typeResponse), uint64(id))
 }

@@ -24,8 +24,8 @@ const (
 	excessLogInterval = time.Minute
 )
 
-// connections counts the open connections of a server. Server.mu guards it.
-type connections struct {
+// connectionCounts counts the open connections of a server. Server.mu guards it.
+type connectionCounts struct {
 	served, excess int
 
 	// countByAddr counts the served connections by their address.
@@ -85,9 +85,9 @@ func (s *Server) removeConnection(from net.Addr, excess error) {
 	}
 }
 
-// logExcess logs that a connection or a request exceeds a limit, unless that was logged
+// logLimitExceeded logs that a connection or a request exceeds a limit, unless that was logged
 // recently for its address.
-func (s *Server) logExcess(from net.Addr, excess error) {
+func (s *Server) logLimitExceeded(from net.Addr, excess error) {
 	if s.excessLogged.First(access.Addr(from), excessLogInterval) {
 		s.log.Warn(excess.Error(), "peer", access.Text(from))
 	}
@@ -100,7 +100,7 @@ func (c *conn) refuseExcessConnection() error {
 		switch {
 		case msg != nil && c.in.s.parseRequest(msg, &c.req), err == errTooLarge && c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req):
 			if !c.req.Notify {
-				c.out = appendError(appendHead(c.out, c.req.ID), c.limitErr)
+				c.out = appendError(appendResponseHeader(c.out, c.req.ID), c.limitErr)
 			}
 			c.stopReading = true
 			return nil

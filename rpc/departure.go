@@ -27,21 +27,21 @@ func (a *replyQueue) probeForDisconnect() {
 		}
 
 		a.mu.Lock()
-		a.appendEarlyByte()
+		a.appendReplyByteAhead()
 		a.mu.Unlock()
 		a.flushNow()
 	}
 }
 
-// appendEarlyByte queues one more byte of the next reply, if that byte does not depend on the call's result. The caller
-// holds a.mu.
-func (a *replyQueue) appendEarlyByte() {
+// appendReplyByteAhead queues one more byte of the next reply, if that byte does not depend on the call's result. The
+// caller holds a.mu.
+func (a *replyQueue) appendReplyByteAhead() {
 	r := a.head
 	if r == nil || r.notify || a.closed {
 		return
 	}
 
-	if head := appendHead(nil, r.id); r.bytesSentEarly < len(head) {
+	if head := appendResponseHeader(nil, r.id); r.bytesSentEarly < len(head) {
 		a.out = append(a.out, head[r.bytesSentEarly])
 		r.bytesSentEarly++
 	}

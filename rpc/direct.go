@@ -48,7 +48,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identifyCaller(&as)
 	c.dispatch()
-	s.yieldToBatchWrites(&c.batch)
+	s.yieldBeforeFlush(&c.batch)
 	c.batch.Flush()
 	c.flush()
 
@@ -60,10 +60,10 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	return parseReply(nc.reply)
 }
 
-// yieldToBatchWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can
+// yieldBeforeFlush yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can
 // then add their requests to the same connections, and one write sends them all. It waits for no timer and no network,
 // and a lone call does not yield at all.
-func (s *Server) yieldToBatchWrites(b *Batch) {
+func (s *Server) yieldBeforeFlush(b *Batch) {
 	if len(b.toFlush) > 0 && s.activeExecuteCalls.Load() > 1 {
 		runtime.Gosched()
 	}
@@ -106,7 +106,7 @@ func (s *Server) inProcessConnFor(web *httpConn) *inProcessConn {
 	d := &inProcessConn{}
 	c := &d.conn
 	c.s, c.w, c.in = s, sock.NewWriter(d, false), &messageReader{}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnKey{}, c))
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, callConnContextKey{}, c))
 	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
 	return d
 }

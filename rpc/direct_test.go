@@ -38,7 +38,7 @@ func TestExecuteAsync(t *testing.T) {
 		s.HandleAsync("now", func(_ context.Context, req *Request, reply *Reply) { reply.Send(req.Batch, []byte{0x2a}) })
 		s.HandleAsync("burst", func(context.Context, *Request, *Reply) { panic("burst") })
 		s.Handle("echo", echo)
-		ctx := context.WithValue(t.Context(), connKey{}, &conn{http: &httpConn{}})
+		ctx := context.WithValue(t.Context(), connContextKey{}, &conn{http: &httpConn{}})
 
 		held := beginExecute(ctx, s, "hold")
 		if got := <-beginExecute(t.Context(), s, "echo"); got.err != nil {
@@ -77,7 +77,7 @@ func TestExecuteAsyncWithoutClient(t *testing.T) {
 		var h holder
 		s := NewServer(Options{})
 		s.HandleAsync("hold", h.start)
-		web := context.WithValue(t.Context(), connKey{}, &conn{http: &httpConn{}})
+		web := context.WithValue(t.Context(), connContextKey{}, &conn{http: &httpConn{}})
 		ctx, disconnect := context.WithCancel(web)
 
 		held := beginExecute(ctx, s, "hold")

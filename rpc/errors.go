@@ -64,7 +64,7 @@ type RemoteError struct {
 func (e *RemoteError) Error() string {
 	switch n, ok := e.Code(); {
 	case !ok:
-		return objectText(e.Object)
+		return formatMsgpackObject(e.Object)
 	case n == codeMethodNotFound:
 		return ErrMethodNotFound.Error()
 	case n == codeArgument:
@@ -88,8 +88,8 @@ func (e *RemoteError) Is(target error) bool {
 		n == codeArgument && target == ErrArgument)
 }
 
-// objectText returns the content of object if it is a MessagePack string, and otherwise a textual form of it.
-func objectText(object []byte) string {
+// formatMsgpackObject returns the content of object if it is a MessagePack string, and otherwise a textual form of it.
+func formatMsgpackObject(object []byte) string {
 	r := mpack.NewReader(object)
 	if s, err := r.Raw(); err == nil {
 		return string(s)

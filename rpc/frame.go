@@ -19,38 +19,38 @@ var errBadMessage = errors.New("not a MessagePack-RPC message")
 // nilObject replaces params and results that are missing in a message.
 var nilObject = []byte{0xc0}
 
-// A codeClass says what kind of data follows a MessagePack code byte.
-type codeClass uint8
+// A msgpackCodeClass says what kind of data follows a MessagePack code byte.
+type msgpackCodeClass uint8
 
 const (
-	classBad   codeClass = iota // an invalid code byte, or an extension type
-	classFixed                  // a value with n bytes after its code byte
-	classRaw                    // a length of n bytes (n = 0: in the code), then the data
-	classArray                  // an element count of n bytes (n = 0: in the code), then the elements
-	classMap                    // an entry count of n bytes (n = 0: in the code), then the keys and values
+	classBad   msgpackCodeClass = iota // an invalid code byte, or an extension type
+	classFixed                         // a value with n bytes after its code byte
+	classRaw                           // a length of n bytes (n = 0: in the code), then the data
+	classArray                         // an element count of n bytes (n = 0: in the code), then the elements
+	classMap                           // an entry count of n bytes (n = 0: in the code), then the keys and values
 )
 
-// codeInfo describes a code byte: its class, and the number n of bytes of data or length after it.
-type codeInfo struct {
-	class codeClass
+// msgpackCodeInfo describes a code byte: its class, and the number n of bytes of data or length after it.
+type msgpackCodeInfo struct {
+	class msgpackCodeClass
 	n     uint8
 }
 
 // codes contains the class of each code byte.
-var codes = func() (t [256]codeInfo) {
+var codes = func() (t [256]msgpackCodeInfo) {
 	for c := range t {
 		switch {
 		case c < 0x80 || c >= 0xe0:
-			t[c] = codeInfo{classFixed, 0}
+			t[c] = msgpackCodeInfo{classFixed, 0}
 		case c < 0x90:
-			t[c] = codeInfo{classMap, 0}
+			t[c] = msgpackCodeInfo{classMap, 0}
 		case c < 0xa0:
-			t[c] = codeInfo{classArray, 0}
+			t[c] = msgpackCodeInfo{classArray, 0}
 		case c < 0xc0:
-			t[c] = codeInfo{classRaw, 0}
+			t[c] = msgpackCodeInfo{classRaw, 0}
 		}
 	}
-	for c, e := range map[byte]codeInfo{
+	for c, e := range map[byte]msgpackCodeInfo{
 		0xc0: {classFixed, 0}, 0xc2: {classFixed, 0}, 0xc3: {classFixed, 0},
 		0xc4: {classRaw, 1}, 0xc5: {classRaw, 2}, 0xc6: {classRaw, 4},
 		0xca: {classFixed, 4}, 0xcb: {classFixed, 8},
@@ -78,10 +78,10 @@ var fixedLengths = func() (t [256]uint8) {
 	return t
 }()
 
-// scanner finds the end of a message while its bytes arrive, and records where
+// messageScanner finds the end of a message while its bytes arrive, and records where
 // the first elements of the message start. It examines every byte only once,
 // but does not store any: scan receives all bytes of the message so far.
-type scanner struct {
+type messageScanner struct {
 	// objectsLeft counts the objects still to come in each open container.
 	objectsLeft [mpack.MaxDepth + 1]uint64
 
@@ -102,7 +102,7 @@ type scanner struct {
 }
 
 // reset prepares s for the next message.
-func (s *scanner) reset() {
+func (s *messageScanner) reset() {
 	s.depth, s.pos, s.rawBytesLeft, s.elemCount = 0, 0, 0, 0
 	s.objectsLeft[0] = 1
 }
@@ -110,7 +110,7 @@ func (s *scanner) reset() {
 // scan reports whether b starts with a complete message, whose length is then
 // s.pos. It returns an error if b cannot become a valid message. It can be
 // called again with the same or more bytes.
-func (s *scanner) scan(b []byte) (done bool, err error) {
+func (s *messageScanner) scan(b []byte) (done bool, err error) {
 	pos, d := s.pos, s.depth
 	n := s.objectsLeft[d]
 	for {
@@ -127,14 +127,14 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		// Inside the message's elements, skip small objects in a tight loop. This is the path of most objects.
 		if d > 1 {
 			for n > 0 && pos < len(b) {
-				if size := shortPairLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
+				if size := shortKeyValueLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
 					pos += size
 					n--
 					continue
 				}
 				size := int(fixedLengths[b[pos]])
 				if size == 0 && b[pos] == 0x92 && d < mpack.MaxDepth {
-					size = pairLength(b[pos:])
+					size = twoElementArrayLength(b[pos:])
 				}
 				if size == 0 || size > len(b)-pos {
 					break
@@ -218,9 +218,9 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 	return false, nil
 }
 
-// minSize returns a lower bound of the message's length, assuming one byte for each object that has not arrived. The
-// message's type and id are not counted, because a proxy may replace the id by a longer one.
-func (s *scanner) minSize() uint64 {
+// minMessageSize returns a lower bound of the message's length, assuming one byte for each object that has not arrived.
+// The message's type and id are not counted, because a proxy may replace the id by a longer one.
+func (s *messageScanner) minMessageSize() uint64 {
 	n := uint64(s.pos) + s.rawBytesLeft
 	for _, left := range s.objectsLeft[:s.depth+1] {
 		n += left
@@ -233,16 +233,16 @@ func (s *scanner) minSize() uint64 {
 
 // dropScanned lets the caller discard the bytes that s has scanned so far, and returns their number. Scanning continues
 // after them, but the message's elements can no longer be read.
-func (s *scanner) dropScanned() (n int) {
+func (s *messageScanner) dropScanned() (n int) {
 	n, s.pos = s.pos, 0
 	return n
 }
 
-// shortPairLength returns the encoded length of the object at the start of b if that is a key-value pair as in a datum:
-// a short string, and another short string or a double. It returns 0 for other objects, and near the end of b.
+// shortKeyValueLength returns the encoded length of the object at the start of b if that is a key-value pair as in a
+// datum: a short string, and another short string or a double. It returns 0 for other objects, and near the end of b.
 //
 // It uses no lookup table, so that finding the next object takes only two dependent loads from memory.
-func shortPairLength(b []byte) int {
+func shortKeyValueLength(b []byte) int {
 	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
 		return 0
 	}
@@ -255,9 +255,9 @@ func shortPairLength(b []byte) int {
 	return 0
 }
 
-// pairLength returns the encoded length of the two-element array at the start of b, if the first byte of each element
-// determines its length. Otherwise it returns 0.
-func pairLength(b []byte) int {
+// twoElementArrayLength returns the encoded length of the two-element array at the start of b, if the first byte of
+// each element determines its length. Otherwise it returns 0.
+func twoElementArrayLength(b []byte) int {
 	if len(b) < 2 {
 		return 0
 	}
@@ -270,7 +270,7 @@ func pairLength(b []byte) int {
 
 // element returns the k-th element (k < 4) of the complete message b, and nil
 // if the message has fewer.
-func (s *scanner) element(b []byte, k int) []byte {
+func (s *messageScanner) element(b []byte, k int) []byte {
 	if k >= s.elemCount {
 		return nil
 	}
@@ -284,7 +284,7 @@ func (s *scanner) element(b []byte, k int) []byte {
 // parseRequest reads the envelope of the complete message b into r, as leniently as
 // the original's servers: surplus elements are ignored, a missing type or id
 // counts as 0, and missing params as nil. ok is false if b is not a request.
-func (s *scanner) parseRequest(b []byte, r *Request) (ok bool) {
+func (s *messageScanner) parseRequest(b []byte, r *Request) (ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
 	if !ok || typ != typeRequest && typ != typeNotify {
 		return false
@@ -312,7 +312,7 @@ func (s *scanner) parseRequest(b []byte, r *Request) (ok bool) {
 
 // parsePartialRequest is like parseRequest for a message of which only the beginning has arrived. ok is
 // false unless that includes the whole method.
-func (s *scanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
+func (s *messageScanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
 	params := 3
 	if typ == typeNotify {
@@ -341,7 +341,7 @@ func readUint32(b []byte) (uint32, bool) {
 
 // responseID reads the beginning of the message b, which must be a response. It may be
 // incomplete.
-func (s *scanner) responseID(b []byte) (id uint32, ok bool) {
+func (s *messageScanner) responseID(b []byte) (id uint32, ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
 	if !ok || typ != typeResponse || s.elemCount < 3 {
 		return 0, false
@@ -351,7 +351,7 @@ func (s *scanner) responseID(b []byte) (id uint32, ok bool) {
 
 // parseResponse reads the envelope of the complete message b, which must be a
 // response.
-func (s *scanner) parseResponse(b []byte) (id uint32, errObj, result []byte, ok bool) {
+func (s *messageScanner) parseResponse(b []byte) (id uint32, errObj, result []byte, ok bool) {
 	if id, ok = s.responseID(b); !ok {
 		return 0, nil, nil, false
 	}

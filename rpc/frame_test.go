@@ -69,7 +69,7 @@ func TestDepthOfPairs(t *testing.T) {
 	for depth := mpack.MaxDepth - 2; depth < mpack.MaxDepth+2; depth++ {
 		var want error
 		for _, innermost := range [][]byte{{0x93, 0, 0, 0}, {0x92, 0, 0}, {0x92, 0xa1, 'x', 0xcb, 0, 0, 0, 0, 0, 0, 0, 0}} {
-			var s scanner
+			var s messageScanner
 			s.reset()
 			b := append(bytes.Repeat([]byte{0x91}, depth), innermost...)
 			done, err := s.scan(b)

@@ -153,7 +153,7 @@ func expectedReplies(data []byte) (out []byte) {
 		if typ == 2 {
 			continue
 		}
-		out = appendHead(out, id)
+		out = appendResponseHeader(out, id)
 		switch method {
 		case "a", "get_labels":
 			out = append(append(out, 0xc0), params...)

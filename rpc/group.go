@@ -5,13 +5,13 @@ import (
 	"sync"
 )
 
-// threads limits how many short and how many long calls a server executes at once.
-type threads struct{ short, long threadGroup }
+// threadLimits limits how many short and how many long calls a server executes at once.
+type threadLimits struct{ short, long threadGroup }
 
-// newThreads returns the limits for concurrent calls. The parameter short is the maximum number of short calls. Long
-// calls get only half of the processors, so that they cannot starve the short ones.
-func newThreads(short, processors int) *threads {
-	t := &threads{}
+// newThreadLimits returns the limits for concurrent calls. The parameter short is the maximum number of short calls.
+// Long calls get only half of the processors, so that they cannot starve the short ones.
+func newThreadLimits(short, processors int) *threadLimits {
+	t := &threadLimits{}
 	t.short.free, t.long.free = short, max(1, processors/2)
 	t.short.size, t.long.size = t.short.free, t.long.free
 	return t

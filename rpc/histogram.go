@@ -35,8 +35,8 @@ func bucketOf(d time.Duration) int {
 	return octave*4 + int(us>>octave)
 }
 
-// upperBound returns the upper bound of bucket, which is the lower bound of the next.
-func upperBound(bucket int) time.Duration {
+// bucketUpperBound returns the upper bound of bucket, which is the lower bound of the next.
+func bucketUpperBound(bucket int) time.Duration {
 	next := bucket + 1
 	if next < 8 {
 		return time.Duration(next) * time.Microsecond
@@ -83,13 +83,13 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	left := uint64(q * float64(h.Count()))
 	for i, n := range h.Buckets {
 		if n > left {
-			return upperBound(i)
+			return bucketUpperBound(i)
 		}
 		left -= n
 	}
 	for i := histogramSize - 1; i >= 0; i-- {
 		if h.Buckets[i] > 0 {
-			return upperBound(i)
+			return bucketUpperBound(i)
 		}
 	}
 	return 0

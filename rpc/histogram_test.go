@@ -12,11 +12,11 @@ func TestHistogramBuckets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := time.Duration(rapid.Int64Range(0, int64(longestMicroseconds)*1000-1).Draw(t, "duration"))
 		i := bucketOf(d)
-		if d >= upperBound(i) {
-			t.Errorf("%v is in bucket %d, which ends at %v", d, i, upperBound(i))
+		if d >= bucketUpperBound(i) {
+			t.Errorf("%v is in bucket %d, which ends at %v", d, i, bucketUpperBound(i))
 		}
-		if i > 0 && d < upperBound(i-1) {
-			t.Errorf("%v is in bucket %d, which begins at %v", d, i, upperBound(i-1))
+		if i > 0 && d < bucketUpperBound(i-1) {
+			t.Errorf("%v is in bucket %d, which begins at %v", d, i, bucketUpperBound(i-1))
 		}
 	})
 	for _, d := range []time.Duration{-1, longestMicroseconds * time.Microsecond, 1 << 62} {

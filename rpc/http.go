@@ -22,9 +22,9 @@ func (s *Server) HandleHTTP(h *http.Server) {
 	h.BaseContext = func(net.Listener) context.Context { return s.ctx }
 	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).setState(state) }
 	h.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
-		return context.WithValue(ctx, connKey{}, nc.(*httpConn).conn)
+		return context.WithValue(ctx, connContextKey{}, nc.(*httpConn).conn)
 	}
-	s.http = &httpPort{server: h, conns: make(chan *httpConn), closed: make(chan struct{})}
+	s.http = &httpListener{server: h, conns: make(chan *httpConn), closed: make(chan struct{})}
 }
 
 // Dial connects to the server in memory, for its HTTP handlers. The arguments become the Remote and the Caller of the
@@ -32,18 +32,18 @@ func (s *Server) HandleHTTP(h *http.Server) {
 // request to end first.
 func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
 	near, far := net.Pipe()
-	if !s.startConn(&localConn{Conn: far, from: from}, &as) {
+	if !s.startConn(&pipeConn{Conn: far, from: from}, &as) {
 		return nil, ErrServerClosed
 	}
 	return near, nil
 }
 
-type localConn struct {
+type pipeConn struct {
 	net.Conn
 	from net.Addr
 }
 
-func (c *localConn) RemoteAddr() net.Addr { return c.from }
+func (c *pipeConn) RemoteAddr() net.Addr { return c.from }
 
 // errHTTP means that a connection speaks HTTP.
 var errHTTP = errors.New("HTTP request")
@@ -51,8 +51,8 @@ var errHTTP = errors.New("HTTP request")
 // isLetter reports whether an HTTP request may begin with b.
 func isLetter(b byte) bool { return 'A' <= b&^0x20 && b&^0x20 <= 'Z' }
 
-// httpPort is the listener that passes connections to the HTTP server.
-type httpPort struct {
+// httpListener is the listener that passes connections to the HTTP server.
+type httpListener struct {
 	server  *http.Server
 	started sync.Once
 	conns   chan *httpConn
@@ -61,7 +61,7 @@ type httpPort struct {
 }
 
 // Accept implements net.Listener.
-func (p *httpPort) Accept() (net.Conn, error) {
+func (p *httpListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
 		return c, nil
@@ -71,19 +71,19 @@ func (p *httpPort) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (p *httpPort) Close() error {
+func (p *httpListener) Close() error {
 	p.once.Do(func() { close(p.closed) })
 	return nil
 }
 
 // Addr implements net.Listener.
-func (p *httpPort) Addr() net.Addr { return &net.TCPAddr{} }
+func (p *httpListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // httpConn is a connection that the HTTP server serves.
 type httpConn struct {
 	net.Conn
 	conn  *conn
-	stats *counters
+	stats *serverCounters
 
 	// sniffedBytes holds the bytes that were read before the connection was recognized as HTTP.
 	sniffedBytes []byte
@@ -96,7 +96,7 @@ type httpConn struct {
 
 // httpConnOf returns the connection of the HTTP request whose context is ctx, or nil for other contexts.
 func httpConnOf(ctx context.Context) *httpConn {
-	if c, ok := ctx.Value(connKey{}).(*conn); ok {
+	if c, ok := ctx.Value(connContextKey{}).(*conn); ok {
 		// No lock is needed, because c.http is set before the HTTP server gets the connection.
 		return c.http
 	}
@@ -138,9 +138,10 @@ func (c *httpConn) setState(state http.ConnState) {
 	}
 }
 
-// limitRead is called when the server stops. If the connection's first request has not arrived yet, it sets a deadline
-// for that, so that a silent client does not delay the shutdown. The HTTP server itself closes idle connections.
-func (c *httpConn) limitRead() {
+// setShutdownReadDeadline is called when the server stops. If the connection's first request has not arrived yet, it
+// sets a deadline for that, so that a silent client does not delay the shutdown. The HTTP server itself closes idle
+// connections.
+func (c *httpConn) setShutdownReadDeadline() {
 	if http.ConnState(c.state.Load()) == http.StateNew {
 		c.SetReadDeadline(time.Now().Add(drainTimeout))
 	}

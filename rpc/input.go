@@ -37,7 +37,7 @@ const (
 // messageReader is the receiving side of a connection: it splits what arrives into
 // messages.
 type messageReader struct {
-	s    scanner
+	s    messageScanner
 	buf  []byte
 	r, w int // buf[r:w] is received and not consumed
 
@@ -107,7 +107,7 @@ func (in *messageReader) next() ([]byte, error) {
 			in.s.reset()
 			continue
 		}
-		if (!done || uint64(in.s.pos) > in.currentLimit) && in.s.minSize() > in.currentLimit {
+		if (!done || uint64(in.s.pos) > in.currentLimit) && in.s.minMessageSize() > in.currentLimit {
 			return nil, errTooLarge
 		}
 		if !done {
@@ -203,14 +203,14 @@ func (in *messageReader) resize(size int) error {
 	to, released := in.buf, 0
 	if size != len(to) {
 		if size > max(minBufferSize, len(to)) {
-			if err := in.memory.Acquire(in.ctx, budgetedSize(size)); err != nil {
+			if err := in.memory.Acquire(in.ctx, bytesCountedInBudget(size)); err != nil {
 				return err
 			}
 		} else {
-			released -= budgetedSize(size)
+			released -= bytesCountedInBudget(size)
 		}
 		// Release the old buffer's budget only afterwards, because both buffers exist until the bytes have been copied.
-		released += budgetedSize(len(to))
+		released += bytesCountedInBudget(len(to))
 		to = make([]byte, size)
 	}
 	in.lastReadFilledBuffer, in.bufPreallocated = false, false
@@ -222,9 +222,9 @@ func (in *messageReader) resize(size int) error {
 	return nil
 }
 
-// budgetedSize returns how many bytes a buffer of size bytes counts against the memory budget. The first minBufferSize
-// bytes are free.
-func budgetedSize(size int) int { return max(0, size-minBufferSize) }
+// bytesCountedInBudget returns how many bytes a buffer of size bytes counts against the memory budget. The first
+// minBufferSize bytes are free.
+func bytesCountedInBudget(size int) int { return max(0, size-minBufferSize) }
 
 // retainBytes returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A
 // small part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
@@ -241,7 +241,7 @@ func (in *messageReader) retainBytes(part []byte) []byte {
 func (in *messageReader) replaceBuffer() {
 	rest := in.buf[in.r:in.w]
 	size := max(minBufferSize, len(rest))
-	in.memory.Add(budgetedSize(size) - budgetedSize(len(in.buf)))
+	in.memory.Add(bytesCountedInBudget(size) - bytesCountedInBudget(len(in.buf)))
 	in.buf, in.bufPreallocated = make([]byte, size), false
 	in.r, in.w = 0, copy(in.buf, rest)
 }

@@ -368,7 +368,7 @@ func TestTooManyConnections(t *testing.T) {
 	const text = "too many connections: one address may have 5, half of option --max_connections"
 	for _, send := range [][]byte{request(1, "echo", 0x90), request(1, "echo", 0xc6, 1, 0, 0, 0, 0)} {
 		got := exchange(t, addr, send)
-		if want := appendError(appendHead(nil, 1), errors.New(text)); !bytes.Equal(got, want) {
+		if want := appendError(appendResponseHeader(nil, 1), errors.New(text)); !bytes.Equal(got, want) {
 			t.Errorf("reply %q", got)
 		}
 	}

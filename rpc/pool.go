@@ -86,7 +86,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	}
 	if expired := conns[i]; expired != nil {
 		// Retire the client in a goroutine, because closing can block and p.mu is held.
-		p.wg.Go(expired.retire)
+		p.wg.Go(expired.closeWhenIdle)
 	}
 
 	p.wg.Add(1)
@@ -146,25 +146,25 @@ func (p *Pool) Close() {
 	p.wg.Wait()
 }
 
-// drop removes a connection from the pool. The connection is closed once its last call has ended.
-func (p *Pool) drop(c *Client) {
+// dropAndCloseWhenIdle removes a connection from the pool. The connection is closed once its last call has ended.
+func (p *Pool) dropAndCloseWhenIdle(c *Client) {
 	p.mu.Lock()
-	p.unlink(c)
+	p.excludeFromNewCalls(c)
 	p.mu.Unlock()
-	c.retire()
+	c.closeWhenIdle()
 }
 
-// remove removes a connection that has ended.
-func (p *Pool) remove(c *Client) {
+// removeEnded removes a connection that has ended.
+func (p *Pool) removeEnded(c *Client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unlink(c)
+	p.excludeFromNewCalls(c)
 	delete(p.all, c)
 	p.wg.Done()
 }
 
-// unlink makes sure that c is not used for new calls. The caller holds p.mu.
-func (p *Pool) unlink(c *Client) {
+// excludeFromNewCalls makes sure that c is not used for new calls. The caller holds p.mu.
+func (p *Pool) excludeFromNewCalls(c *Client) {
 	conns := p.hosts[c.addr]
 	others := false
 	for i := range conns {
@@ -207,11 +207,11 @@ func (p *Pool) expireIdle() {
 			}
 		}
 		for _, c := range idle {
-			p.unlink(c)
+			p.excludeFromNewCalls(c)
 		}
 		p.mu.Unlock()
 		for _, c := range idle {
-			c.retire()
+			c.closeWhenIdle()
 		}
 	}
 }

@@ -104,9 +104,9 @@ func (c *conn) setReadDeadline() {
 // idleCloseTime returns when the connection is closed if it stays idle, by the server's clock.
 func (c *conn) idleCloseTime() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
-// extendIdleForRelay extends the idle timeout if the caller is a proxy or another server, so that the caller closes an
-// idle connection first. Otherwise its next call could race with the server closing the connection.
-func (c *conn) extendIdleForRelay() {
+// extendIdleTimeoutForProxy extends the idle timeout if the caller is a proxy or another server, so that the caller
+// closes an idle connection first. Otherwise its next call could race with the server closing the connection.
+func (c *conn) extendIdleTimeoutForProxy() {
 	if c.req.Relayed() && c.role != role.None {
 		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)
 	}
@@ -164,8 +164,8 @@ func (c *conn) interruptRead() {
 	}
 }
 
-// interrupt wakes the connection's goroutine, so that it releases its memory. Any goroutine may call it.
-func (c *conn) interrupt() {
+// interruptToReleaseMemory wakes the connection's goroutine, so that it releases its memory. Any goroutine may call it.
+func (c *conn) interruptToReleaseMemory() {
 	c.s.mu.Lock()
 	defer c.s.mu.Unlock()
 	if c.http == nil {

@@ -30,7 +30,7 @@ func (c *conn) handleTooLarge() error {
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.currentLimit < c.s.maxFrame() {
 		if !c.mayCall(m) {
-			m = c.permitOrDeny(m)
+			m = c.admitMemberOrDeny(m)
 		}
 		if c.role == role.Node {
 			c.in.currentLimit = c.s.maxFrame()
@@ -59,7 +59,7 @@ func (c *conn) refuseMessage(reason error) error {
 	c.stopReading = c.role == role.None
 	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
-		c.out = appendError(appendHead(c.out, c.req.ID), reason)
+		c.out = appendError(appendResponseHeader(c.out, c.req.ID), reason)
 		c.resetIdle(c.cachedNow)
 	}
 	return nil
@@ -69,7 +69,7 @@ func (c *conn) refuseMessage(reason error) error {
 // the partly received message is too large for the smaller buffer, and must be refused.
 func (c *conn) releaseBuffers() error {
 	c.out = nil
-	c.chargeOutBuffer(0)
+	c.accountForOutBuffer(0)
 	if c.in.w-c.in.r > minBufferSize/2 {
 		return c.memory.Refusal()
 	}

@@ -127,7 +127,7 @@ type Server struct {
 	log *slog.Logger
 
 	// threads is nil if the number of concurrent calls is unlimited.
-	threads *threads
+	threads *threadLimits
 
 	// clockStart is the zero point of the server's monotonic clock, which Server.now reads.
 	clockStart time.Time
@@ -135,10 +135,10 @@ type Server struct {
 	methods            atomic.Pointer[map[string]*method]
 	draining           atomic.Bool
 	activeExecuteCalls atomic.Int32 // calls of Execute in progress
-	stats              counters
+	stats              serverCounters
 	waker              sock.Waker
 	gate               overload.Gate
-	probers            probers
+	probers            probingHosts
 
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc
@@ -146,13 +146,13 @@ type Server struct {
 	connAdded chan struct{} // wakes the goroutine that closes connections with invalid credentials
 
 	// http is set by HandleHTTP. While it is nil, connections that speak HTTP are closed.
-	http *httpPort
+	http *httpListener
 
 	mu             sync.Mutex
 	listeners      map[net.Listener]struct{}
 	conns          map[*conn]struct{}
 	lastConnSerial uint64
-	connCounts     connections
+	connCounts     connectionCounts
 
 	// excessLogged has the addresses that were recently logged for exceeding a limit.
 	excessLogged access.Recent
@@ -198,13 +198,13 @@ func NewServer(opt Options) *Server {
 		connAdded:  make(chan struct{}, 1),
 		listeners:  make(map[net.Listener]struct{}),
 		conns:      make(map[*conn]struct{}),
-		connCounts: connections{countByAddr: make(map[netip.Addr]int)},
+		connCounts: connectionCounts{countByAddr: make(map[netip.Addr]int)},
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
 	if opt.Threads > 0 {
-		s.threads = newThreads(opt.Threads, runtime.GOMAXPROCS(0))
+		s.threads = newThreadLimits(opt.Threads, runtime.GOMAXPROCS(0))
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.methods.Store(&map[string]*method{})
@@ -240,7 +240,7 @@ func (s *Server) register(m *method) {
 	if old[m.name] != nil {
 		panic(fmt.Sprintf("rpc: method %q registered twice", m.name))
 	}
-	s.assignRole(m)
+	s.assignRequiredRole(m)
 	methods := maps.Clone(old)
 	methods[m.name] = m
 	s.methods.Store(&methods)
@@ -329,7 +329,7 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	go func() {
 		defer s.wg.Done()
 		if excess != nil {
-			s.logExcess(c.req.Remote, excess)
+			s.logLimitExceeded(c.req.Remote, excess)
 		}
 		c.serve()
 		s.mu.Lock()
@@ -387,7 +387,7 @@ func (s *Server) drain() {
 	}
 	for c := range s.conns {
 		if c.http != nil {
-			c.http.limitRead()
+			c.http.setShutdownReadDeadline()
 		} else {
 			c.interruptRead()
 		}

@@ -28,12 +28,12 @@ func TestShutdownAnswersUnreadRequests(t *testing.T) {
 	<-started
 	// The connection is busy: these stay in the kernel.
 	const n = 1000
-	want := append(appendHead(nil, 0), 0xc0, 0x90)
+	want := append(appendResponseHeader(nil, 0), 0xc0, 0x90)
 	for i := range n {
 		if _, err := nc.Write(request(uint32(i+1), "echo", 0x91, byte(i%100))); err != nil {
 			t.Fatal(err)
 		}
-		want = append(appendHead(want, uint32(i+1)), 0xc0, 0x91, byte(i%100))
+		want = append(appendResponseHeader(want, uint32(i+1)), 0xc0, 0x91, byte(i%100))
 	}
 	ended := make(chan error)
 	go func() { ended <- s.Shutdown(t.Context()) }()

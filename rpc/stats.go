@@ -36,9 +36,9 @@ type Stats struct {
 	Memory            budget.Stats  // memory for requests and replies
 }
 
-// counters are the server's statistics. All processors write them, so the padding keeps read-only fields out of their
-// cache lines.
-type counters struct {
+// serverCounters are the server's statistics. All processors write them, so the padding keeps read-only fields out of
+// their cache lines.
+type serverCounters struct {
 	_                                         cpu.CacheLinePad
 	connections                               atomic.Int64
 	accepted, requests, unknownMethod, failed atomic.Uint64

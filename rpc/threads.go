@@ -65,7 +65,7 @@ func (r *Request) Check(mayWait bool) error {
 		return nil
 	}
 	now := c.s.now()
-	if err := c.checkCall(now, clientCheckInterval); err != nil || c.s.threads == nil {
+	if err := c.checkCallMayContinue(now, clientCheckInterval); err != nil || c.s.threads == nil {
 		return err
 	}
 	t, threads := &c.schedule, c.s.threads
@@ -97,7 +97,7 @@ func (r *Request) Long() error {
 	if c == nil {
 		return nil
 	}
-	err := c.checkCall(c.s.now(), 0)
+	err := c.checkCallMayContinue(c.s.now(), 0)
 	if err != nil || c.s.threads == nil || c.schedule.group == &c.s.threads.long {
 		return err
 	}
@@ -117,7 +117,7 @@ func (r *Request) Pause(wait func()) error {
 	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.short); c.schedule.abortErr != nil {
 		return c.schedule.abortErr
 	}
-	return c.checkCall(c.schedule.runningSince, clientCheckAfterWait)
+	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
 }
 
 // continueAsLongCall moves the call to the threads for long calls, and waits for its turn there.
@@ -126,20 +126,20 @@ func (c *conn) continueAsLongCall() error {
 	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.long); c.schedule.abortErr != nil {
 		return c.schedule.abortErr
 	}
-	return c.checkCall(c.schedule.runningSince, clientCheckAfterWait)
+	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
 }
 
 // GiveWay must be called by a handler, on its own goroutine, before it waits for another server. If the call counts as
 // long, GiveWay frees its thread for other long calls. Otherwise, two servers whose long calls wait for each other
 // could deadlock.
 func GiveWay(ctx context.Context) {
-	if c, ok := ctx.Value(callConnKey{}).(*conn); ok && c.s.threads != nil && c.schedule.group == &c.s.threads.long {
+	if c, ok := ctx.Value(callConnContextKey{}).(*conn); ok && c.s.threads != nil && c.schedule.group == &c.s.threads.long {
 		c.releaseThread()
 	}
 }
 
-// callConnKey is the context key for the *conn on which a handler's call executes.
-type callConnKey struct{}
+// callConnContextKey is the context key for the *conn on which a handler's call executes.
+type callConnContextKey struct{}
 
 // callSchedule is the scheduling state of a connection's current call. Its times are readings of the server's clock.
 type callSchedule struct {
@@ -191,7 +191,7 @@ func (c *conn) acquireThread(m *method) bool {
 		return false
 	}
 	c.cachedNow = t.runningSince
-	t.abortErr = c.checkCall(c.cachedNow, clientCheckAfterWait)
+	t.abortErr = c.checkCallMayContinue(c.cachedNow, clientCheckAfterWait)
 	return true
 }
 
@@ -227,7 +227,7 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
 		case <-tick:
-			err = c.checkCall(c.s.now(), clientCheckInterval)
+			err = c.checkCallMayContinue(c.s.now(), clientCheckInterval)
 		}
 		if err != nil {
 			g.cancel(client, t.wake)
@@ -236,9 +236,9 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 	}
 }
 
-// checkCall returns why the current call should end, or nil. It checks whether the client is still connected only if at
-// least minInterval has passed since the last such check.
-func (c *conn) checkCall(now, minInterval time.Duration) error {
+// checkCallMayContinue returns why the current call should end, or nil. It checks whether the client is still connected
+// only if at least minInterval has passed since the last such check.
+func (c *conn) checkCallMayContinue(now, minInterval time.Duration) error {
 	t := &c.schedule
 	if t.abortErr == nil {
 		c.checkCanceled()

@@ -44,8 +44,8 @@ const (
 
 // registerCommands returns a registry with all commands. called maps a command's name to the words with which the user
 // invokes it, for messages.
-func registerCommands(called func(name string) string, stdout, stderr io.Writer) *registry {
-	r := &registry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
+func registerCommands(called func(name string) string, stdout, stderr io.Writer) *commandRegistry {
+	r := &commandRegistry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]programMain)}
 	r.add(categoryGettingStarted, demo.Command())
 	r.add(categoryGettingStarted, learn.Command(called))
 	r.add(categoryGettingStarted, predict.Command())
@@ -134,8 +134,8 @@ func programUsage(name string) string {
 // executable by default. It only works on Linux.
 func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
-// registry collects the subcommands of jubatus, including the original's programs.
-type registry struct {
+// commandRegistry collects the subcommands of jubatus, including the original's programs.
+type commandRegistry struct {
 	invocation     func(name string) string
 	stdout, stderr io.Writer
 
@@ -143,14 +143,14 @@ type registry struct {
 
 	// programs lists the commands that are separate programs in the original, and mains has their functions by name.
 	programs []string
-	mains    map[string]program
+	mains    map[string]programMain
 }
 
-// program runs one of the original's programs and returns its exit code.
-type program func(called string, args []string) int
+// programMain runs one of the original's programs and returns its exit code.
+type programMain func(called string, args []string) int
 
 // add adds c to the category kind of the help text, and enables its audit.
-func (r *registry) add(kind string, c *cli.Command) {
+func (r *commandRegistry) add(kind string, c *cli.Command) {
 	c.Category = kind
 	enableAudit("", c)
 	r.commands = append(r.commands, c)
@@ -158,7 +158,7 @@ func (r *registry) add(kind string, c *cli.Command) {
 
 // addProgram adds one of the original's programs, which parse their command lines
 // themselves.
-func (r *registry) addProgram(name, kind, about string, main program) {
+func (r *commandRegistry) addProgram(name, kind, about string, main programMain) {
 	r.programs = append(r.programs, name)
 	r.mains[name] = main
 	r.add(kind, &cli.Command{
@@ -178,7 +178,7 @@ func (r *registry) addProgram(name, kind, about string, main program) {
 }
 
 // addServer adds the server program of a service.
-func (r *registry) addServer(s *service.Service) {
+func (r *commandRegistry) addServer(s *service.Service) {
 	factory, _ := engines.Lookup(s.Type)
 	r.addProgram("juba"+s.Type, categoryServers, s.Usage, func(called string, args []string) int {
 		server := programs.Server{Type: s.Type, Factory: factory, Called: called, Stdout: r.stdout, Stderr: r.stderr}
@@ -187,7 +187,7 @@ func (r *registry) addServer(s *service.Service) {
 }
 
 // addProxy adds the proxy program of a service. It needs no engine.
-func (r *registry) addProxy(s *service.Service) {
+func (r *commandRegistry) addProxy(s *service.Service) {
 	r.addProgram("juba"+s.Type+"_proxy", categoryProxies, "forward calls to the servers of "+s.Type+" clusters", func(called string, args []string) int {
 		p := programs.Proxy{Service: s, Called: called, Stdout: r.stdout, Stderr: r.stderr}
 		return p.Run(args)

@@ -44,14 +44,14 @@ func makeLinks(program, dir string, names []string) error {
 	}
 	var failures []error
 	for _, name := range names {
-		failures = append(failures, setLink(target, filepath.Join(dir, name)))
+		failures = append(failures, replaceSymlink(target, filepath.Join(dir, name)))
 	}
 	return errors.Join(failures...)
 }
 
-// setLink makes path a symbolic link to target. It replaces an existing link atomically, because other processes may
-// use or replace it meanwhile. It never replaces any other file.
-func setLink(target, path string) error {
+// replaceSymlink makes path a symbolic link to target. It replaces an existing link atomically, because other processes
+// may use or replace it meanwhile. It never replaces any other file.
+func replaceSymlink(target, path string) error {
 	err := os.Symlink(target, path)
 	if !errors.Is(err, fs.ErrExist) {
 		return err

@@ -52,7 +52,7 @@ type Call struct {
 	declaredLock service.Lock
 	lockHeld     lockState
 
-	record recording
+	record changeRecording
 }
 
 type lockState uint8

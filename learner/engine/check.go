@@ -87,4 +87,4 @@ func (c *Call) CheckSize(size int) error {
 // Converters and searches need it to find out whether they should stop.
 type Current struct{ Call *Call }
 
-func (x *Current) set(c *Call) { x.Call = c }
+func (x *Current) setCall(c *Call) { x.Call = c }

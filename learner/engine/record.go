@@ -32,8 +32,8 @@ type Change struct {
 	Time int64
 }
 
-// A recording is what a Call needs to record or replay its changes.
-type recording struct {
+// A changeRecording is what a Call needs to record or replay its changes.
+type changeRecording struct {
 	// recorder receives the changes. If it is nil, they are not recorded.
 	recorder Recorder
 	Change
@@ -118,7 +118,7 @@ func (c *Call) Part(elements []byte, n, length int) {
 
 // emitChange passes the pending change to the recorder. A call may lock the model several times, but each change is
 // passed only once. The caller holds the exclusive lock.
-func (r *recording) emitChange() {
+func (r *changeRecording) emitChange() {
 	switch {
 	case r.substitute != nil:
 		r.substitute.Outside, r.substitute.Time = r.Outside, r.Time

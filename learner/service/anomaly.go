@@ -1,6 +1,6 @@
 package service
 
-var outlierScore = result{"score", "double", "The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1."}
+var outlierScore = resultSpec{"score", "double", "The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1."}
 
 var anomalyService = &Service{
 	Type: "anomaly", Ring: true, IDs: true, Divided: true,
@@ -10,24 +10,24 @@ var anomalyService = &Service{
 		clearRow,
 		// The handler locks the model itself: it generates the id without the lock, and in a cluster it sends the row
 		// to other servers.
-		withOwnLocking(writeMethod("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
-			result{"row", "id_with_score", "The new id and the row's outlier score."})),
+		withOwnLocking(writeMethod("add", "Adds a row under a new id and returns its outlier score.", argSpecs{rowData},
+			resultSpec{"row", "id_with_score", "The new id and the row's outlier score."})),
 		withOwnLocking(writeMethod("add_bulk", "Adds rows under new ids, without returning their scores.",
-			args{{"data", "[datum]", "The rows' data."}},
-			result{"ids", "[string]", "The new ids, in order; a row that could not be added has none."})),
+			argSpecs{{"data", "[datum]", "The rows' data."}},
+			resultSpec{"ids", "[string]", "The new ids, in order; a row that could not be added has none."})),
 		keyedWrite("update", 2, "Replaces the given values of a row and returns its outlier score.",
-			args{rowID, rowData}, outlierScore, Pass),
+			argSpecs{rowID, rowData}, outlierScore, Pass),
 		keyedWrite("overwrite", 2, "Replaces a whole row and returns its outlier score.",
-			args{rowID, rowData}, outlierScore, Pass),
+			argSpecs{rowID, rowData}, outlierScore, Pass),
 		clearMethod("Deletes all rows."),
 		forQueryRole(readMethod("calc_score", "Returns the outlier score of a datum without adding it.",
-			args{{"row", "datum", "The datum."}}, outlierScore)),
+			argSpecs{{"row", "datum", "The datum."}}, outlierScore)),
 		forQueryRole(readMethod("explain", "Returns the outlier score of a datum and the reasons for it, without adding it.",
-			args{{"row", "datum", "The datum."}}, result{"explanation", "outlier_explanation", "The score and its reasons."})),
+			argSpecs{{"row", "datum", "The datum."}}, resultSpec{"explanation", "outlier_explanation", "The score and its reasons."})),
 		broadcastRead("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
-			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
+			nil, resultSpec{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
 		readMethod("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
-			nil, result{"row", "datum", "The datum without its ignored values; empty except with tails of edition 3."}),
+			nil, resultSpec{"row", "datum", "The datum without its ignored values; empty except with tails of edition 3."}),
 		getAllRows,
 		getColumns,
 		listRows, getRows, putRows,

@@ -3,8 +3,8 @@ package service
 var (
 	keywordArg    = fieldSpec{"keyword", "string", "The keyword."}
 	positionArg   = fieldSpec{"pos", "double", "A position that the window covers."}
-	windowResult  = result{"window", "window", "The window; its start is -1 if there is none."}
-	windowsResult = result{"windows", "{string: window}", "The window of each bursting keyword."}
+	windowResult  = resultSpec{"window", "window", "The window; its start is -1 if there is none."}
+	windowsResult = resultSpec{"windows", "{string: window}", "The window of each bursting keyword."}
 )
 
 var burstService = &Service{
@@ -13,23 +13,23 @@ var burstService = &Service{
 	Usage: "detect keywords that suddenly become frequent",
 	Methods: []Method{
 		broadcastWrite("add_documents", "Adds documents to the stream.",
-			args{{"data", "[document]", "The documents."}},
-			result{"added", "int32", "How many documents were counted."}, Pass),
-		forQueryRole(keyedRead("get_result", 2, "Returns the newest window of a keyword.", args{keywordArg}, windowResult)),
+			argSpecs{{"data", "[document]", "The documents."}},
+			resultSpec{"added", "int32", "How many documents were counted."}, Pass),
+		forQueryRole(keyedRead("get_result", 2, "Returns the newest window of a keyword.", argSpecs{keywordArg}, windowResult)),
 		forQueryRole(keyedRead("get_result_at", 2, "Returns the newest window of a keyword that covers a position.",
-			args{keywordArg, positionArg}, windowResult)),
+			argSpecs{keywordArg, positionArg}, windowResult)),
 		forQueryRole(broadcastRead("get_all_bursted_results", "Returns the newest windows of all keywords that are bursting now.",
 			nil, windowsResult)),
 		forQueryRole(broadcastRead("get_all_bursted_results_at", "Returns the windows of all keywords that were bursting at a position.",
-			args{positionArg}, windowsResult)),
+			argSpecs{positionArg}, windowsResult)),
 		forQueryRole(readMethod("get_all_keywords", "Returns all keywords and their parameters.", nil,
-			result{"keywords", "[keyword_with_params]", "The keywords."})),
-		committedWrite("add_keyword", "Adds a keyword to watch.",
-			args{{"keyword", "keyword_with_params", "The keyword and its parameters."}},
-			result{"added", "bool", "Whether the keyword is new; a known one keeps its parameters."}, AllAnd),
-		markDeleteOnly(committedWrite("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keywordArg},
-			result{"removed", "bool", "Whether the keyword was watched."}, AllAnd)),
-		markDeleteOnly(committedWrite("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, doneResult, AllAnd)),
+			resultSpec{"keywords", "[keyword_with_params]", "The keywords."})),
+		reliableBroadcastWrite("add_keyword", "Adds a keyword to watch.",
+			argSpecs{{"keyword", "keyword_with_params", "The keyword and its parameters."}},
+			resultSpec{"added", "bool", "Whether the keyword is new; a known one keeps its parameters."}, AllAnd),
+		markDeleteOnly(reliableBroadcastWrite("remove_keyword", "Stops watching a keyword and deletes its windows.", argSpecs{keywordArg},
+			resultSpec{"removed", "bool", "Whether the keyword was watched."}, AllAnd)),
+		markDeleteOnly(reliableBroadcastWrite("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, doneResult, AllAnd)),
 		clearMethod("Deletes all keywords and windows."),
 	},
 }

@@ -10,14 +10,14 @@ var (
 	retNumArg     = fieldSpec{"ret_num", "uint32", "The largest number of rows to return."}
 	minScore      = fieldSpec{"score", "double", "The lowest similarity to return."}
 	rateArg       = fieldSpec{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
-	similarRows   = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
-	nearestRows   = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
-	getAllRows    = readMethod("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
+	similarRows   = resultSpec{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
+	nearestRows   = resultSpec{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
+	getAllRows    = readMethod("get_all_rows", "Returns the ids of all rows.", nil, resultSpec{"ids", "[string]", "The ids."})
 	getColumns    = forQueryRole(readMethod("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
-		result{"columns", "[column]", "The columns in the order of their keys."}))
+		resultSpec{"columns", "[column]", "The columns in the order of their keys."}))
 	getExample = readMethod("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
-		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
-	clearRow     = markDeleteOnly(keyedWrite("clear_row", 2, "Deletes a row.", args{rowID}, doneResult, AllAnd))
+		nil, resultSpec{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
+	clearRow     = markDeleteOnly(keyedWrite("clear_row", 2, "Deletes a row.", argSpecs{rowID}, doneResult, AllAnd))
 	predictionID = fieldSpec{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 
@@ -25,13 +25,13 @@ var (
 var (
 	clearsArg = fieldSpec{"clears", "uint64", "How often the caller's model was cleared or replaced."}
 	listRows  = internalRead("list_rows_here", "Returns digests of rows on this server.",
-		args{clearsArg, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
-		result{"rows", "string", "The number of all rows and the digests of this part, encoded."})
+		argSpecs{clearsArg, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
+		resultSpec{"rows", "string", "The number of all rows and the digests of this part, encoded."})
 	getRows = internalRead("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
-		args{{"ids", "[string]", "The ids of the rows."}},
-		result{"rows", "[string]", "The rows, encoded; those at the end can be left out."})
+		argSpecs{{"ids", "[string]", "The ids of the rows."}},
+		resultSpec{"rows", "[string]", "The rows, encoded; those at the end can be left out."})
 	putRows = internalWrite("put_rows_here", "Merges rows of another server into those of this one.",
-		args{clearsArg, {"rows", "[string]", "The rows, encoded."}}, doneResult)
+		argSpecs{clearsArg, {"rows", "[string]", "The rows, encoded."}}, doneResult)
 )
 
 var services = []*Service{

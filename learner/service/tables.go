@@ -38,31 +38,31 @@ func (s *Service) Method(name string) (*Method, bool) {
 
 // Types for writing the tables: the arguments and the result of a method.
 type (
-	args   []fieldSpec
-	result = fieldSpec
+	argSpecs   []fieldSpec
+	resultSpec = fieldSpec
 )
 
 // readMethod returns a method that only reads, and that proxies send to any one server.
-func readMethod(name, doc string, a args, r result) Method {
+func readMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Read, Routing: Random, Lock: Analysis}
 }
 
 // writeMethod returns a method that updates the model, and that proxies send to any one server.
-func writeMethod(name, doc string, a args, r result) Method {
+func writeMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Write, Routing: Random,
 		Lock: Update, Counts: true}
 }
 
 // broadcastWrite returns a method that updates the model on all servers. merge combines their results.
-func broadcastWrite(name, doc string, a args, r result, merge Aggregation) Method {
+func broadcastWrite(name, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, merge
 	return m
 }
 
-// committedWrite returns a method that updates the model on all servers, and whose calls no server may miss; see
-// Method.Commits.
-func committedWrite(name, doc string, a args, r result, merge Aggregation) Method {
+// reliableBroadcastWrite returns a method that updates the model on all servers, and whose calls no server may miss;
+// see Method.Commits.
+func reliableBroadcastWrite(name, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
 	m := broadcastWrite(name, doc, a, r, merge)
 	m.Commits = true
 	return m
@@ -70,7 +70,7 @@ func committedWrite(name, doc string, a args, r result, merge Aggregation) Metho
 
 // keyedRead returns a method that reads the data of the key in its first argument. Proxies send it to the key's owners
 // on the ring. copies is the number of owners.
-func keyedRead(name string, copies int, doc string, a args, r result) Method {
+func keyedRead(name string, copies int, doc string, a argSpecs, r resultSpec) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
@@ -78,14 +78,14 @@ func keyedRead(name string, copies int, doc string, a args, r result) Method {
 
 // keyedWrite returns a method that updates the data of the key in its first argument. Proxies send it to the key's
 // owners on the ring, and combine their results with merge. copies is the number of owners.
-func keyedWrite(name string, copies int, doc string, a args, r result, merge Aggregation) Method {
+func keyedWrite(name string, copies int, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
 	return m
 }
 
 // broadcastRead returns a method that only reads, and that proxies send to all servers. They merge the resulting maps.
-func broadcastRead(name, doc string, a args, r result) Method {
+func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, Merge
 	return m
@@ -93,27 +93,27 @@ func broadcastRead(name, doc string, a args, r result) Method {
 
 // evaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
 func evaluationMethod(doc, typ string) Method {
-	m := forQueryRole(readMethod("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."}))
+	m := forQueryRole(readMethod("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
 
-// writeOnIDIssuer returns a method that updates the model on the server that issued the id in its first argument.
-func writeOnIDIssuer(name, doc string, a args, r result) Method {
+// writeRoutedByID returns a method that updates the model on the server that issued the id in its first argument.
+func writeRoutedByID(name, doc string, a argSpecs, r resultSpec) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Routing = Issuer
 	return m
 }
 
 // internalWrite returns a method that updates the model, and that only servers call on each other.
-func internalWrite(name, doc string, a args, r result) Method {
+func internalWrite(name, doc string, a argSpecs, r resultSpec) Method {
 	m := writeMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
 // internalRead returns a method that only reads the model, and that only servers call on each other.
-func internalRead(name, doc string, a args, r result) Method {
+func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
 	m := readMethod(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
@@ -152,7 +152,7 @@ func markDeleteOnly(m Method) Method {
 }
 
 // doneResult is the result of methods that either succeed or fail.
-var doneResult = result{"done", "bool", "True."}
+var doneResult = resultSpec{"done", "bool", "True."}
 
 // clearMethod returns the method clear, which all services have.
 func clearMethod(doc string) Method {
@@ -161,21 +161,21 @@ func clearMethod(doc string) Method {
 
 var commonMethods = []Method{
 	forQueryRole(readMethod("get_config", "Returns the configuration.", nil,
-		result{"config", "string", "The configuration's JSON text, as it was given."})),
+		resultSpec{"config", "string", "The configuration's JSON text, as it was given."})),
 	forAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
-		args{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
-		result{"paths", "{string: string}", "The path of the file on each server."})),
+		argSpecs{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
+		resultSpec{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
 	forAdminRole(withOwnLocking(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
-		args{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
+		argSpecs{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
 	forQueryRole(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
-		result{"status", "{string: {string: string}}", "For each server, its values by name."})),
+		resultSpec{"status", "{string: {string: string}}", "For each server, its values by name."})),
 }
 
 var unnamedMethods = []Method{
 	{Name: "do_mix", Doc: "Starts a MIX and waits for its end; only servers in a cluster have this method.",
 		Result: doneResult.field(), Role: Admin, Routing: Internal},
 	{Name: "get_proxy_status", Doc: "Returns the state of a proxy: its version, options, memory and counts of calls.",
-		Result: result{"status", "{string: {string: string}}", "For the proxy, its values by name."}.field(),
+		Result: resultSpec{"status", "{string: {string: string}}", "For the proxy, its values by name."}.field(),
 		Role:   Read, Query: true, Routing: Internal},
 }

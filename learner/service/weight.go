@@ -1,6 +1,6 @@
 package service
 
-var featuresResult = result{"features", "[feature]", "The features in order of their names; those of weight 0 are left out."}
+var featuresResult = resultSpec{"features", "[feature]", "The features in order of their names; those of weight 0 are left out."}
 
 var weightService = &Service{
 	Type:  "weight",
@@ -8,9 +8,9 @@ var weightService = &Service{
 	Usage: "extract features from data and weight them",
 	Methods: []Method{
 		notCountedAsUpdate(writeMethod("update", "Counts a datum as a document and returns its features.",
-			args{{"d", "datum", "The datum."}}, featuresResult)),
+			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
 		forQueryRole(readMethod("calc_weight", "Returns the features of a datum without counting it.",
-			args{{"d", "datum", "The datum."}}, featuresResult)),
+			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
 		getColumns,
 		notCountedAsUpdate(clearMethod("Deletes all counts of documents.")),
 	},
