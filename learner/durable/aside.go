@@ -47,47 +47,48 @@ func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, 
 // Retire preserves the present model in a subdirectory before it is replaced, as SetAside does. The parameter keep
 // decides how long that directory is retained.
 func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
-	if c.isUntouched() {
+	if c.isUnchangedSinceClear() {
 		return aside, nil
 	}
-	c.flushForAside(ctx)
+	c.flushBeforeSettingAside(ctx)
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
-	return c.setAsideUpTo(keep, func() (checkpointInfo, error) { return c.cut(ctx) })
+	return c.setAsideAtJournalCut(keep, func() (checkpointInfo, error) { return c.rotateJournal(ctx) })
 }
 
-// isUntouched reports whether the model has not changed since it was cleared, so that there is nothing to preserve.
-func (c *checkpointer) isUntouched() bool {
+// isUnchangedSinceClear reports whether the model has not changed since it was cleared, so that there is nothing to
+// preserve.
+func (c *checkpointer) isUnchangedSinceClear() bool {
 	c.Model.RLock()
 	defer c.Model.RUnlock()
 	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
 }
 
-// flushForAside brings the files up to date with the model, so that the links to them preserve all of it.
-func (c *checkpointer) flushForAside(ctx context.Context) {
+// flushBeforeSettingAside brings the files up to date with the model, so that the links to them preserve all of it.
+func (c *checkpointer) flushBeforeSettingAside(ctx context.Context) {
 	if err := c.Flush(ctx); err != nil {
 		c.Log.Warn("the model that is set aside may lack its latest changes: " + err.Error())
 	}
 }
 
-// setAsideUpTo links the last checkpoint and the journal into a new subdirectory. cut ends the journal's present
-// segment. If that fails, the segment is linked while it still grows. The caller holds c.writeLock.
-func (c *checkpointer) setAsideUpTo(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
+// setAsideAtJournalCut links the last checkpoint and the journal into a new subdirectory. cut ends the journal's
+// present segment. If that fails, the segment is linked while it still grows. The caller holds c.writeLock.
+func (c *checkpointer) setAsideAtJournalCut(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
 	x, err := cut()
 	if err != nil {
 		aside.Shared = true
 		x.nextRecord = c.rec.journal.Stats().Next
 	}
 	kind := asideKinds[keep]
-	if aside.Dir, err = c.linkState(kind.prefix+formatDirTime(c.Now()), x.nextRecord); err != nil {
+	if aside.Dir, err = c.hardLinkStateFiles(kind.prefix+formatDirTime(c.Now()), x.nextRecord); err != nil {
 		return replica.Aside{}, fmt.Errorf("set the model aside: %w", err)
 	}
-	return aside, c.pruneAsides(kind.prefix, kind.kept, filepath.Base(aside.Dir))
+	return aside, c.deleteOldSetAsideDirs(kind.prefix, kind.kept, filepath.Base(aside.Dir))
 }
 
-// pruneAsides deletes the oldest directories whose names begin with prefix, until only kept of them are left. newest is
-// the name of the directory that was just made.
-func (c *checkpointer) pruneAsides(prefix string, kept int, newest string) error {
+// deleteOldSetAsideDirs deletes the oldest directories whose names begin with prefix, until only kept of them are left.
+// newest is the name of the directory that was just made.
+func (c *checkpointer) deleteOldSetAsideDirs(prefix string, kept int, newest string) error {
 	entries, err := os.ReadDir(c.Dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
 
@@ -104,9 +105,9 @@ func (c *checkpointer) pruneAsides(prefix string, kept int, newest string) error
 	return err
 }
 
-// linkState links the last checkpoint and the journal before the record next into the subdirectory name, and returns
-// its path. It replaces an existing directory with that name.
-func (c *checkpointer) linkState(name string, next uint64) (string, error) {
+// hardLinkStateFiles links the last checkpoint and the journal before the record next into the subdirectory name, and
+// returns its path. It replaces an existing directory with that name.
+func (c *checkpointer) hardLinkStateFiles(name string, next uint64) (string, error) {
 	// Build it under a temporary name, so that a crash leaves no incomplete directory that looks valid.
 	dir, temporary := filepath.Join(c.Dir, name), filepath.Join(c.Dir, "aside.tmp")
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {

@@ -80,21 +80,21 @@ func Keeps(typ, before string, after *config.Value) bool {
 	return err == nil && modelStaysValid(typ, v, after)
 }
 
-// configError means that a checkpoint was written with another configuration than the server has.
-type configError struct {
+// configMismatchError means that a checkpoint was written with another configuration than the server has.
+type configMismatchError struct {
 	dir, typ string
 
 	// text is the checkpoint's configuration.
 	text string
 }
 
-func (e *configError) Error() string {
+func (e *configMismatchError) Error() string {
 	return fmt.Sprintf("the state directory %s belongs to a server with another configuration, %s: start with that one, or with another directory%s",
-		e.dir, e.text, e.adjustableHint())
+		e.dir, e.text, e.listAdjustableParameters())
 }
 
-// adjustableHint returns a sentence that lists the parameters which can change, or "" if there are none.
-func (e *configError) adjustableHint() string {
+// listAdjustableParameters returns a sentence that lists the parameters which can change, or "" if there are none.
+func (e *configMismatchError) listAdjustableParameters() string {
 	list := slices.Concat(adjustableParameters[e.typ], adjustableKeys[e.typ])
 	if len(list) == 0 {
 		return ""
@@ -104,7 +104,7 @@ func (e *configError) adjustableHint() string {
 
 // reconfigure restores the model with the old configuration in other, under which the journal was written. It then
 // writes a checkpoint with the present configuration, and returns the number of the next record.
-func (r *restorer) reconfigure(ctx context.Context, other *configError) (next uint64, err error) {
+func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) (next uint64, err error) {
 	before, err := config.Parse([]byte(other.text))
 	if err != nil || r.Build == nil || !modelStaysValid(r.Service.Type, before, r.Config) {
 		return 0, other

@@ -33,10 +33,10 @@ type snapshot struct {
 	config string
 }
 
-// cutAndCopy starts a new segment of the journal, and copies the model as of that point. The caller keeps updates out
-// by shutting the gate.
-func (c *checkpointer) cutAndCopy(m memoryUsage) (snapshot, error) {
-	x, err := c.rec.cut(c.last.Load().nextRecord)
+// rotateJournalAndCopyModel starts a new segment of the journal, and copies the model as of that point. The caller
+// keeps updates out by shutting the gate.
+func (c *checkpointer) rotateJournalAndCopyModel(m memoryUsage) (snapshot, error) {
+	x, err := c.rec.rotateJournal(c.last.Load().nextRecord)
 	if err != nil {
 		return snapshot{}, err
 	}
@@ -113,20 +113,20 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 // the gate.
 func (c *checkpointer) saveWithoutJournal() error {
 	stats := c.rec.journal.Stats()
-	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCut()}, lastMemory())
+	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary()}, memoryAtLastGC())
 	if err == nil {
 		err = c.writeSnapshot(s)
 	}
 	if err == nil {
 		err = c.rec.journal.Skip()
 	}
-	return c.rec.setUnsaved(err)
+	return c.rec.setUnsavedModelError(err)
 }
 
 // writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store
 // must not be in use.
 func (c *checkpointer) writeCheckpointAt(next uint64) error {
-	s, err := c.copyModel(checkpointInfo{nextRecord: next, growthPerJournalByte: 1}, lastMemory())
+	s, err := c.copyModel(checkpointInfo{nextRecord: next, growthPerJournalByte: 1}, memoryAtLastGC())
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 		return "", fmt.Errorf("the state directory %s belongs to another server: %w", c.Dir, err)
 	}
 	if text := f.System.Config; text != other && !c.canOpen(f) {
-		return "", &configError{c.Dir, c.Service.Type, text}
+		return "", &configMismatchError{c.Dir, c.Service.Type, text}
 	}
 	learned, err := c.rec.declarations.Exactly(f.System.Config)
 	if err != nil {
@@ -163,7 +163,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 			defer c.Model.Unlock()
 			rest := mpack.NewReader(state)
 			if err = o.read(&rest); err == nil {
-				c.rec.reset(commit, o.Shared, o.epochStart)
+				c.rec.installModelVersion(commit, o.Shared, o.epochStart)
 				c.rec.declarations.Use(learned)
 				err = engine.ReadState(&rest, c.Engine)
 			}
@@ -196,7 +196,7 @@ func (c *checkpointer) beginReplay() (done func(read int64)) {
 
 // removeIncompleteCheckpoints deletes the files of checkpoints that were not completed.
 func (c *checkpointer) removeIncompleteCheckpoints() error {
-	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.childDir())); err != nil {
+	if err := errors.Join(checkpoint.RemoveRemains(c.Dir), os.RemoveAll(c.childProcessDir())); err != nil {
 		return fmt.Errorf("delete an incomplete checkpoint: %w", err)
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 // checkpointer decides when to write a checkpoint, writes it, and deletes what is no longer needed.
 type checkpointer struct {
 	*Options
-	rec *recorder
+	rec *journalRecorder
 
 	// writeLock is held while a checkpoint is written, so that there is only one at a time.
 	writeLock waitlock.Mutex
@@ -67,8 +67,8 @@ type checkpointInfo struct {
 	// modelName identifies the version of the checkpoint's model; see changes.Model.Name.
 	modelName uint64
 
-	// unreplayableChanges is the value that the counter recorder.unreplayableChanges had at this checkpoint. If the
-	// counter is higher now, the journal alone cannot restore the model.
+	// unreplayableChanges is the value that the counter journalRecorder.unreplayableChanges had at this checkpoint. If
+	// the counter is higher now, the journal alone cannot restore the model.
 	unreplayableChanges uint64
 }
 
@@ -135,7 +135,7 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case result := <-c.requests:
-			result <- c.writeForSnapshot(ctx)
+			result <- c.ensureCurrentCheckpoint(ctx)
 		case <-changed:
 			changed = nil
 			tick.Reset(period)
@@ -176,8 +176,9 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	}
 }
 
-// writeForSnapshot makes sure that the last checkpoint has the present model, so that Snapshot can return its path.
-func (c *checkpointer) writeForSnapshot(ctx context.Context) error {
+// ensureCurrentCheckpoint makes sure that the last checkpoint has the present model, so that Snapshot can return its
+// path.
+func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
 	if !c.isCurrent() {
 		if err := c.writeNextCheckpoint(ctx, true); err != nil {
 			return err
@@ -193,21 +194,21 @@ var errIncomplete = errors.New("the model lacks changes of this server")
 
 // isCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isCurrent() bool {
-	return !c.rec.needsCheckpoint() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixed() && !c.hasUnreplayableChanges()
+	return !c.rec.needsCheckpoint() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixedSinceCheckpoint() && !c.hasUnreplayableChanges()
 }
 
 // shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.needsCheckpoint() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixed()) {
+	if c.rec.needsCheckpoint() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
 		return true
 	}
 	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
-		last.isMemoryTight(stats.Bytes, lastMemory()) && last.isMemoryTight(stats.Bytes, measureMemory())
+		last.isMemoryTight(stats.Bytes, memoryAtLastGC()) && last.isMemoryTight(stats.Bytes, measureMemory())
 }
 
-// hasMixed reports whether MIX has changed the model since the last checkpoint.
-func (c *checkpointer) hasMixed() bool {
+// hasMixedSinceCheckpoint reports whether MIX has changed the model since the last checkpoint.
+func (c *checkpointer) hasMixedSinceCheckpoint() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixedChanges)
 }
 
@@ -232,7 +233,7 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 		return err
 	}
 	var s snapshot
-	if err := c.quiesce(ctx, func() (err error) { s, err = c.cutAndCopy(m); return err }); err != nil {
+	if err := c.quiesce(ctx, func() (err error) { s, err = c.rotateJournalAndCopyModel(m); return err }); err != nil {
 		return err
 	}
 	return c.writeSnapshot(s)
@@ -247,9 +248,10 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	return c.rec.gate.runWhileShut(ctx, do)
 }
 
-// cut begins a new segment of the journal, and describes a checkpoint that would have all changes before that segment.
-func (c *checkpointer) cut(ctx context.Context) (x checkpointInfo, err error) {
-	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.cut(c.last.Load().nextRecord); return err })
+// rotateJournal begins a new segment of the journal, and describes a checkpoint that would have all changes before that
+// segment.
+func (c *checkpointer) rotateJournal(ctx context.Context) (x checkpointInfo, err error) {
+	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.rotateJournal(c.last.Load().nextRecord); return err })
 	return x, err
 }
 
@@ -286,7 +288,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 		var m memoryUsage
 		if m, failed = c.checkMemory(); failed == nil {
 			// Copying the model delays no client now, because no client calls this server yet.
-			s, failed = c.cutAndCopy(m)
+			s, failed = c.rotateJournalAndCopyModel(m)
 		}
 		return nil
 	})
@@ -309,7 +311,7 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
 	}
-	return c.rec.failure()
+	return c.rec.journalError()
 }
 
 // Kept returns the changes, as a version vector, that the present model and all checkpoints on disk contain. The server

@@ -26,8 +26,9 @@ const (
 	maxChildBacklog = 2 << 30
 )
 
-// childDir returns the directory in which the child process works. It has hard links to the files that the child reads.
-func (c *checkpointer) childDir() string { return filepath.Join(c.Dir, "next") }
+// childProcessDir returns the directory in which the child process works. It has hard links to the files that the child
+// reads.
+func (c *checkpointer) childProcessDir() string { return filepath.Join(c.Dir, "next") }
 
 var errModelReplaced = errors.New("another model was loaded")
 
@@ -88,11 +89,11 @@ func (c *checkpointer) awaitMix(ctx context.Context) {
 // checkpointInChild lets a child process write a checkpoint with all changes until now. last is the previous
 // checkpoint.
 func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
-	defer os.RemoveAll(c.childDir()) //nolint:errcheck // the next attempt deletes it
+	defer os.RemoveAll(c.childProcessDir()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
 	x, err := c.prepareChildDir(ctx, last)
 	if err == nil {
-		err = c.runChild(ctx, last)
+		err = c.runChildProcess(ctx, last)
 	}
 	if err != nil {
 		return err
@@ -109,7 +110,7 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 	if c.last.Load() != last {
 		return errModelReplaced
 	}
-	dir := c.childDir()
+	dir := c.childProcessDir()
 	list, err := checkpoint.List(dir)
 	if err != nil {
 		return err
@@ -137,17 +138,17 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 }
 
 // prepareChildDir starts a new segment of the journal, and links the checkpoint last and the segments since then into
-// childDir.
+// childProcessDir.
 func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if c.last.Load() != last {
 		return x, errModelReplaced
 	}
-	if x, err = c.cut(ctx); err != nil {
+	if x, err = c.rotateJournal(ctx); err != nil {
 		return x, err
 	}
-	dir := c.childDir()
+	dir := c.childProcessDir()
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return x, fmt.Errorf("prepare a checkpoint: %w", err)
 	}
@@ -157,13 +158,13 @@ func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo
 	return x, journal.Link(c.Dir, last.nextRecord, x.nextRecord, dir)
 }
 
-// runChild runs the child process and waits for it. It stops the child if the journal grows too much meanwhile, or if
-// the model is replaced.
-func (c *checkpointer) runChild(ctx context.Context, last *checkpointInfo) error {
+// runChildProcess runs the child process and waits for it. It stops the child if the journal grows too much meanwhile,
+// or if the model is replaced.
+func (c *checkpointer) runChildProcess(ctx context.Context, last *checkpointInfo) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	result := make(chan error, 1)
-	go func() { result <- c.Checkpoint(ctx, c.childDir()) }()
+	go func() { result <- c.Checkpoint(ctx, c.childProcessDir()) }()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {

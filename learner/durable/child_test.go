@@ -41,7 +41,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 		"a small model":             {prepare: func(s *server) { s.pretend(func(c *checkpointInfo) { c.size = 1 }) }},
 		"no other process":          {prepare: func(s *server) { s.Checkpoint = nil }},
 		"a model of the original":   {prepare: func(s *server) { s.locked(func() { s.Shared.Foreign = true }) }},
-		"a model without a journal": {prepare: func(s *server) { _ = s.setUnsaved(syscall.EIO) }},
+		"a model without a journal": {prepare: func(s *server) { _ = s.setUnsavedModelError(syscall.EIO) }},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			asked := false
@@ -76,7 +76,7 @@ func TestOtherProcessIsStopped(t *testing.T) {
 	}{
 		"the server learns":        {func(s *server, _ *checkpointInfo) { s.push("b") }, false},
 		"another model is loaded":  {func(s *server, _ *checkpointInfo) { succeed(s.t, s.load("loaded")) }, true},
-		"the journal has ended":    {func(s *server, _ *checkpointInfo) { _ = s.setUnsaved(syscall.EIO) }, true},
+		"the journal has ended":    {func(s *server, _ *checkpointInfo) { _ = s.setUnsavedModelError(syscall.EIO) }, true},
 		"the journal grows faster": {func(_ *server, last *checkpointInfo) { last.journalBytes -= 2 * maxChildBacklog }, true},
 	} {
 		simulate(t, name, func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestOtherProcessIsStopped(t *testing.T) {
 			}
 
 			test.meanwhile(s, last)
-			if err := s.runChild(t.Context(), last); (err != nil) != test.stopped {
+			if err := s.runChildProcess(t.Context(), last); (err != nil) != test.stopped {
 				t.Errorf("the process ends with %v", err)
 			}
 		})
@@ -116,7 +116,7 @@ func TestCheckpointWaitsForMix(t *testing.T) {
 	for name, end := range map[string]func(s *server, cancel func()){
 		"the result arrives":    func(s *server, _ func()) { s.mix("+") },
 		"the result is overdue": func(*server, func()) { time.Sleep(maxMixWait) },
-		"the journal has ended": func(s *server, _ func()) { _ = s.setUnsaved(syscall.EIO) },
+		"the journal has ended": func(s *server, _ func()) { _ = s.setUnsavedModelError(syscall.EIO) },
 		"the server stops":      func(_ *server, cancel func()) { cancel() },
 	} {
 		simulate(t, name, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 			s.push("a")
 
 			last := s.last.Load()
-			if err := s.checkpointInChild(t.Context(), last, lastMemory()); err == nil || s.last.Load() != last {
+			if err := s.checkpointInChild(t.Context(), last, memoryAtLastGC()); err == nil || s.last.Load() != last {
 				t.Errorf("checkpoint %d is adopted, with the error %v", s.last.Load().nextRecord, err)
 			}
 		})
@@ -220,7 +220,7 @@ func TestAdoptedCheckpoint(t *testing.T) {
 	open := s.journal.Stats().Next
 	s.Sent()
 
-	succeed(t, s.checkpointInChild(t.Context(), s.last.Load(), lastMemory()))
+	succeed(t, s.checkpointInChild(t.Context(), s.last.Load(), memoryAtLastGC()))
 	if next := s.last.Load().nextRecord; next != open || !maps.Equal(s.Kept(), mixed) {
 		t.Errorf("checkpoint %d is adopted, and the changes %v are kept", next, s.Kept())
 	}

@@ -26,7 +26,7 @@ const retiredSuffix = ".old"
 
 // chooseAndLock locks the state directory. If the user has not chosen that directory (Options.Default), it may first
 // take over an unused one that another server on this machine has left, by renaming it.
-func (d *directory) chooseAndLock() error {
+func (d *stateDirectory) chooseAndLock() error {
 	if !d.Default {
 		return d.createAndLock()
 	}
@@ -44,7 +44,7 @@ func (d *directory) chooseAndLock() error {
 	if err == nil {
 		defer choosing.Close()
 	}
-	own := d.rank(d.Dir)
+	own := d.rankForTakeover(d.Dir)
 	if _, err := os.Stat(d.Dir); errors.Is(err, fs.ErrNotExist) {
 		d.takeOverUnusedDir(false)
 		return d.createAndLock()
@@ -72,16 +72,16 @@ func (d *directory) chooseAndLock() error {
 }
 
 // recoveryHint returns the advice that ends each message about a directory that was set aside.
-func (d *directory) recoveryHint() string {
+func (d *stateDirectory) recoveryHint() string {
 	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
 	}
 	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
 }
 
-// rank rates how suitable dir, an existing default state directory, is for this server to take over. Directories of
-// release e1f43a6 can only be judged by the cluster id in their lock file.
-func (d *directory) rank(dir string) member.Rank {
+// rankForTakeover rates how suitable dir, an existing default state directory, is for this server to take over.
+// Directories of release e1f43a6 can only be judged by the cluster id in their lock file.
+func (d *stateDirectory) rankForTakeover(dir string) member.Rank {
 	if d.Rank != nil {
 		if r := d.Rank(dir); r != member.Unknown {
 			return r
@@ -101,12 +101,12 @@ func (d *directory) rank(dir string) member.Rank {
 //
 // swap is set if this server already has a directory, which the roster does not list. That one is only exchanged for a
 // listed one.
-func (d *directory) takeOverUnusedDir(swap bool) {
+func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
 	ranks := map[string]member.Rank{}
 	for _, info := range all {
-		ranks[info.Name()] = d.rank(filepath.Join(folder, info.Name()))
+		ranks[info.Name()] = d.rankForTakeover(filepath.Join(folder, info.Name()))
 	}
 	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
 	for _, info := range all {
@@ -120,7 +120,7 @@ func (d *directory) takeOverUnusedDir(swap bool) {
 
 // takeOver renames dir to this server's directory, unless a process uses it, and reports whether it did. If swap is
 // set, the present directory gets the name of dir.
-func (d *directory) takeOver(dir string, swap bool) bool {
+func (d *stateDirectory) takeOver(dir string, swap bool) bool {
 	f, err := lockDir(dir, 0)
 	if err != nil {
 		return false
@@ -154,7 +154,7 @@ func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 // retire renames the state directory, so that no server uses it anymore. It returns the new path, and a phrase for the
 // log that says how long it is kept. The first retired directory is never deleted, and later ones expire as package
 // retention decides.
-func (d *directory) retire() (path, until string, err error) {
+func (d *stateDirectory) retire() (path, until string, err error) {
 	first := d.Dir + retiredSuffix
 	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {
 		return first, "until you delete them", os.Rename(d.Dir, first)
@@ -174,7 +174,7 @@ func (d *directory) retire() (path, until string, err error) {
 
 // replaceWithEmpty retires the directory, whose model does not fit the configuration as reason says, and creates an
 // empty one.
-func (d *directory) replaceWithEmpty(reason *configError) error {
+func (d *stateDirectory) replaceWithEmpty(reason *configMismatchError) error {
 	// The deferred call closes the old directory's lock, because d.lock is evaluated here, before createAndLock
 	// replaces it.
 	defer d.lock.Close()
@@ -189,22 +189,22 @@ func (d *directory) replaceWithEmpty(reason *configError) error {
 		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustableHint(), old, until, d.recoveryHint()))
-	if dir := d.findRetiredMatch(); dir != "" {
+		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.listAdjustableParameters(), old, until, d.recoveryHint()))
+	if dir := d.findCompatibleRetiredDir(); dir != "" {
 		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recoveryHint())
 	}
 	return nil
 }
 
-// findRetiredMatch returns the latest retired directory in the folder whose model fits this cluster and configuration,
-// or "". It prefers those that had this server's address.
-func (d *directory) findRetiredMatch() (found string) {
+// findCompatibleRetiredDir returns the latest retired directory in the folder whose model fits this cluster and
+// configuration, or "". It prefers those that had this server's address.
+func (d *stateDirectory) findCompatibleRetiredDir() (found string) {
 	folder := filepath.Dir(d.Dir)
 	entries, _ := os.ReadDir(folder) //nolint:errcheck // an unreadable folder has no match
 	var best []int64
 	for _, e := range entries {
 		dir := filepath.Join(folder, e.Name())
-		if !strings.HasSuffix(dir, retiredSuffix) || d.rank(dir) == member.Foreign {
+		if !strings.HasSuffix(dir, retiredSuffix) || d.rankForTakeover(dir) == member.Foreign {
 			continue
 		}
 		list, err := checkpoint.List(dir)

@@ -17,8 +17,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// directory chooses the state directory, and keeps other processes out of it.
-type directory struct {
+// stateDirectory chooses the state directory, and keeps other processes out of it.
+type stateDirectory struct {
 	*Options
 	lock *os.File
 }
@@ -56,7 +56,7 @@ const lockTimeout = 10 * time.Second
 func isDiskError(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
 
 // acquire chooses and locks the directory. It waits for a default directory that another process holds.
-func (d *directory) acquire(ctx context.Context) error {
+func (d *stateDirectory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
 		err := d.chooseAndLock()
@@ -74,7 +74,7 @@ func (d *directory) acquire(ctx context.Context) error {
 }
 
 // createAndLock creates the directory if it does not exist, and locks it.
-func (d *directory) createAndLock() (err error) {
+func (d *stateDirectory) createAndLock() (err error) {
 	if err := os.MkdirAll(d.Dir, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}

@@ -232,7 +232,7 @@ func TestEarlierModelIsFound(t *testing.T) {
 			leaveModel(t, filepath.Join(folder, step.name), "a", step.change)
 			succeed(t, os.MkdirAll(filepath.Join(folder, "empty.old"), 0o700))
 
-			if got := s.directory.findRetiredMatch(); got != filepath.Join(folder, step.want) {
+			if got := s.directory.findCompatibleRetiredDir(); got != filepath.Join(folder, step.want) {
 				t.Errorf("after %s: got %q, want %s", step.name, got, step.want)
 			}
 		}

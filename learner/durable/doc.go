@@ -2,9 +2,9 @@
 //
 // It is a write-ahead log with checkpoints. A [Store] combines three parts, each of which uses only those before it:
 //
-//   - The recorder appends each change of the model to the journal. A record has the part of a call that was applied, and the
+//   - The journalRecorder appends each change of the model to the journal. A record has the part of a call that was applied, and the
 //     values that did not come from the client, such as new ids.
-//   - The checkpointer writes copies of the model, and deletes the records that are no longer needed. A gate keeps updates out
+//   - The checkpointer writes copies of the model, and deletes the records that are no longer needed. An updateGate keeps updates out
 //     while it copies, so that a checkpoint has all of a call or nothing.
 //   - The restorer loads the last checkpoint after a restart, and replays the later records through the engine's own handlers.
 //

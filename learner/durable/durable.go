@@ -107,10 +107,10 @@ type Options struct {
 // Store is the state directory of a server. Its methods may be called concurrently.
 type Store struct {
 	Options
-	recorder
+	journalRecorder
 	checkpointer
 	restorer  restorer
-	directory directory
+	directory stateDirectory
 
 	// restored is set once Open has succeeded, and the server can answer calls.
 	restored atomic.Bool
@@ -128,12 +128,12 @@ func New(o Options) *Store {
 	stored := positioned.Configured(o.Engine, o.Text, o.Config)
 	o.Engine = stored
 	s := &Store{Options: o}
-	s.directory = directory{Options: &s.Options}
-	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), wakeCheckpointer: make(chan struct{}, 1)}
-	s.recorder.declarations = stored.Declarations
-	s.recorder.ringDependentEngine, _ = stored.Engine.(owning.Dependent)
-	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.recorder, requests: make(chan chan<- error)}
-	s.restorer = restorer{Options: &s.Options, rec: &s.recorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
+	s.directory = stateDirectory{Options: &s.Options}
+	s.journalRecorder = journalRecorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), wakeCheckpointer: make(chan struct{}, 1)}
+	s.journalRecorder.declarations = stored.Declarations
+	s.journalRecorder.ringDependentEngine, _ = stored.Engine.(owning.Dependent)
+	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.journalRecorder, requests: make(chan chan<- error)}
+	s.restorer = restorer{Options: &s.Options, rec: &s.journalRecorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {
 		s.restorer.mixing = o.Mixing(o.Engine)
 	}
@@ -173,7 +173,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 	if err == nil {
 		next, err = s.restorer.restore(ctx, restoreToServe)
 	}
-	if other := (*configError)(nil); s.Default && errors.As(err, &other) {
+	if other := (*configMismatchError)(nil); s.Default && errors.As(err, &other) {
 		if err = s.directory.replaceWithEmpty(other); err == nil {
 			next, err = s.restorer.writeFirstCheckpoint(ctx)
 		}
@@ -185,7 +185,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		err = s.restorer.applyColumnDeclarations(next)
 	}
 	if err == nil {
-		err = s.recorder.open(next, s.restorer.diffSent, s.restorer.imported)
+		err = s.journalRecorder.open(next, s.restorer.diffSent, s.restorer.imported)
 	}
 	if err != nil {
 		return errors.Join(err, s.directory.lock.Close())
@@ -199,7 +199,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 // Text then has the column declarations with which the model was learned.
 func (s *Store) Restore(ctx context.Context) error {
 	err := s.restoreOffline(ctx, restoreToRead)
-	s.Text = s.recorder.declarations.Present().Text
+	s.Text = s.journalRecorder.declarations.Present().Text
 	return err
 }
 
@@ -227,12 +227,12 @@ func (s *Store) Close() error {
 	if !s.restored.Load() {
 		return nil
 	}
-	return errors.Join(s.checkpointer.stop(), s.recorder.journal.Close(), s.directory.lock.Close())
+	return errors.Join(s.checkpointer.stop(), s.journalRecorder.journal.Close(), s.directory.lock.Close())
 }
 
 // Clear empties the model, because the cluster has begun the given epoch. If the disk is full, that is journaled later.
 func (s *Store) Clear(ctx context.Context, epoch uint64) error {
-	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.clear(ctx, epoch) })
+	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.clear(ctx, epoch) })
 }
 
 // ClearOutdated clears the model if Options.Floor shows that the cluster's model was cleared or replaced while this
@@ -245,14 +245,14 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 	if floor, err := s.Floor(ctx); err != nil || s.replica.Current().Clears >= floor.Clears {
 		return err
 	}
-	return s.checkpointer.runExclusively(ctx, func() error { return s.recorder.dropEarlierEpoch(ctx) })
+	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.dropEarlierEpoch(ctx) })
 }
 
 // Take calls replace, which installs another server's model and its version in Options.Shared. It then replays this
 // server's changes that the new model lacks, and returns their number.
 func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
 	err = s.checkpointer.adoptAndCheckpoint(ctx, func() (err error) {
-		repeated, err = s.recorder.adopt(context.WithoutCancel(ctx), replace, s.restorer.replayMissing)
+		repeated, err = s.journalRecorder.adoptPeerModel(context.WithoutCancel(ctx), replace, s.restorer.replayMissingChanges)
 		return err
 	})
 	return repeated, err

@@ -17,7 +17,7 @@ const clearMethod = "clear"
 
 // recordClear journals c as the beginning of the present epoch, so that earlier changes are never replayed into a later
 // model. reset is set if the versions of the mixables were reset, too. The model is locked.
-func (r *recorder) recordClear(c engine.Change, reset bool) {
+func (r *journalRecorder) recordClear(c engine.Change, reset bool) {
 	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Shared.Clears)
 	if reset {
 		c.Outside = mpack.AppendBool(c.Outside, true)
@@ -35,7 +35,7 @@ func (r *recorder) recordClear(c engine.Change, reset bool) {
 
 // replayClear restores the epoch and the column declarations from c, the record with the given number, which
 // recordClear has written. The engine has already been cleared. The model is locked.
-func (r *recorder) replayClear(number uint64, c engine.Change) error {
+func (r *journalRecorder) replayClear(number uint64, c engine.Change) error {
 	// Earlier releases record no declarations with a clear, so the present ones are the default.
 	learned := r.declarations.Present()
 	if c.N == 0 && len(c.Args) > 0 {
@@ -56,47 +56,47 @@ func (r *recorder) replayClear(number uint64, c engine.Change) error {
 	return err
 }
 
-// reset installs a model by calling commit, unless that is nil, and sets the model's version. since is the number of
-// the journal record with which that model's epoch began. The model is locked.
-func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
+// installModelVersion installs a model by calling commit, unless that is nil, and sets the model's version. since is
+// the number of the journal record with which that model's epoch began. The model is locked.
+func (r *journalRecorder) installModelVersion(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
 }
 
-// resetFlags clears the flags that describe the model from before it was cleared or replaced.
-func (r *recorder) resetFlags() {
+// resetModelFlags clears the flags that describe the model from before it was cleared or replaced.
+func (r *journalRecorder) resetModelFlags() {
 	r.modelImported.Store(false)
 	r.diffSent.Store(false)
 	r.modelLacksChanges.Store(false)
 }
 
 // clear empties the model for the given epoch, and journals that. The caller has shut the gate.
-func (r *recorder) clear(ctx context.Context, epoch uint64) error {
+func (r *journalRecorder) clear(ctx context.Context, epoch uint64) error {
 	err := r.replica.Clear(ctx, epoch, func() {
 		r.replica.ResetVersions()
 		r.recordClear(engine.Change{}, true)
 	})
 	if err == nil {
-		r.resetFlags()
+		r.resetModelFlags()
 		r.journal.Commit() //nolint:errcheck // Status reports a failure, and after a restart the manifest demands the clear again
 	}
 	return err
 }
 
-// replace calls commit, which replaces the model, and refuses changes until the new model is saved. The caller has shut
-// the gate.
-func (r *recorder) replace(commit func()) {
-	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
+// replaceModel calls commit, which replaces the model, and refuses changes until the new model is saved. The caller has
+// shut the gate.
+func (r *journalRecorder) replaceModel(commit func()) {
+	r.setUnsavedModelError(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	commit()
-	r.resetFlags()
+	r.resetModelFlags()
 	r.epochStart = r.journal.Stats().Next
 }
 
-// adopt calls replace, which installs another server's model. If that model may lack changes in this server's journal,
-// it then calls replay, and returns the number of replayed changes. The caller has shut the gate.
-func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
+// adoptPeerModel calls replace, which installs another server's model. If that model may lack changes in this server's
+// journal, it then calls replay, and returns the number of replayed changes. The caller has shut the gate.
+func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
 	// Flush first, because the replay reads the journal from its files and would miss buffered records.
 	if err := r.ignoreIfBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
@@ -131,7 +131,7 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 // dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that its earlier
 // changes are never replayed. It also clears the data that the engine has kept through the adoption. The caller has
 // shut the gate.
-func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
+func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)
@@ -151,7 +151,7 @@ func (r *recorder) dropEarlierEpoch(ctx context.Context) error {
 }
 
 // Updated reports whether this server may have executed a client's update since the model was last cleared or loaded.
-func (r *recorder) Updated() bool {
+func (r *journalRecorder) Updated() bool {
 	r.Model.RLock()
 	defer r.Model.RUnlock()
 	return r.afterLastUpdate.Load() > r.epochStart || r.runStart > r.epochStart
@@ -159,4 +159,4 @@ func (r *recorder) Updated() bool {
 
 // Imported reports whether the model is still the one that a standalone server, or one of another
 // cluster, has left in the directory. No journal of the cluster has its changes.
-func (r *recorder) Imported() bool { return r.modelImported.Load() }
+func (r *journalRecorder) Imported() bool { return r.modelImported.Load() }

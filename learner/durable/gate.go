@@ -10,13 +10,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 )
 
-// gate keeps calls that change the model apart from checkpoints, which must contain either all effects of a call or
-// none. The model's lock is not enough: for example, a call counts features while it converts its data, and learns the
-// data later.
+// updateGate keeps calls that change the model apart from checkpoints, which must contain either all effects of a call
+// or none. The model's lock is not enough: for example, a call counts features while it converts its data, and learns
+// the data later.
 //
 // Calls wait at the gate only for a limited time, because a call that is inside may take long. While they wait, they
 // give their threads to reads and to the calls that are inside.
-type gate struct {
+type updateGate struct {
 	// inside is read-locked by each call that is inside, and write-locked while the gate is shut.
 	inside sync.RWMutex
 
@@ -56,7 +56,7 @@ type Pauser interface {
 
 // enter waits until the gate is open, and enters it. The caller must call leave, also after an error, which means that
 // the call should end.
-func (g *gate) enter(call Pauser) error {
+func (g *updateGate) enter(call Pauser) error {
 	if g.closing.Load() == nil && g.inside.TryRLock() {
 		return nil
 	}
@@ -68,11 +68,11 @@ func (g *gate) enter(call Pauser) error {
 	})
 }
 
-func (g *gate) leave() { g.inside.RUnlock() }
+func (g *updateGate) leave() { g.inside.RUnlock() }
 
 // yieldBetweenParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves, waits,
 // and enters again.
-func (g *gate) yieldBetweenParts() {
+func (g *updateGate) yieldBetweenParts() {
 	if c := g.closing.Load(); c != nil && c.yieldBetweenParts {
 		g.leave()
 		c.wait()
@@ -93,7 +93,7 @@ func (c *closeAttempt) wait() {
 // shut waits until no call is inside the gate, and keeps others out until open is called. If calls stay inside, it
 // reopens the gate between its attempts, so that one long call does not block all others. If the flag parts is set, a
 // call that is executed in parts leaves the gate between two parts, so shut need not wait for its end.
-func (g *gate) shut(ctx context.Context, parts bool) error {
+func (g *updateGate) shut(ctx context.Context, parts bool) error {
 	for attempt := firstCloseTimeout; ; attempt = min(2*attempt, maxCloseTimeout) {
 		if g.tryShut(attempt, parts) {
 			return nil
@@ -105,7 +105,7 @@ func (g *gate) shut(ctx context.Context, parts bool) error {
 }
 
 // runWhileShut calls do while the gate is shut.
-func (g *gate) runWhileShut(ctx context.Context, do func() error) error {
+func (g *updateGate) runWhileShut(ctx context.Context, do func() error) error {
 	if err := g.shut(ctx, false); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (g *gate) runWhileShut(ctx context.Context, do func() error) error {
 	return do()
 }
 
-func (g *gate) tryShut(attempt time.Duration, parts bool) bool {
+func (g *updateGate) tryShut(attempt time.Duration, parts bool) bool {
 	g.closeLock.Lock()
 	c := &closeAttempt{make(chan struct{}), time.Now().Add(attempt), parts}
 	g.closing.Store(c)
@@ -129,10 +129,10 @@ func (g *gate) tryShut(attempt time.Duration, parts bool) bool {
 }
 
 // open lets calls enter again.
-func (g *gate) open() {
+func (g *updateGate) open() {
 	g.inside.Unlock()
 	g.endCloseAttempt()
 	g.closeLock.Unlock()
 }
 
-func (g *gate) endCloseAttempt() { close(g.closing.Swap(nil).opened) }
+func (g *updateGate) endCloseAttempt() { close(g.closing.Swap(nil).opened) }

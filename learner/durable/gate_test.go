@@ -25,7 +25,7 @@ func (paused) Pause(wait func()) error {
 func TestGate(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	var g gate
+	var g updateGate
 	var inside, entered atomic.Int64
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -61,7 +61,7 @@ func TestGate(t *testing.T) {
 // A call that is inside may need what calls that wait at the gate hold.
 func TestGateDoesNotBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g gate
+		var g updateGate
 		g.enter(paused{}) //nolint:errcheck // it returns none
 		ctx, stop := context.WithCancel(t.Context())
 		shut := make(chan error)

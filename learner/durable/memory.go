@@ -33,17 +33,17 @@ type memoryUsage struct {
 	used int64
 }
 
-// lastMemory returns the memory as of the last garbage collection.
-func lastMemory() memoryUsage {
+// memoryAtLastGC returns the memory as of the last garbage collection.
+func memoryAtLastGC() memoryUsage {
 	return memoryUsage{debug.SetMemoryLimit(-1), readMetric("/gc/heap/live:bytes")}
 }
 
 // measureMemory returns the present memory. If there is a limit, it collects garbage first.
 func measureMemory() memoryUsage {
-	if lastMemory().limited() {
+	if memoryAtLastGC().hasLimit() {
 		runtime.GC()
 	}
-	return lastMemory()
+	return memoryAtLastGC()
 }
 
 func readMetric(name string) int64 {
@@ -52,7 +52,7 @@ func readMetric(name string) int64 {
 	return int64(sample[0].Value.Uint64())
 }
 
-func (m memoryUsage) limited() bool { return m.limit < math.MaxInt64 }
+func (m memoryUsage) hasLimit() bool { return m.limit < math.MaxInt64 }
 
 // fitsCheckpoint reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary
 // memory besides the model and its copy.
@@ -60,9 +60,9 @@ func (m memoryUsage) fitsCheckpoint(size int64) bool {
 	return m.used+size+max(m.used/2, size/4) <= m.limit
 }
 
-// fitsChild reports whether there is memory for a child process that writes a checkpoint of size bytes. The child
-// builds the whole model again.
-func (m memoryUsage) fitsChild(size int64) bool {
+// fitsChildProcess reports whether there is memory for a child process that writes a checkpoint of size bytes. The
+// child builds the whole model again.
+func (m memoryUsage) fitsChildProcess(size int64) bool {
 	return m.used+childMemoryFactor*max(m.used, size) <= m.limit
 }
 
@@ -90,7 +90,7 @@ func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
 // there is enough memory.
 func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) bool {
 	likely := min(c.size+int64(c.growthPerJournalByte*float64(written-c.journalBytes)), m.used)
-	return likely > smallModelBytes && m.fitsChild(c.estimateNextSize(written, m))
+	return likely > smallModelBytes && m.fitsChildProcess(c.estimateNextSize(written, m))
 }
 
 // measureGrowth sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
@@ -106,7 +106,7 @@ func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
 func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
 	// Without a memory limit, use the last checkpoint's size. An estimate from the heap could be wrong, because the
 	// heap may also contain other models.
-	if !m.limited() {
+	if !m.hasLimit() {
 		return c.size + c.size/16
 	}
 	size := c.estimateNextSize(written, m)

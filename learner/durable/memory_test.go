@@ -27,8 +27,8 @@ func TestMemoryForCheckpoint(t *testing.T) {
 		last := checkpointInfo{size: c.size * mb, heapBytes: c.before * mb, growthPerJournalByte: c.growth}
 		m := memoryUsage{limit: 115 * mb, used: c.used * mb}
 		size := last.estimateNextSize(c.journal*mb, m)
-		if m.fitsCheckpoint(size) != c.fits || m.fitsChild(size) != c.apart || last.isMemoryTight(c.journal*mb, m) != c.pressing {
-			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fitsCheckpoint(size), m.fitsChild(size), last.isMemoryTight(c.journal*mb, m))
+		if m.fitsCheckpoint(size) != c.fits || m.fitsChildProcess(size) != c.apart || last.isMemoryTight(c.journal*mb, m) != c.pressing {
+			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fitsCheckpoint(size), m.fitsChildProcess(size), last.isMemoryTight(c.journal*mb, m))
 		}
 		m.limit = math.MaxInt64
 		if !m.fitsCheckpoint(size) || last.isMemoryTight(c.journal*mb, m) {

@@ -55,7 +55,7 @@ func TestReconfigure(t *testing.T) {
 		"a harmful change":             newServer(t, first.crash(), configured(t, harmful), building),
 		"no way to build an old model": newServer(t, first.crash(), configured(t, harmless)),
 	} {
-		if err := s.Open(t.Context()); !errors.As(err, new(*configError)) {
+		if err := s.Open(t.Context()); !errors.As(err, new(*configMismatchError)) {
 			t.Errorf("%s: Open returns %v", name, err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestReconfigure(t *testing.T) {
 	expectModel(t, s.crash(), "ab", configured(t, harmless))
 
 	// The earlier checkpoint has the old configuration, but the journal after it continues with the new one.
-	if err := newServer(t, s.crash(), configured(t, before)).Open(t.Context()); !errors.As(err, new(*configError)) {
+	if err := newServer(t, s.crash(), configured(t, before)).Open(t.Context()); !errors.As(err, new(*configMismatchError)) {
 		t.Errorf("with the old configuration again, Open returns %v", err)
 	}
 }
@@ -81,7 +81,7 @@ func TestFailedReconfiguration(t *testing.T) {
 		record []byte
 		want   error
 	}{
-		"the old engine cannot be built": {failure, appendHead(nil, new(engine.Change)), failure},
+		"the old engine cannot be built": {failure, appendRecordHeader(nil, new(engine.Change)), failure},
 		"a record cannot be read":        {nil, []byte{0xc1}, errRecord},
 	} {
 		first := openServer(t, newDir(t))
@@ -154,7 +154,7 @@ func TestContradictingDeclarations(t *testing.T) {
 	leaveModel(t, dir, "a", configured(t, `{"window_size": 1, "columns": {"x": "number"}}`))
 
 	s := newServer(t, dir, configured(t, `{"window_size": 1, "columns": {"x": "text"}}`))
-	if err := s.Open(t.Context()); !errors.As(err, new(*configError)) {
+	if err := s.Open(t.Context()); !errors.As(err, new(*configMismatchError)) {
 		t.Errorf("Open returns %v", err)
 	}
 	succeed(t, checkpoint.Check(dir, 2))

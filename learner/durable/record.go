@@ -27,8 +27,8 @@ const (
 	uint8Code     = 0xcc // the first byte of a uint8 in MessagePack
 )
 
-// appendHead appends the beginning of the record for c to b. The caller appends c.Args and c.Outside.
-func appendHead(b []byte, c *engine.Change) []byte {
+// appendRecordHeader appends the beginning of the record for c to b. The caller appends c.Args and c.Outside.
+func appendRecordHeader(b []byte, c *engine.Change) []byte {
 	b = mpack.AppendInt(b, c.Time)
 	b = mpack.AppendRaw(b, c.Method)
 	b = mpack.AppendUint(b, c.Call)
@@ -58,14 +58,14 @@ func readRecord(content []byte) (c engine.Change, audited bool, err error) {
 	audited = r.Len() > 0 && r.Rest()[0] == uint8Code
 	n, size := d.Uint64(), d.Uint64()
 	if d.Err() != nil || n > uint64(r.Len()) || size > uint64(r.Len()) {
-		return c, false, invalidRecord(content)
+		return c, false, invalidRecordError(content)
 	}
 	c.N, c.Args, c.Outside = int(n), r.Rest()[:size], r.Rest()[size:]
 	return c, audited, nil
 }
 
-// invalidRecord returns the error for a record that cannot be read.
-func invalidRecord(content []byte) error {
+// invalidRecordError returns the error for a record that cannot be read.
+func invalidRecordError(content []byte) error {
 	r := mpack.NewReader(content)
 	d := mpack.Decode(&r)
 	_, version := d.Array(), d.Uint64()
@@ -89,7 +89,7 @@ const (
 // IsMix reports whether a record whose method is method belongs to a MIX.
 func IsMix(method string) bool { return method == getDiff || method == putDiff }
 
-// mixRecord is what recorder.Committed journals besides the mixed diff.
+// mixRecord is what journalRecorder.Committed journals besides the mixed diff.
 type mixRecord struct {
 	// includesOwnDiff is set if the mixed diff contains the diff that this server has sent last.
 	includesOwnDiff bool

@@ -20,7 +20,7 @@ func TestRecord(t *testing.T) {
 		{Method: "train", N: 2, Args: []byte{0x90, 0x90}, Outside: []byte{}, Call: 1 << 63, Time: -1},
 		{Args: []byte{}, Outside: []byte{}, Call: 1 << 63, Time: 5},
 	} {
-		record := append(append(appendHead(nil, &c), c.Args...), c.Outside...)
+		record := append(append(appendRecordHeader(nil, &c), c.Args...), c.Outside...)
 		got, err := ReadRecord(record)
 		if err != nil || !cmp.Equal(got, c) {
 			t.Errorf("got %+v, %v; want %+v", got, err, c)
@@ -44,8 +44,8 @@ func TestCarried(t *testing.T) {
 func TestInvalidRecords(t *testing.T) {
 	for name, record := range map[string][]byte{
 		"empty":                           {},
-		"too few bytes":                   appendHead(nil, &engine.Change{Method: "train", Args: []byte{0x90}}),
-		"too many arguments":              appendHead(nil, &engine.Change{Method: "train", N: 1}),
+		"too few bytes":                   appendRecordHeader(nil, &engine.Change{Method: "train", Args: []byte{0x90}}),
+		"too many arguments":              appendRecordHeader(nil, &engine.Change{Method: "train", N: 1}),
 		"the present version as an array": {0x91, recordVersion},
 	} {
 		if _, err := ReadRecord(record); !errors.Is(err, errRecord) {
@@ -59,14 +59,14 @@ func TestInvalidRecords(t *testing.T) {
 }
 
 func FuzzReadRecord(f *testing.F) {
-	f.Add(append(appendHead(nil, &engine.Change{Method: "train", N: 1, Args: []byte{0x90}, Time: 5}), 0x90, 7))
-	f.Add(appendHead(nil, &engine.Change{Call: 1 << 63}))
+	f.Add(append(appendRecordHeader(nil, &engine.Change{Method: "train", N: 1, Args: []byte{0x90}, Time: 5}), 0x90, 7))
+	f.Add(appendRecordHeader(nil, &engine.Change{Call: 1 << 63}))
 	f.Fuzz(func(t *testing.T, record []byte) {
 		c, err := ReadRecord(record)
 		if err != nil {
 			return
 		}
-		again, err := ReadRecord(append(append(appendHead(nil, &c), c.Args...), c.Outside...))
+		again, err := ReadRecord(append(append(appendRecordHeader(nil, &c), c.Args...), c.Outside...))
 		if err != nil || !cmp.Equal(again, c) {
 			t.Errorf("%+v is read as %+v, %v", c, again, err)
 		}
@@ -75,7 +75,7 @@ func FuzzReadRecord(f *testing.F) {
 
 // The form of the number of arguments shows whether a record's writer has recorded failures.
 func TestAuditedRecords(t *testing.T) {
-	present := appendHead(nil, &engine.Change{Method: "clear"})
+	present := appendRecordHeader(nil, &engine.Change{Method: "clear"})
 	many := engine.Change{Method: "train", N: 200, Args: make([]byte, 200)}
 	for name, test := range map[string]struct {
 		record []byte
@@ -84,7 +84,7 @@ func TestAuditedRecords(t *testing.T) {
 	}{
 		"the present release": {present, 0, true},
 		"release e1f43a6":     {bytes.Replace(present, []byte{uint8Code}, nil, 1), 0, false},
-		"many arguments":      {append(appendHead(nil, &many), many.Args...), many.N, true},
+		"many arguments":      {append(appendRecordHeader(nil, &many), many.Args...), many.N, true},
 	} {
 		if c, audited, err := readRecord(test.record); err != nil || c.N != test.n || audited != test.want {
 			t.Errorf("%s: %d arguments; the record is audited: %t, with the error %v", name, c.N, audited, err)

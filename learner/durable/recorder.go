@@ -20,8 +20,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// recorder writes the journal, and tracks whether replaying it after a checkpoint reproduces the present model.
-type recorder struct {
+// journalRecorder writes the journal, and tracks whether replaying it after a checkpoint reproduces the present model.
+type journalRecorder struct {
 	*Options
 	replica      *replica.Replica
 	declarations *declarations.State
@@ -29,7 +29,7 @@ type recorder struct {
 	// ringDependentEngine is the engine if its changes depend on the ring, and otherwise nil.
 	ringDependentEngine owning.Dependent
 	ring                replay.RingTracker
-	gate                gate
+	gate                updateGate
 
 	// lastCallID is the number of the last call. It starts at a random value, so that numbers are unique across
 	// restarts.
@@ -46,7 +46,7 @@ type recorder struct {
 	journal *journal.Log
 
 	// earlierRuns are the earlier lifetimes of the server's process whose records are still in the journal.
-	earlierRuns []run
+	earlierRuns []processRun
 
 	// runID is the id of the present run, and runStart the number of its first record.
 	runID    uint64
@@ -54,7 +54,7 @@ type recorder struct {
 
 	// headerBuf, clock and epochStart are guarded by Model. headerBuf is a buffer that record reuses.
 	headerBuf []byte
-	clock     batchClock
+	clock     cachedClock
 
 	// epochStart is the number of the first record since the model was last cleared or replaced.
 	epochStart uint64
@@ -79,18 +79,19 @@ type recorder struct {
 	// changes, so no checkpoint is written until another model replaces it.
 	modelLacksChanges atomic.Bool
 
-	// unsavedModelErr is the error for changes while the present model is not on disk, or nil; see setUnsaved.
+	// unsavedModelErr is the error for changes while the present model is not on disk, or nil; see
+	// setUnsavedModelError.
 	unsavedModelErr atomic.Pointer[error]
 }
 
 // open continues the journal of a restored model with the record next. sent and imported are the initial values of
 // r.diffSent and r.modelImported.
-func (r *recorder) open(next uint64, sent, imported bool) (err error) {
+func (r *journalRecorder) open(next uint64, sent, imported bool) (err error) {
 	r.runStart = next
 	r.diffSent.Store(sent)
 	r.modelImported.Store(imported)
 	r.lastCallID.Store(rand.Uint64())
-	if r.earlierRuns, err = runsBefore(r.Dir, next); err == nil {
+	if r.earlierRuns, err = readProcessRuns(r.Dir, next); err == nil {
 		r.journal, err = journal.Open(r.Dir, next, r.Sync)
 	}
 	if err == nil {
@@ -101,17 +102,17 @@ func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 }
 
 // Fresh reports whether the state directory had no journal record when it was opened.
-func (r *recorder) Fresh() bool { return r.runStart <= 1 }
+func (r *journalRecorder) Fresh() bool { return r.runStart <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
-func (r *recorder) Begin(call Pauser) error {
+func (r *journalRecorder) Begin(call Pauser) error {
 	// Check the journal before the gate, so that a full disk refuses calls at once even while the gate is shut.
 	if err := r.ignoreIfBestEffort(r.journal.Err()); err != nil {
 		return notExecutedError(err)
 	}
 	err := r.gate.enter(call)
 	if err == nil {
-		if err = r.ignoreIfBestEffort(r.failure()); err == nil {
+		if err = r.ignoreIfBestEffort(r.journalError()); err == nil {
 			return nil
 		}
 		err = notExecutedError(err)
@@ -122,7 +123,7 @@ func (r *recorder) Begin(call Pauser) error {
 
 // ignoreIfBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server
 // continues in spite of disk errors.
-func (r *recorder) ignoreIfBestEffort(err error) error {
+func (r *journalRecorder) ignoreIfBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
 	}
@@ -131,12 +132,12 @@ func (r *recorder) ignoreIfBestEffort(err error) error {
 
 // suspend stops a best-effort journal until the next checkpoint, because of reason, and reports whether it is stopped.
 // It does nothing if reason is nil.
-func (r *recorder) suspend(reason error) bool {
+func (r *journalRecorder) suspend(reason error) bool {
 	if !r.bestEffort || reason == nil {
 		return false
 	}
 	if r.unsavedModelErr.Load() == nil {
-		r.Log.Warn("a crash would lose updates, because " + r.setUnsaved(reason).Error())
+		r.Log.Warn("a crash would lose updates, because " + r.setUnsavedModelError(reason).Error())
 	}
 	return true
 }
@@ -147,17 +148,17 @@ func notExecutedError(err error) error {
 	return fmt.Errorf("%w%s", notLearningError(err), service.NotExecuted)
 }
 
-// failure returns why changes cannot be recorded, or nil.
-func (r *recorder) failure() error {
+// journalError returns why changes cannot be recorded, or nil.
+func (r *journalRecorder) journalError() error {
 	if p := r.unsavedModelErr.Load(); p != nil {
 		return *p
 	}
 	return r.journal.Err()
 }
 
-// setUnsaved makes the recorder refuse changes, because the present model is neither in a checkpoint nor in the
-// journal. It returns the error with which they are refused. If reason is nil, changes are accepted again.
-func (r *recorder) setUnsaved(reason error) error {
+// setUnsavedModelError makes the recorder refuse changes, because the present model is neither in a checkpoint nor in
+// the journal. It returns the error with which they are refused. If reason is nil, changes are accepted again.
+func (r *journalRecorder) setUnsavedModelError(reason error) error {
 	if reason == nil {
 		r.unsavedModelErr.Store(nil)
 		return nil
@@ -170,19 +171,19 @@ func (r *recorder) setUnsaved(reason error) error {
 
 // needsCheckpoint reports whether a checkpoint is needed because replaying the journal would not reproduce the present
 // model: another model was loaded, or records may have been lost.
-func (r *recorder) needsCheckpoint() bool {
+func (r *journalRecorder) needsCheckpoint() bool {
 	return r.unsavedModelErr.Load() != nil || r.journal.Broken()
 }
 
 // NextCall returns a number that identifies a call.
-func (r *recorder) NextCall() uint64 { return max(r.lastCallID.Add(1), 1) }
+func (r *journalRecorder) NextCall() uint64 { return max(r.lastCallID.Add(1), 1) }
 
 // End must follow each successful Begin. The call's reply must not be sent before Commit has returned, or a crash could
 // lose an acknowledged update.
-func (r *recorder) End() { r.gate.leave() }
+func (r *journalRecorder) End() { r.gate.leave() }
 
 // Changed implements engine.Recorder.
-func (r *recorder) Changed(c engine.Change) {
+func (r *journalRecorder) Changed(c engine.Change) {
 	if c.Method == clearMethod {
 		r.replica.Cleared(r.replica.NextEpoch())
 		r.recordClear(c, false)
@@ -198,8 +199,8 @@ func (r *recorder) Changed(c engine.Change) {
 
 // record appends c to the journal. If a replay of c needs the hash ring and would not know it yet, the ring is recorded
 // first.
-func (r *recorder) record(c engine.Change) {
-	if r.suspend(r.failure()) {
+func (r *journalRecorder) record(c engine.Change) {
+	if r.suspend(r.journalError()) {
 		return
 	}
 
@@ -208,51 +209,51 @@ func (r *recorder) record(c engine.Change) {
 	// therefore not use r.headerBuf and r.clock, which that lock guards.
 	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
-		r.journal.Append(appendHead(nil, &c), c.Args)
+		r.journal.Append(appendRecordHeader(nil, &c), c.Args)
 		return
 	}
 	if c.Time == 0 {
 		c.Time = r.clock.read(r.Now, r.journal.Committed())
 	}
 	r.recordRing(c.Time)
-	r.headerBuf = appendHead(r.headerBuf[:0], &c)
+	r.headerBuf = appendRecordHeader(r.headerBuf[:0], &c)
 	r.journal.Append(r.headerBuf, c.Args, c.Outside)
 }
 
 // recordRing journals the hash ring if the next change depends on it, and a replay would not know the ring yet.
-func (r *recorder) recordRing(now int64) {
+func (r *journalRecorder) recordRing(now int64) {
 	if r.ringDependentEngine == nil || r.Ring == nil {
 		return
 	}
 	if content := r.ring.Next(r.Ring()); content != nil {
-		r.journal.Append(appendHead(nil, &engine.Change{Time: now}), content)
+		r.journal.Append(appendRecordHeader(nil, &engine.Change{Time: now}), content)
 	}
 }
 
 // Sent records that the server has sent its diff for a MIX. The model is locked for reading.
-func (r *recorder) Sent() {
+func (r *journalRecorder) Sent() {
 	r.diffSent.Store(true)
-	if r.failure() != nil {
+	if r.journalError() != nil {
 		r.unreplayableChanges.Add(1)
 		return
 	}
-	r.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
+	r.journal.Append(appendRecordHeader(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
 }
 
 // Mixed journals that result, a mixed diff, was added to the model. includesOwnDiff is set if it contains the diff that
 // this server has sent last. before is the version that the model had until then. The model is locked.
-func (r *recorder) Mixed(result []byte, includesOwnDiff bool, before changes.Model) {
+func (r *journalRecorder) Mixed(result []byte, includesOwnDiff bool, before changes.Model) {
 	r.Committed(result, includesOwnDiff, before, nil)
 }
 
 // Committed journals a mixed diff as Mixed does, together with calls, the broadcast updates that were distributed with
 // it. They go into the same record, because the model's new version counts them as applied.
-func (r *recorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
+func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.receivedMixResult.Store(true)
 
 	// While the journal cannot be written, drop the record: buffered results of MIX would fill the memory.
-	if r.failure() != nil {
+	if r.journalError() != nil {
 		r.unreplayableChanges.Add(1)
 		return
 	}
@@ -265,18 +266,18 @@ func (r *recorder) Committed(result []byte, includesOwnDiff bool, before changes
 }
 
 // Between implements engine.Recorder.
-func (r *recorder) Between() { r.gate.yieldBetweenParts() }
+func (r *journalRecorder) Between() { r.gate.yieldBetweenParts() }
 
-// batchClock provides the times of records. Records that are committed together share one time, because reading the
+// cachedClock provides the times of records. Records that are committed together share one time, because reading the
 // system's clock takes as long as the rest of Changed for a short call.
-type batchClock struct {
+type cachedClock struct {
 	time int64
 
 	// reusesLeft is how many more records may reuse the cached time before the system's clock is read again.
 	reusesLeft int
 }
 
-func (c *batchClock) read(now func() time.Time, committed bool) int64 {
+func (c *cachedClock) read(now func() time.Time, committed bool) int64 {
 	if committed || c.reusesLeft == 0 {
 		c.time, c.reusesLeft = now().UnixNano(), 32
 	}
@@ -285,7 +286,7 @@ func (c *batchClock) read(now func() time.Time, committed bool) int64 {
 }
 
 // Commit returns when all changes are as safe as Options.Sync demands.
-func (r *recorder) Commit() error {
+func (r *journalRecorder) Commit() error {
 	defer r.Writes.End(r.Writes.Begin())
 	updated := r.afterLastUpdate.Load()
 	files.Await(r.Dir)
@@ -303,7 +304,7 @@ const pauseTimeout = 500 * time.Millisecond
 // Pause waits until no call is changing the model, and keeps others from starting until resume is called. The model
 // then has exactly the changes that Own returns. Without the pause, a diff could include the feature counts of data
 // that a call has converted but not learned yet. If a call takes too long, Pause returns anyway.
-func (r *recorder) Pause(ctx context.Context) (resume func()) {
+func (r *journalRecorder) Pause(ctx context.Context) (resume func()) {
 	ctx, cancel := context.WithTimeout(ctx, pauseTimeout)
 	defer cancel()
 	if err := r.gate.shut(ctx, true); err != nil {
@@ -312,9 +313,9 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 	return r.gate.open
 }
 
-// cut starts a new segment of the journal, and returns the description of a checkpoint at that point. last is the
-// record number of the previous checkpoint. The caller has shut the gate.
-func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
+// rotateJournal starts a new segment of the journal, and returns the description of a checkpoint at that point. last is
+// the record number of the previous checkpoint. The caller has shut the gate.
+func (r *journalRecorder) rotateJournal(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {
 		// Append an empty record, because checkpoints are named by record number and the new one needs its own.
@@ -324,18 +325,18 @@ func (r *recorder) cut(last uint64) (x checkpointInfo, err error) {
 	write := r.Writes.Begin()
 	x.nextRecord, err = r.journal.Cut()
 	r.Writes.End(write)
-	x.modelName, x.unreplayableChanges = r.Shared.Name, r.noteCut()
+	x.modelName, x.unreplayableChanges = r.Shared.Name, r.noteCheckpointBoundary()
 	r.Model.RUnlock()
 	x.journalBytes, x.updatePause = r.journal.Stats().Bytes, time.Since(start)
 	return x, err
 }
 
-// noteCut is called at the point in the journal at which a checkpoint is made. It returns the value of
+// noteCheckpointBoundary is called at the point in the journal at which a checkpoint is made. It returns the value of
 // r.unreplayableChanges that the checkpoint covers.
 //
 // A MIX in progress raises that counter, so that another checkpoint follows: this one does not record that a diff was
 // sent, so the result of the MIX cannot be replayed after it.
-func (r *recorder) noteCut() uint64 {
+func (r *journalRecorder) noteCheckpointBoundary() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {
 		return r.unreplayableChanges.Add(1) - 1

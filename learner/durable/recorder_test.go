@@ -125,7 +125,7 @@ func TestCallInPartsAtTheGate(t *testing.T) {
 		"a checkpoint between two parts": {false, true, context.DeadlineExceeded},
 	} {
 		simulate(t, name, func(t *testing.T) {
-			var g gate
+			var g updateGate
 			succeed(t, g.enter(paused{}))
 			g.yieldBetweenParts() // has no effect while the gate is open
 			ctx, cancel := context.WithTimeout(t.Context(), 2*firstCloseTimeout)
@@ -312,7 +312,7 @@ func TestFailedSync(t *testing.T) {
 
 // The first record that a model lacks is in the earliest run of which it does not have all changes.
 func TestLacking(t *testing.T) {
-	runs := []run{{id: 7, first: 1, next: 3}, {id: 8, first: 3, next: 6}}
+	runs := []processRun{{id: 7, first: 1, next: 3}, {id: 8, first: 3, next: 6}}
 	for want, has := range map[uint64]changes.Set{0: {7: 2, 8: 3}, 2: {7: 1, 8: 3}, 5: {7: 2, 8: 2}} {
 		if first, lacks := firstMissingRecord(runs, has); first != want || lacks != (want != 0) {
 			t.Errorf("a model with %v lacks record %d: %t", has, first, lacks)

@@ -221,9 +221,9 @@ func TestInterruptedRestore(t *testing.T) {
 func TestUnreadableRecords(t *testing.T) {
 	for name, record := range map[string][]byte{
 		"an invalid record":     {0xc1},
-		"an unknown method":     appendHead(nil, &engine.Change{Method: "later"}),
-		"an invalid result":     appendHead(nil, &engine.Change{Method: putDiff}),
-		"a method of no engine": appendHead(nil, &engine.Change{Method: "load"}),
+		"an unknown method":     appendRecordHeader(nil, &engine.Change{Method: "later"}),
+		"an invalid result":     appendRecordHeader(nil, &engine.Change{Method: putDiff}),
+		"a method of no engine": appendRecordHeader(nil, &engine.Change{Method: "load"}),
 	} {
 		s := openServer(t, newDir(t), mixing)
 		s.journal.Append(record)
@@ -268,7 +268,7 @@ func TestUnloadableCheckpoints(t *testing.T) {
 
 			next.expectText("a")
 			next.expectCheckpoints("after the restart", 1)
-			_, err := os.Stat(next.childDir())
+			_, err := os.Stat(next.childProcessDir())
 			expectError(t, "a look at the other process's directory", err, fs.ErrNotExist)
 		})
 	}

@@ -34,7 +34,7 @@ type journalSurvey struct {
 	audit replay.Audit
 }
 
-func newSurvey() *journalSurvey { return &journalSurvey{endedCalls: make(map[uint64]bool)} }
+func newJournalSurvey() *journalSurvey { return &journalSurvey{endedCalls: make(map[uint64]bool)} }
 
 func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) error {
 	c, err := ReadRecord(content)
@@ -191,9 +191,9 @@ func (r *restorer) replayMix(c engine.Change) error {
 	return nil
 }
 
-// replayMissing replays this server's changes that its newly adopted model lacks, and returns their number. It skips
-// broadcast updates, because the server from which the model came has received them, too.
-func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) {
+// replayMissingChanges replays this server's changes that its newly adopted model lacks, and returns their number. It
+// skips broadcast updates, because the server from which the model came has received them, too.
+func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err error) {
 	has, runs := r.Shared.Changes, r.rec.runsUpToRecord(r.rec.journal.Stats().Next)
 	from, ok := firstMissingRecord(runs, has)
 	if !ok {
@@ -211,7 +211,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first
 	}
-	calls := newSurvey()
+	calls := newJournalSurvey()
 	if err := readRecordsFrom(v, from, calls.add); err != nil {
 		return 0, err
 	}
@@ -236,7 +236,7 @@ func (r *restorer) replayMissing(ctx context.Context) (repeated int, err error) 
 		repeated++
 		return errors.Join(ctx.Err(), r.replayRecord(ctx, number, content, calls))
 	})
-	return repeated, errors.Join(err, r.reportLosses(calls.audit.Losses(), r.rec.journal.Stats().Next))
+	return repeated, errors.Join(err, r.reportFailedReplays(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
 
 // readRecordsFrom calls do for each record in v, starting with the number from. It continues past a single missing number,
@@ -252,9 +252,9 @@ func readRecordsFrom(v *journal.View, from uint64, do func(number uint64, conten
 	}
 }
 
-// reportLosses counts and logs losses, the calls that had succeeded but have failed in the replay. The model lacks
-// them, so it also preserves the journal before the record next.
-func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
+// reportFailedReplays counts and logs losses, the calls that had succeeded but have failed in the replay. The model
+// lacks them, so it also preserves the journal before the record next.
+func (r *restorer) reportFailedReplays(losses []replay.Loss, next uint64) error {
 	if len(losses) == 0 {
 		return nil
 	}
@@ -271,9 +271,9 @@ func (r *restorer) reportLosses(losses []replay.Loss, next uint64) error {
 	if r.purpose == restoreToRead {
 		return nil
 	}
-	// If an earlier start has preserved a directory of this name, linkState replaces it. That loses nothing, because
-	// the journal still has all records that were in it.
-	dir, err := r.checkpoints.linkState(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().nextRecord), next)
+	// If an earlier start has preserved a directory of this name, hardLinkStateFiles replaces it. That loses nothing,
+	// because the journal still has all records that were in it.
+	dir, err := r.checkpoints.hardLinkStateFiles(fmt.Sprintf("unreplayed-%016d", r.checkpoints.last.Load().nextRecord), next)
 	if err != nil {
 		return fmt.Errorf("keep the calls that cannot be replayed: %w", err)
 	}

@@ -18,7 +18,7 @@ import (
 // restorer rebuilds the model from a checkpoint and the journal.
 type restorer struct {
 	*Options
-	rec         *recorder
+	rec         *journalRecorder
 	checkpoints *checkpointer
 	handlers    map[string]engine.Handler
 	mixing      Mixing
@@ -31,7 +31,7 @@ type restorer struct {
 	// originCluster is the cluster that has written the loaded checkpoint.
 	originCluster string
 
-	// diffSent and imported are the initial values of recorder.diffSent and recorder.modelImported.
+	// diffSent and imported are the initial values of journalRecorder.diffSent and journalRecorder.modelImported.
 	diffSent, imported bool
 
 	// progress is how far the replay has read the journal. It is nil until a record has been read, so its Total is
@@ -74,13 +74,13 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 		return r.writeFirstCheckpoint(ctx)
 	}
 	damaged, err := r.loadNewest(list)
-	if other := (*configError)(nil); errors.As(err, &other) {
+	if other := (*configMismatchError)(nil); errors.As(err, &other) {
 		return r.reconfigure(ctx, other)
 	}
 	if err != nil {
 		return 0, err
 	}
-	next, calls, replayed := list[len(damaged)], newSurvey(), r.checkpoints.beginReplay()
+	next, calls, replayed := list[len(damaged)], newJournalSurvey(), r.checkpoints.beginReplay()
 	// This first read also removes incomplete records at the end of the journal.
 	surveyed, err := journal.Read(r.Dir, next, calls.add)
 	if err != nil {
@@ -113,7 +113,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 	if err != nil && !errors.Is(err, errUnfinishedMix) {
 		return 0, err
 	}
-	if err := r.reportLosses(calls.audit.Losses(), end.Next); err != nil {
+	if err := r.reportFailedReplays(calls.audit.Losses(), end.Next); err != nil {
 		return 0, err
 	}
 
@@ -146,7 +146,7 @@ func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
 	for i := 0; ; i++ {
 		r.originCluster, err = r.checkpoints.load(list[i], r.Text)
 		switch {
-		case err == nil || errors.As(err, new(*configError)):
+		case err == nil || errors.As(err, new(*configMismatchError)):
 			return list[:i], err
 		case i == len(list)-1:
 			return nil, fmt.Errorf("%w: there is no earlier one, so replace the directory by a backup, or start with another one", err)
@@ -184,7 +184,7 @@ func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	}
 	r.Model.Lock()
 	defer r.Model.Unlock()
-	r.rec.reset(nil, version, since)
+	r.rec.installModelVersion(nil, version, since)
 	return nil
 }
 
@@ -205,7 +205,7 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 	r.Log.Info("the model is that of " + place)
 	// Preserve the files of the imported model, because the cluster's model may replace it.
 	if r.First != nil {
-		dir, err := r.checkpoints.linkState(unmergedPrefix+formatDirTime(r.Now()), next)
+		dir, err := r.checkpoints.hardLinkStateFiles(unmergedPrefix+formatDirTime(r.Now()), next)
 		if err != nil {
 			return fmt.Errorf("keep the model of %s: %w", place, err)
 		}

@@ -147,7 +147,7 @@ func TestInterruptedTake(t *testing.T) {
 	s := openServer(t, newDir(t), inCluster)
 	s.push("a")
 	failure := errors.New("the journal cannot be read")
-	_, err := s.recorder.adopt(t.Context(),
+	_, err := s.journalRecorder.adoptPeerModel(t.Context(),
 		func() { s.locked(func() { s.notes.text = "other:" }) },
 		func(context.Context) (int, error) { return 0, failure },
 	)

@@ -12,36 +12,37 @@ import (
 // The journal is kept for as long as another server's model may lack changes in it. This server may have to adopt that
 // model, and then replays these changes into it.
 
-// run is one lifetime of the server's process. Its records have the numbers from first up to, but not including, next.
-type run struct{ id, first, next uint64 }
+// processRun is one lifetime of the server's process. Its records have the numbers from first up to, but not including,
+// next.
+type processRun struct{ id, first, next uint64 }
 
-// changes returns the number of the run's records. In a changes.Set, they are numbered from 1.
-func (r run) changes() uint64 { return r.next - r.first }
+// recordCount returns the number of the run's records. In a changes.Set, they are numbered from 1.
+func (r processRun) recordCount() uint64 { return r.next - r.first }
 
-// runsBefore returns the runs in the journal in dir. next is the number after its last record.
-func runsBefore(dir string, next uint64) ([]run, error) {
+// readProcessRuns returns the runs in the journal in dir. next is the number after its last record.
+func readProcessRuns(dir string, next uint64) ([]processRun, error) {
 	v, err := journal.Look(dir)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
 	list, err := v.Runs()
-	var runs []run
+	var runs []processRun
 	for i, r := range list {
 		end := next
 		if i+1 < len(list) {
 			end = list[i+1].First
 		}
-		runs = append(runs, run{r.ID, r.First, end})
+		runs = append(runs, processRun{r.ID, r.First, end})
 	}
 	return runs, err
 }
 
 // firstMissingRecord returns the number of the first journal record of runs that the given set of changes lacks. ok is
 // false if it lacks none.
-func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
+func firstMissingRecord(runs []processRun, has changes.Set) (first uint64, ok bool) {
 	for _, r := range runs {
-		if n := has[r.id]; n < r.changes() {
+		if n := has[r.id]; n < r.recordCount() {
 			return r.first + n, true
 		}
 	}
@@ -49,10 +50,10 @@ func firstMissingRecord(runs []run, has changes.Set) (first uint64, ok bool) {
 }
 
 // changesOf returns the set of all changes that the server has made in the given runs of its process.
-func changesOf(runs []run) changes.Set {
+func changesOf(runs []processRun) changes.Set {
 	set := make(changes.Set, len(runs))
 	for _, r := range runs {
-		if n := r.changes(); n > 0 {
+		if n := r.recordCount(); n > 0 {
 			set[r.id] = n
 		}
 	}
@@ -60,16 +61,18 @@ func changesOf(runs []run) changes.Set {
 }
 
 // runsUpToRecord returns the earlier runs, and the present one up to the record next.
-func (r *recorder) runsUpToRecord(next uint64) []run {
-	return append(slices.Clip(r.earlierRuns), run{r.journal.Run(), r.runStart, next})
+func (r *journalRecorder) runsUpToRecord(next uint64) []processRun {
+	return append(slices.Clip(r.earlierRuns), processRun{r.journal.Run(), r.runStart, next})
 }
 
 // Own returns the changes that this server has made. The model is locked.
-func (r *recorder) Own() changes.Set { return changesOf(r.runsUpToRecord(r.journal.Stats().Next)) }
+func (r *journalRecorder) Own() changes.Set {
+	return changesOf(r.runsUpToRecord(r.journal.Stats().Next))
+}
 
 // Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may
 // leave out later records, which only describe MIX. The model is locked.
-func (r *recorder) Updates() changes.Set {
+func (r *journalRecorder) Updates() changes.Set {
 	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
@@ -78,7 +81,7 @@ func (r *recorder) Updates() changes.Set {
 // That is at most from, the first record that the oldest checkpoint needs. An earlier record must stay if no MIX has
 // shared it yet, or if a model that this server may adopt could lack it. kept is the set of mixed changes that all
 // checkpoints contain.
-func (r *recorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
+func (r *journalRecorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil
 	}

@@ -171,7 +171,7 @@ func TestKept(t *testing.T) {
 func TestCheckpointAfterARest(t *testing.T) {
 	for name, change := range map[string]func(*server){
 		"an update":     func(s *server) { s.push("a") },
-		"a failed save": func(s *server) { _ = s.setUnsaved(syscall.EIO) },
+		"a failed save": func(s *server) { _ = s.setUnsavedModelError(syscall.EIO) },
 	} {
 		simulate(t, name, func(t *testing.T) {
 			s := openServer(t, newDir(t))

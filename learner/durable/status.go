@@ -35,11 +35,11 @@ func (s *Store) Ready() error {
 	if s.restored.Load() {
 		return nil
 	}
-	return cmp.Or(s.blockedError(), s.restorer.progressError())
+	return cmp.Or(s.pendingOpenError(), s.restorer.progressError())
 }
 
-// blockedError returns the disk error because of which Open is waiting, or nil.
-func (s *Store) blockedError() error {
+// pendingOpenError returns the disk error because of which Open is waiting, or nil.
+func (s *Store) pendingOpenError() error {
 	if p := s.openError.Load(); p != nil && s.last.Load() == nil {
 		return *p
 	}
@@ -55,7 +55,7 @@ func (s *Store) Status(set func(key, value string)) {
 		return
 	}
 	text := ""
-	if err := s.failure(); err != nil {
+	if err := s.journalError(); err != nil {
 		text = err.Error()
 	}
 	set("state_error", text)
@@ -80,7 +80,7 @@ func (s *Store) Metrics(set metrics.Set) {
 			ratio = float64(p.Done) / float64(p.Total)
 		}
 		set(restoredRatio, ratio)
-		set(journalFailing, metrics.Flag(s.blockedError() != nil))
+		set(journalFailing, metrics.Flag(s.pendingOpenError() != nil))
 		return
 	}
 	set(restoredRatio, 1)
@@ -93,5 +93,5 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(journalSyncs, float64(stats.Syncs))
 	set(journalSyncDuration, stats.Took.Seconds())
 	set(replayFailures, float64(s.restorer.lostCalls.Load()))
-	set(journalFailing, metrics.Flag(s.failure() != nil))
+	set(journalFailing, metrics.Flag(s.journalError() != nil))
 }

@@ -29,7 +29,7 @@ func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func()
 // in a subdirectory, which it returns. A failure to do so does not prevent the switch.
 func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
 	if s.Keep != 0 {
-		c.flushForAside(ctx)
+		c.flushBeforeSettingAside(ctx)
 	}
 	err = c.replace(ctx, s, func() error {
 		if s.Before != nil {
@@ -39,7 +39,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 			return nil
 		}
 		var failed error
-		if aside, failed = c.setAsideUpTo(s.Keep, func() (checkpointInfo, error) { return c.rec.cut(c.last.Load().nextRecord) }); failed != nil {
+		if aside, failed = c.setAsideAtJournalCut(s.Keep, func() (checkpointInfo, error) { return c.rec.rotateJournal(c.last.Load().nextRecord) }); failed != nil {
 			c.Log.Error("the model that is being replaced cannot be kept: " + failed.Error())
 			aside.Shared = aside.Shared || aside.Dir == ""
 		}
@@ -60,11 +60,11 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 		if err := before(); err != nil {
 			return err
 		}
-		c.rec.replace(s.Commit)
+		c.rec.replaceModel(s.Commit)
 		if s.File == "" {
 			return c.rec.ignoreIfBestEffort(c.saveWithoutJournal())
 		}
-		return c.rec.setUnsaved(c.adoptFile(s.File))
+		return c.rec.setUnsavedModelError(c.adoptFile(s.File))
 	})
 }
 
@@ -76,7 +76,7 @@ func (c *checkpointer) adoptFile(path string) error {
 		return err
 	}
 	stats := c.rec.journal.Stats()
-	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCut(), at: c.Now()}
+	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary(), at: c.Now()}
 	c.Model.RLock()
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
 	state := engine.AppendState(o.append(nil), c.Engine)

@@ -9,14 +9,14 @@ import (
 // maxShareDelay is the time within which a node should share an update.
 const maxShareDelay = 10 * time.Second
 
-// backlog measures how long a node's updates wait until they are shared.
-type backlog struct {
+// shareBacklog measures how long a node's updates wait until they are shared.
+type shareBacklog struct {
 	mu sync.Mutex
 
 	// oldestUnshared is the time of the oldest update that is not shared yet, or zero if there is none.
 	oldestUnshared time.Time
 
-	// oldestUnsent is the time of the oldest update since the last noteSent, or zero.
+	// oldestUnsent is the time of the oldest update since the last noteDiffSent, or zero.
 	oldestUnsent time.Time
 
 	// recentDelays has how long the oldest update of each of the latest rounds has waited. It has three entries,
@@ -28,7 +28,7 @@ type backlog struct {
 }
 
 // noteUpdate records an update.
-func (b *backlog) noteUpdate() {
+func (b *shareBacklog) noteUpdate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.oldestUnsent.IsZero() {
@@ -39,15 +39,15 @@ func (b *backlog) noteUpdate() {
 	}
 }
 
-// noteSent records that all updates so far are in a round, which may still fail.
-func (b *backlog) noteSent() {
+// noteDiffSent records that all updates so far are in a round, which may still fail.
+func (b *shareBacklog) noteDiffSent() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.oldestUnsent = time.Time{}
 }
 
-// noteShared records that the round has succeeded, so that the updates before the last noteSent are shared.
-func (b *backlog) noteShared() {
+// noteShared records that the round has succeeded, so that the updates before the last noteDiffSent are shared.
+func (b *shareBacklog) noteShared() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.oldestUnshared.Equal(b.oldestUnsent) {
@@ -58,7 +58,7 @@ func (b *backlog) noteShared() {
 }
 
 // clear records that nothing is left to share.
-func (b *backlog) clear() {
+func (b *shareBacklog) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.oldestUnshared, b.oldestUnsent = time.Time{}, time.Time{}
@@ -67,7 +67,7 @@ func (b *backlog) clear() {
 // delays returns how long the oldest unshared update has waited so far, and the sustained delay. For the latter, it
 // takes the longest wait of an update in each of the latest rounds, and returns the smallest of these, so that one slow
 // round does not count. sustained is 0 once the node has had nothing to share for a while.
-func (b *backlog) delays() (age, sustained time.Duration) {
+func (b *shareBacklog) delays() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	idle := time.Since(b.lastShared)

@@ -8,8 +8,8 @@ import (
 
 func TestBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b backlog
-		round := func() { b.noteSent(); b.noteShared() }
+		var b shareBacklog
+		round := func() { b.noteDiffSent(); b.noteShared() }
 		again := func() { round(); b.noteUpdate() }
 		for _, step := range []struct {
 			name                  string
@@ -19,9 +19,9 @@ func TestBacklog(t *testing.T) {
 			{"no update", round, 5, 0, 0},
 			{"an update", b.noteUpdate, 2, 2, 0},
 			{"another one", b.noteUpdate, 1, 3, 0},
-			{"a round that fails", b.noteSent, 1, 4, 0},
+			{"a round that fails", b.noteDiffSent, 1, 4, 0},
 			{"an update after it", b.noteUpdate, 1, 5, 0},
-			{"the next round begins", b.noteSent, 1, 6, 0},
+			{"the next round begins", b.noteDiffSent, 1, 6, 0},
 			{"an update during it", b.noteUpdate, 20, 26, 0},
 			{"it ends", b.noteShared, 1, 21, 0},
 			{"the second late round", again, 12, 12, 0},

@@ -31,7 +31,7 @@ type Client struct {
 	pool  *rpc.Pool
 
 	// transfers is only used to make calls in parts, never to answer them.
-	transfers transfers
+	transfers chunkedTransfers
 }
 
 // NewClient returns a client that authenticates with certs, which is nil for an open cluster.
@@ -39,7 +39,7 @@ func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil
 
 // NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
 func NewClientWithDial(certs *cert.Folder, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
-	c := &Client{certs: certs, dial: dial, transfers: transfers{partSize: partSize}}
+	c := &Client{certs: certs, dial: dial, transfers: chunkedTransfers{partSize: partSize}}
 	c.pool = c.newPool(clientTimeout)
 	return c
 }
@@ -99,14 +99,14 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 // Model returns a packed copy of the model of the node at addr.
 func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_model", nil, nil)
-	return model, translateUnsupported(err)
+	return model, translateMissingMethod(err)
 }
 
 // Checkpoint returns a copy of the model of the node at addr. Unlike for Model, the node sends a checkpoint that it
 // writes for this purpose, so that its clients' calls hardly wait.
 func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
-	return model, translateUnsupported(err)
+	return model, translateMissingMethod(err)
 }
 
 // Previous returns a copy of the model that the node at addr had in the given epoch, before its model was last
@@ -150,13 +150,13 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 		return nil, fmt.Errorf("read the model: %w", err)
 	}
 	result, err := c.transfers.call(ctx, c.pool, addr, method, argument, nil)
-	return result, translateUnsupported(err)
+	return result, translateMissingMethod(err)
 }
 
 // ErrMixer is the error for nodes with another mixer, which do not copy whole models.
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
-func translateUnsupported(err error) error {
+func translateMissingMethod(err error) error {
 	// The node supports chunked calls, but not the method that was called through them.
 	if outcome.Has(err, outcome.NoMethod) {
 		return ErrMixer

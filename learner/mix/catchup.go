@@ -15,16 +15,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// versionError is the error for a model from a cluster with another protocol.
-type versionError struct{ got uint64 }
+// protocolVersionError is the error for a model from a cluster with another protocol.
+type protocolVersionError struct{ got uint64 }
 
-func (e *versionError) Error() string {
+func (e *protocolVersionError) Error() string {
 	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocolVersion, e.got)
 }
 
 // catchUp copies the model of another node, if there is one, and mixes to find
 // out whether that model is the latest. This node is the master.
-func (m *linear) catchUp(ctx context.Context) error {
+func (m *linearMixer) catchUp(ctx context.Context) error {
 	err := m.copyFromDonor(ctx)
 	if !errors.Is(err, membership.ErrFloor) {
 		return err
@@ -37,7 +37,7 @@ func (m *linear) catchUp(ctx context.Context) error {
 
 // copyFromDonor is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if all
 // their models lack changes that the cluster's low-water mark requires.
-func (m *linear) copyFromDonor(ctx context.Context) error {
+func (m *linearMixer) copyFromDonor(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
 	}
@@ -67,7 +67,7 @@ func (m *linear) copyFromDonor(ctx context.Context) error {
 		if err == nil || errors.Is(err, membership.ErrNotNewer) {
 			return m.mix(ctx)
 		}
-		switch version, mismatch := errors.AsType[*versionError](err); {
+		switch version, mismatch := errors.AsType[*protocolVersionError](err); {
 		case mismatch:
 			m.Log.Error(version.Error())
 			m.cancel()
@@ -88,7 +88,7 @@ func (m *linear) copyFromDonor(ctx context.Context) error {
 }
 
 // copyModelFrom replaces this node's model by that of the node from.
-func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err error) {
+func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (err error) {
 	defer recoverAsError(&err)
 	pool := m.newPool()
 	defer pool.Close()
@@ -119,7 +119,7 @@ func (m *linear) copyModelFrom(ctx context.Context, from coord.Identity) (err er
 // declarationsOf fetches the column declarations of the model that was just copied from another node. If that node has
 // replaced its model since, they may not fit the copy. That is harmless, because the copy is then outdated and will be
 // replaced, too.
-func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
+func (m *linearMixer) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {
 		return state.Given(), nil
@@ -139,7 +139,7 @@ func (m *linear) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.
 
 // activeEpoch returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole model, because
 // servers of earlier releases have no other call that reports the epoch without side effects.
-func (m *linear) activeEpoch(ctx context.Context) uint64 {
+func (m *linearMixer) activeEpoch(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
 		m.Log.Warn("the epoch of the cluster's model is not known: " + err.Error())
@@ -171,7 +171,7 @@ func parseModel(result []byte) ([]byte, error) {
 		return nil, err
 	}
 	if version != protocolVersion {
-		return nil, &versionError{version}
+		return nil, &protocolVersionError{version}
 	}
 	return r.Raw()
 }

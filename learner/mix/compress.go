@@ -22,8 +22,8 @@ var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 // isCompressed reports whether the payload b is a Zstandard frame.
 func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 
-// encoder compresses payloads. Its methods may return their argument.
-type encoder struct {
+// diffCompressor compresses payloads. Its methods may return their argument.
+type diffCompressor struct {
 	// zstd returns the compressor. It is created on first use, because it needs half a megabyte.
 	zstd func() *zstd.Encoder
 	// diffsAreDense is set if diffs are arrays that can be read in place. Compressing them would take much of a round's
@@ -35,13 +35,13 @@ type encoder struct {
 // to its journal, and with few updates, that is most of what it writes.
 const maxCompressedDenseBytes = 128 << 10
 
-// newEncoder returns an encoder that suits the diffs of mixables.
-func newEncoder(mixables []engine.Mixable) encoder {
+// newDiffCompressor returns a compressor that suits the diffs of mixables.
+func newDiffCompressor(mixables []engine.Mixable) diffCompressor {
 	isDense := func(m engine.Mixable) bool {
 		_, ok := m.(interface{ Dense() })
 		return ok
 	}
-	return encoder{zstd: sync.OnceValue(newZstd), diffsAreDense: slices.ContainsFunc(mixables, isDense)}
+	return diffCompressor{zstd: sync.OnceValue(newZstd), diffsAreDense: slices.ContainsFunc(mixables, isDense)}
 }
 
 func newZstd() *zstd.Encoder {
@@ -53,7 +53,7 @@ func newZstd() *zstd.Encoder {
 }
 
 // encodeDiff returns the payload for b, one node's diff. It is compressed, unless the model's diffs are dense arrays.
-func (e encoder) encodeDiff(b []byte) []byte {
+func (e diffCompressor) encodeDiff(b []byte) []byte {
 	if e.diffsAreDense {
 		return b
 	}
@@ -62,7 +62,7 @@ func (e encoder) encodeDiff(b []byte) []byte {
 
 // encodeResult returns the payload for b, the mixed diff of a round. It is compressed, unless it is large and the
 // model's diffs are dense arrays.
-func (e encoder) encodeResult(b []byte) []byte {
+func (e diffCompressor) encodeResult(b []byte) []byte {
 	if e.diffsAreDense && len(b) > maxCompressedDenseBytes {
 		return b
 	}
@@ -74,7 +74,7 @@ func (e encoder) encodeResult(b []byte) []byte {
 func maxExpandedSize(size int) int { return 1<<20 + 100*size }
 
 // compress returns b compressed, or unchanged if it shrinks so much that decompress would refuse it.
-func (e encoder) compress(b []byte) []byte {
+func (e diffCompressor) compress(b []byte) []byte {
 	if c := e.zstd().EncodeAll(b, nil); len(b) <= maxExpandedSize(len(c)) {
 		return c
 	}

@@ -86,7 +86,7 @@ func TestMixCompactDiffs(t *testing.T) {
 }
 
 func TestCompress(t *testing.T) {
-	m := newEncoder(nil)
+	m := newDiffCompressor(nil)
 	for _, size := range []int{0, 1, 1000, 3 << 20} {
 		b := bytes.Repeat([]byte{0x91}, size)
 		for i := range b {
@@ -112,7 +112,7 @@ func TestCompress(t *testing.T) {
 
 // Of a dense model, only small results are compressed.
 func TestDenseResults(t *testing.T) {
-	e := newEncoder(nil)
+	e := newDiffCompressor(nil)
 	e.diffsAreDense = true
 	small, large := make([]byte, maxCompressedDenseBytes), make([]byte, maxCompressedDenseBytes+1)
 	if isCompressed(e.encodeDiff(small)) || isCompressed(e.encodeResult(large)) {

@@ -6,12 +6,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// connections keeps a pool of connections from one round to the next, because a TLS handshake costs more than a small
+// reusablePool keeps a pool of connections from one round to the next, because a TLS handshake costs more than a small
 // round.
 //
 // A pool has one user at a time. It is not reused after a failure: a later call could wait behind one that was
 // abandoned, or for the retransmissions of a connection that was cut.
-type connections struct {
+type reusablePool struct {
 	newPool func() *rpc.Pool
 
 	mu sync.Mutex
@@ -22,7 +22,7 @@ type connections struct {
 }
 
 // acquire returns a pool for the caller alone, which must pass it to release.
-func (c *connections) acquire() *rpc.Pool {
+func (c *reusablePool) acquire() *rpc.Pool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -35,7 +35,7 @@ func (c *connections) acquire() *rpc.Pool {
 }
 
 // release keeps pool for the next round if all its calls have succeeded, and closes it otherwise.
-func (c *connections) release(pool *rpc.Pool, succeeded bool) {
+func (c *reusablePool) release(pool *rpc.Pool, succeeded bool) {
 	c.mu.Lock()
 	keep := succeeded && c.unused == nil && !c.closed
 	if keep {
@@ -49,7 +49,7 @@ func (c *connections) release(pool *rpc.Pool, succeeded bool) {
 }
 
 // close closes the unused pool. Pools that are in use are closed when they are released.
-func (c *connections) close() {
+func (c *reusablePool) close() {
 	c.mu.Lock()
 	pool := c.unused
 	c.unused = nil

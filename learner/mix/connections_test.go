@@ -8,7 +8,7 @@ import (
 )
 
 func TestConnectionsAreKeptUntilACallFails(t *testing.T) {
-	c := connections{newPool: newTestPool}
+	c := reusablePool{newPool: newTestPool}
 	expectClosed := func(what string, pool *rpc.Pool) {
 		t.Helper()
 		if _, err := pool.Client("127.0.0.1:1", 0); !errors.Is(err, rpc.ErrClosed) {

@@ -10,7 +10,7 @@ import (
 )
 
 // Drain implements Mixer.
-func (m *linear) Drain(ctx context.Context) {
+func (m *linearMixer) Drain(ctx context.Context) {
 	if !m.running.Load() || !m.Coordinator.Session().Valid {
 		return
 	}
@@ -45,7 +45,7 @@ func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool
 
 // shareBeforeExit mixes until this node has nothing left to share. A round may fail, for example because another node
 // stops at the same time. A node that has missed a MIX first copies another model, and replays its journal into that.
-func (m *linear) shareBeforeExit(ctx context.Context) error {
+func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()
 	unshared := func() bool {

@@ -43,9 +43,9 @@ func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 // valid diff are left out, and reject is called for each invalid diff. If a part of that was already added, all other
 // diffs are fetched again.
 func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
-	reject func(coord.Identity, error)) (*accumulator, []coord.Identity) {
+	reject func(coord.Identity, error)) (*diffAccumulator, []coord.Identity) {
 	for {
-		a, added, partial := newAccumulator(mixables), 0, false
+		a, added, partial := newDiffAccumulator(mixables), 0, false
 		for diff, err := range get(nodes) {
 			if err == nil {
 				if partial, err = a.add(diff); err == nil {
@@ -70,8 +70,8 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 	}
 }
 
-// accumulator sums up the diffs of several nodes.
-type accumulator struct {
+// diffAccumulator sums up the diffs of several nodes.
+type diffAccumulator struct {
 	mixables []engine.Mixable
 
 	// folds has the sum for each of mixables.
@@ -84,8 +84,8 @@ type accumulator struct {
 	positions positions.Map
 }
 
-func newAccumulator(mixables []engine.Mixable) *accumulator {
-	a := &accumulator{mixables: mixables, folds: make([]engine.Fold, len(mixables)), positions: positions.Map{}}
+func newDiffAccumulator(mixables []engine.Mixable) *diffAccumulator {
+	a := &diffAccumulator{mixables: mixables, folds: make([]engine.Fold, len(mixables)), positions: positions.Map{}}
 	for i, m := range mixables {
 		a.folds[i] = m.NewFold()
 	}
@@ -94,7 +94,7 @@ func newAccumulator(mixables []engine.Mixable) *accumulator {
 
 // add adds one node's diff. If it fails with partial set, a part of the diff is in the sums, and the accumulator must
 // not be used anymore.
-func (a *accumulator) add(diff []byte) (partial bool, err error) {
+func (a *diffAccumulator) add(diff []byte) (partial bool, err error) {
 	parts, err := splitDiffs(diff, a.mixables)
 	if err != nil {
 		return false, err
@@ -120,8 +120,9 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	return false, nil
 }
 
-// append appends the mixed diff to b, except for the diffs of mixables that earlier releases lack; see appendTrailing.
-func (a *accumulator) append(b []byte, compact bool) []byte {
+// append appends the mixed diff to b, except for the diffs of mixables that earlier releases lack; see
+// appendTrailingDiffs.
+func (a *diffAccumulator) append(b []byte, compact bool) []byte {
 	folds := a.folds[:countLeadingMixables(a.mixables)]
 	b = mpack.AppendArrayHeader(b, len(folds))
 	for _, f := range folds {
@@ -134,9 +135,9 @@ func (a *accumulator) append(b []byte, compact bool) []byte {
 	return b
 }
 
-// appendTrailing appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable), if
+// appendTrailingDiffs appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable), if
 // there are any.
-func (a *accumulator) appendTrailing(b []byte) []byte {
+func (a *diffAccumulator) appendTrailingDiffs(b []byte) []byte {
 	folds := a.folds[countLeadingMixables(a.mixables):]
 	if len(folds) > 0 {
 		b = appendTrailingHeader(b, len(folds))

@@ -134,7 +134,7 @@ func TestFoldLeavesOut(t *testing.T) {
 			}
 		}
 		mixed, rejected := foldAll(newModel().mixables(), all)
-		clean := newAccumulator(newModel().mixables())
+		clean := newDiffAccumulator(newModel().mixables())
 		for _, d := range good {
 			if _, err := clean.add(d); err != nil {
 				rt.Fatal(err)

@@ -16,9 +16,9 @@ import (
 // diffs. Updates that come more often postpone it.
 const followUpRoundDelay = 5 * time.Second
 
-// anyHeldBack reports whether, according to any of mixables, some node may have left changes out of its last diff, so
-// that they still have to be shared. The model is locked.
-func anyHeldBack(mixables []engine.Mixable) bool {
+// anyHoldsBackChanges reports whether, according to any of mixables, some node may have left changes out of its last
+// diff, so that they still have to be shared. The model is locked.
+func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
 		holder, ok := m.(interface{ HeldBack() bool })
 		return ok && holder.HeldBack()
@@ -27,7 +27,7 @@ func anyHeldBack(mixables []engine.Mixable) bool {
 
 // mixCompletely leads a MIX, and a second one if some node has left changes out of its first diff. This node must be
 // the master.
-func (m *linear) mixCompletely(ctx context.Context) error {
+func (m *linearMixer) mixCompletely(ctx context.Context) error {
 	if err := m.mix(ctx); err != nil || !m.hasHeldBackChanges() {
 		return err
 	}
@@ -36,7 +36,7 @@ func (m *linear) mixCompletely(ctx context.Context) error {
 
 // hasHeldBackChanges reports whether some node may have left a part of its changes out of its diff, so that another
 // round is needed. It locks the model for reading.
-func (m *linear) hasHeldBackChanges() (held bool) {
-	m.withReadLock(func() { held = anyHeldBack(m.rounds.mixables) })
+func (m *linearMixer) hasHeldBackChanges() (held bool) {
+	m.withReadLock(func() { held = anyHoldsBackChanges(m.rounds.mixables) })
 	return held
 }

@@ -62,13 +62,13 @@ type Round struct {
 // the three minutes that the web page shows.
 const recentRounds = 180
 
-// history collects the statistics of a mixer.
-type history struct {
+// roundHistory collects the statistics of a mixer.
+type roundHistory struct {
 	mu sync.Mutex
 	s  Stats
 }
 
-func (h *history) stats() Stats {
+func (h *roundHistory) stats() Stats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.s
@@ -77,7 +77,7 @@ func (h *history) stats() Stats {
 }
 
 // addRound adds a round whose result this node has received.
-func (h *history) addRound(r Round) {
+func (h *roundHistory) addRound(r Round) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.s.Rounds++
@@ -89,8 +89,8 @@ func (h *history) addRound(r Round) {
 	h.s.Recent = append(h.s.Recent, r)
 }
 
-// countLed counts a round that this node has led, and that has ended with err or nil.
-func (h *history) countLed(err error) {
+// countLedRound counts a round that this node has led, and that has ended with err or nil.
+func (h *roundHistory) countLedRound(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if err == nil {
@@ -100,8 +100,8 @@ func (h *history) countLed(err error) {
 	}
 }
 
-// countLeftOut counts a diff that is missing in a round.
-func (h *history) countLeftOut() {
+// countMissingDiff counts a diff that is missing in a round.
+func (h *roundHistory) countMissingDiff() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.s.LeftOut++

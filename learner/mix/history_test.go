@@ -8,14 +8,14 @@ import (
 
 func TestHistory(t *testing.T) {
 	t.Parallel()
-	var h history
+	var h roundHistory
 	const rounds = recentRounds + 2
 	for i := range rounds {
 		h.addRound(Round{Version: uint64(i), Took: time.Second, Bytes: 10})
 	}
-	h.countLed(nil)
-	h.countLed(errors.New("no"))
-	h.countLeftOut()
+	h.countLedRound(nil)
+	h.countLedRound(errors.New("no"))
+	h.countMissingDiff()
 	s := h.stats()
 	if s.Rounds != rounds || s.Took != rounds*time.Second || s.Bytes != 10*rounds || s.Led != 1 || s.Failed != 1 || s.LeftOut != 1 {
 		t.Errorf("%+v", s)
@@ -28,7 +28,7 @@ func TestHistory(t *testing.T) {
 // Examples are counted separately from updates, which can have several.
 func TestUnshared(t *testing.T) {
 	t.Parallel()
-	c := newMixScheduler(trigger{})
+	c := newMixScheduler(mixThresholds{})
 	check := func(step string, want uint64) {
 		t.Helper()
 		if got := c.unsharedExamples(); got != want {
@@ -36,7 +36,7 @@ func TestUnshared(t *testing.T) {
 		}
 	}
 	c.noteUpdate(30)
-	c.noteSent(time.Now())
+	c.noteDiffSent(time.Now())
 	c.noteUpdate(5)
 	check("during a MIX", 35)
 	if n, _ := c.noteMixed(false); n != 0 {

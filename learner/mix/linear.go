@@ -23,8 +23,8 @@ const protocolVersion = 1
 // peerRetryDelay is how long a node waits before it retries something that failed because other nodes were not ready.
 const peerRetryDelay = 50 * time.Millisecond
 
-// linear is the linear mixer. It decides when this node leads a round, copies a model or commits.
-type linear struct {
+// linearMixer implements Mixer with a master. It decides when this node leads a round, copies a model or commits.
+type linearMixer struct {
 	*mixer
 	master      *master
 	rounds      *roundRunner
@@ -34,31 +34,31 @@ type linear struct {
 	sessionChanged <-chan struct{}
 
 	// tenure is the latest period in which this node has kept the master lock between rounds, or nil.
-	tenure atomic.Pointer[tenure]
+	tenure atomic.Pointer[lockTenure]
 
 	// lastRoundComplete is set if the latest round that this node has led succeeded, and included a diff with a model
 	// version from every node. roundLock guards it.
 	lastRoundComplete bool
 }
 
-func newLinear(s Settings, n Node) *linear {
+func newLinearMixer(s Settings, n Node) *linearMixer {
 	base := newMixer(s, n)
 	base.scheduler.sharesPromptly = s.Prompt
 	p := newParticipant(base)
-	m := &linear{mixer: base, participant: p}
+	m := &linearMixer{mixer: base, participant: p}
 	m.master = &master{mixer: base, lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name))}
 	m.master.lock.Waiting = func() {
 		if !m.isCurrent() {
 			m.Log.Info("failed to get ZooKeeper lock, waiting")
 		}
 	}
-	m.rounds = &roundRunner{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.logRoutine, n.Self, m.callSelf}
+	m.rounds = &roundRunner{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.logRoundMessage, n.Self, m.callSelf}
 	parts := member.Mixer{
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
 		Running: m.running.Load, Changed: m.onStateChange, FinishUpdates: n.FinishUpdates,
 		Exchange: &m.diffLock, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.reset,
 		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
-		Master:        m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
+		Master:        m.master, Mix: m.mixWithBroadcasts, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
 	}
 	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
 	if n.State != nil {
@@ -67,14 +67,14 @@ func newLinear(s Settings, n Node) *linear {
 	m.server.Attach(parts, floor)
 	m.server.ActiveEpoch = m.activeEpoch
 	m.handleDoMix(m.mixOnce)
-	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskKeeper)
+	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
 	p.registerMethods()
 	return m
 }
 
 // onStateChange is called after the node's membership state has changed. It wakes the mixer if something may have
 // become due, or in any case if the flag check is set.
-func (m *linear) onStateChange(check bool) {
+func (m *linearMixer) onStateChange(check bool) {
 	m.master.stopWaitingIfUnneeded()
 	if check || !m.isIdle() {
 		m.scheduler.wake()
@@ -82,7 +82,7 @@ func (m *linear) onStateChange(check bool) {
 }
 
 // dial returns a function that makes calls in parts to other nodes, and one that closes its connections.
-func (m *linear) dial() (member.Caller, func()) {
+func (m *linearMixer) dial() (member.Caller, func()) {
 	pool := m.newPool()
 	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
 		return m.transfers.call(ctx, pool, addr, method, argument, nil)
@@ -90,7 +90,7 @@ func (m *linear) dial() (member.Caller, func()) {
 }
 
 // Start implements Mixer.
-func (m *linear) Start(ctx context.Context) error {
+func (m *linearMixer) Start(ctx context.Context) error {
 	actives := coord.ActivesPath(m.Type, m.Name)
 	if err := coord.CreateDirs(ctx, m.Coordinator, actives); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (m *linear) Start(ctx context.Context) error {
 }
 
 // hasRestoredUpdates reports whether the journal has updates that no MIX has included.
-func (m *linear) hasRestoredUpdates() (found bool) {
+func (m *linearMixer) hasRestoredUpdates() (found bool) {
 	if m.State != nil {
 		m.withReadLock(func() {
 			for run, last := range m.State.Updates() {
@@ -127,14 +127,14 @@ func (m *linear) hasRestoredUpdates() (found bool) {
 }
 
 // Stats implements Mixer.
-func (m *linear) Stats() Stats {
+func (m *linearMixer) Stats() Stats {
 	s := m.mixer.Stats()
 	s.Copies = m.participant.modelCopies.Size()
 	return s
 }
 
 // Status implements Mixer.
-func (m *linear) Status(set func(key, value string)) {
+func (m *linearMixer) Status(set func(key, value string)) {
 	updates, last := m.scheduler.unsharedUpdates()
 	flag := map[bool]string{false: "0", true: "1"}
 	set("linear_mixer.count", fmt.Sprint(updates))
@@ -153,7 +153,7 @@ func (m *linear) Status(set func(key, value string)) {
 
 // run mixes when a MIX is due, and copies the model of another node if this
 // node's is not current.
-func (m *linear) run() {
+func (m *linearMixer) run() {
 	m.sessionChanged = m.Coordinator.SessionChanges(m.ctx)
 	// A closed channel stands for "due now". A timer of zero duration would do, but under testing/synctest, Go 1.26
 	// runs all such timers in one context of the race detector, which crashes if two nodes select at the same time.
@@ -182,7 +182,7 @@ func (m *linear) run() {
 		pause := m.scheduler.timeUntilCheck()
 		// A MIX can be due although this loop must not lead it: while the node shuts down, Drain leads the last one.
 		// Sleep in that case, or this loop would spin.
-		if pause <= 0 && !m.needsLock() {
+		if pause <= 0 && !m.needsMasterLock() {
 			pause = checkInterval
 		}
 		if pause > 0 {
@@ -193,21 +193,21 @@ func (m *linear) run() {
 
 // isIdle reports whether the mixer needs no timer, because no work can become due merely as time passes. It is still
 // woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
-func (m *linear) isIdle() bool {
+func (m *linearMixer) isIdle() bool {
 	s := m.server.Status.State()
 	return !m.scheduler.hasPendingWork() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
 // lockAndDoDueWork takes the master lock and does the work that is due: a commit, a MIX, or copying another node's
 // model. If that fails, it returns how long to wait before the next attempt.
-func (m *linear) lockAndDoDueWork() time.Duration {
+func (m *linearMixer) lockAndDoDueWork() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return checkInterval
 	}
 	if m.roundLock.LockContext(m.ctx) != nil {
 		return 0
 	}
-	err := m.master.tryWithLock(m.ctx, m.ctx, task{needed: m.needsLock, do: m.doWhatIsDue, anyMasterSuffices: m.needsOnlyRounds()})
+	err := m.master.tryWithLock(m.ctx, m.ctx, masterTask{needed: m.needsMasterLock, do: m.doWhatIsDue, anyMasterSuffices: m.needsLockOnlyForRounds()})
 	m.roundLock.Unlock()
 
 	switch {
@@ -228,13 +228,13 @@ func (m *linear) lockAndDoDueWork() time.Duration {
 
 // doWhatIsDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each only if it is
 // due. This node is the master.
-func (m *linear) doWhatIsDue(ctx context.Context) error {
+func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
 	if m.server.Protocol.CommitDue() {
 		m.server.Protocol.Commit(ctx)
 	}
 
 	began := time.Now()
-	followsClosely := began.Sub(m.scheduler.lastRound()) < maxTenureIdleTime
+	followsClosely := began.Sub(m.scheduler.lastRoundStart()) < maxTenureIdleTime
 	if m.isMixDue() {
 		err := m.mix(ctx)
 		if err == nil && followsClosely && m.isCurrent() {
@@ -253,14 +253,14 @@ func (m *linear) doWhatIsDue(ctx context.Context) error {
 	return nil
 }
 
-func (m *linear) isCurrent() bool { return m.server.Status.State().Current }
+func (m *linearMixer) isCurrent() bool { return m.server.Status.State().Current }
 
 // isMixDue reports whether it is time for a MIX.
-func (m *linear) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
+func (m *linearMixer) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
 
-// needsLock reports whether this node has a reason to become the master, apart from do_mix and its last MIX before it
-// stops.
-func (m *linear) needsLock() bool {
+// needsMasterLock reports whether this node has a reason to become the master, apart from do_mix and its last MIX
+// before it stops.
+func (m *linearMixer) needsMasterLock() bool {
 	s := m.server.Status.State()
 	if s.Draining || s.Barred != nil {
 		return false
@@ -271,33 +271,33 @@ func (m *linear) needsLock() bool {
 }
 
 // mixOnce handles do_mix. It waits for the lock until ctx is done.
-func (m *linear) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mixCompletely) }
+func (m *linearMixer) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mixCompletely) }
 
 // mix makes one MIX. This node is the master.
-func (m *linear) mix(ctx context.Context) error {
-	_, err := m.mixWith(ctx, nil)
+func (m *linearMixer) mix(ctx context.Context) error {
+	_, err := m.mixWithBroadcasts(ctx, nil)
 	return err
 }
 
-// mixWith leads one round of MIX. If the function seal is not nil, the broadcast updates that it returns are
+// mixWithBroadcasts leads one round of MIX. If the function seal is not nil, the broadcast updates that it returns are
 // distributed with the round's result, so that all servers apply them at the same point.
-func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
+func (m *linearMixer) mixWithBroadcasts(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err
 	}
-	m.logRoutine("got ZooKeeper lock, starting mix")
-	defer m.scheduler.noteLed(time.Now())
+	m.logRoundMessage("got ZooKeeper lock, starting mix")
+	defer m.scheduler.noteLedRound(time.Now())
 	err = m.leadRound(ctx, &r, seal)
-	m.history.countLed(err)
+	m.history.countLedRound(err)
 	var vs []uint64
 	m.withReadLock(func() { vs = modelVersions(m.rounds.mixables) })
-	m.logRoutine(".... mix done. versions" + formatVersions(vs))
+	m.logRoundMessage(".... mix done. versions" + formatVersions(vs))
 	return r, err
 }
 
 // leadRound leads a round among the nodes in r.Nodes whose models are not below the cluster's low-water mark, and fills
 // in the rest of r.
-func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
+func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
 	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err
 	}
@@ -327,9 +327,9 @@ func (m *linear) leadRound(ctx context.Context, r *member.Round, seal func(membe
 	return m.master.checkStillMaster(ctx)
 }
 
-// logRoutine logs text, a line that every round repeats. With prompt sharing, there can be a round every second, so it
-// is then only logged at debug level.
-func (m *mixer) logRoutine(text string) {
+// logRoundMessage logs text, a line that every round repeats. With prompt sharing, there can be a round every second,
+// so it is then only logged at debug level.
+func (m *mixer) logRoundMessage(text string) {
 	level := slog.LevelInfo
 	if m.Prompt {
 		level = slog.LevelDebug

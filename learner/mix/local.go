@@ -14,8 +14,8 @@ import (
 //
 // The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
 // give up its lock. As in a call by another node, limit only applies until the method has locked the model.
-func (t *transfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
-	x := &transfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
+func (t *chunkedTransfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
+	x := &chunkedTransfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
 	started := t.inBackground(func() {
 		defer close(x.done)
 		defer recoverAsError(&x.panicked)

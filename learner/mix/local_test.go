@@ -21,9 +21,9 @@ func TestCallLocal(t *testing.T) {
 		"a hung disk":     {works: 2 * time.Hour, want: context.DeadlineExceeded},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			node := newTransfers()
+			node := newChunkedTransfers()
 			defer node.close()
-			node.services = map[string]*partsMethod{"echo": {do: func(argument []byte, working func()) (payload, error) {
+			node.services = map[string]*chunkedMethod{"echo": {do: func(argument []byte, working func()) (payload, error) {
 				time.Sleep(test.waits)
 				working()
 				time.Sleep(test.works)

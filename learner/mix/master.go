@@ -44,11 +44,11 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	}
 	defer m.roundLock.Unlock()
 
-	return m.tryWithLock(waiting, working, task{needed: needed, do: do})
+	return m.tryWithLock(waiting, working, masterTask{needed: needed, do: do})
 }
 
-// task is work for which a node needs the master lock. needed reports whether it still has to be done.
-type task struct {
+// masterTask is work for which a node needs the master lock. needed reports whether it still has to be done.
+type masterTask struct {
 	needed func() bool
 	do     func(ctx context.Context) error
 	// anyMasterSuffices is set if a round that another master leads would do as well.
@@ -57,10 +57,10 @@ type task struct {
 
 // tryWithLock acquires the master lock and runs t, unless t is no longer needed. The context waiting limits the wait
 // for the lock, and working limits the task. The lock is released even if the task panics. The caller holds roundLock.
-func (m *master) tryWithLock(waiting, working context.Context, t task) (err error) {
+func (m *master) tryWithLock(waiting, working context.Context, t masterTask) (err error) {
 	defer recoverAsError(&err)
 	if m.Prompt && t.needed() {
-		m.askKeeper(waiting, t.anyMasterSuffices)
+		m.askLockHolder(waiting, t.anyMasterSuffices)
 	}
 	if !t.needed() {
 		return m.lock.Clean(waiting)
@@ -207,7 +207,7 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	if draining {
 		// A draining node cannot wait for missing nodes, and its own entry may have been deleted, so use all known
 		// nodes.
-		return union(list, append(slices.Clone(known), m.Self)), nil
+		return unionOfNodes(list, append(slices.Clone(known), m.Self)), nil
 	}
 	if !slices.Contains(list, m.Self) {
 		return nil, membership.ErrUnregistered
@@ -226,8 +226,8 @@ func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	return list, nil
 }
 
-// union returns the nodes in either list, sorted by name.
-func union(a, b []coord.Identity) []coord.Identity {
+// unionOfNodes returns the nodes in either list, sorted by name.
+func unionOfNodes(a, b []coord.Identity) []coord.Identity {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(x, y coord.Identity) int { return strings.Compare(x.String(), y.String()) })
 	return slices.Compact(all)

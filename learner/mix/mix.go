@@ -152,13 +152,13 @@ func Known(name string) error {
 func New(s Settings, n Node) (Mixer, error) {
 	switch s.Mixer {
 	case LinearMixer:
-		return newLinear(s, n), nil
+		return newLinearMixer(s, n), nil
 	case RandomMixer:
-		return newPush(s, n, randomPeer)
+		return newPushMixer(s, n, randomPeer)
 	case BroadcastMixer:
-		return newPush(s, n, otherNodes)
+		return newPushMixer(s, n, otherNodes)
 	case SkipMixer:
-		return newPush(s, n, skipPeers)
+		return newPushMixer(s, n, skipListPeers)
 	default:
 		return nil, Known(s.Mixer)
 	}
@@ -171,10 +171,10 @@ type mixer struct {
 	replica   *replica.Replica
 	server    *member.Server
 	scheduler *mixScheduler
-	backlog   backlog
-	history   history
-	transfers *transfers
-	conns     connections
+	backlog   shareBacklog
+	history   roundHistory
+	transfers *chunkedTransfers
+	conns     reusablePool
 
 	// modelChanges counts the changes of the model by MIX or replacement. A copy for other nodes is valid while it
 	// stays the same.
@@ -205,9 +205,9 @@ func newMixer(s Settings, n Node) *mixer {
 		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
 		m.server = &member.Server{Member: member.New(member.Options{Store: store, Identity: n.Self, Log: n.Log}), Life: lifecycle.New()}
 	}
-	m.scheduler = newMixScheduler(trigger{minUpdates: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
+	m.scheduler = newMixScheduler(mixThresholds{minUpdates: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.transfers = newTransfers()
+	m.transfers = newChunkedTransfers()
 	m.transfers.callWatcher = m.server.Watched
 	m.conns.newPool = m.newPool
 	return m

@@ -98,7 +98,7 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 			model = d.Of
 		}
 	}
-	if f.Strict() && !slices.ContainsFunc(descriptionsOf(from, described), func(d changes.Diff) bool { return f.Check(d.Of) == nil }) {
+	if f.Strict() && !slices.ContainsFunc(diffVersionsOf(from, described), func(d changes.Diff) bool { return f.Check(d.Of) == nil }) {
 		return model, nil
 	}
 	for _, id := range from {
@@ -111,9 +111,9 @@ func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Ide
 	return model, current
 }
 
-// descriptionsOf returns the version information of the diffs of the given nodes. It skips the nodes that have no entry
+// diffVersionsOf returns the version information of the diffs of the given nodes. It skips the nodes that have no entry
 // in described.
-func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
+func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
 	for _, id := range from {
 		if d, ok := described[id]; ok {
 			diffs = append(diffs, d)
@@ -122,10 +122,10 @@ func descriptionsOf(from []coord.Identity, described map[coord.Identity]changes.
 	return diffs
 }
 
-// describeResult returns the version information for the result of adding diffs to model, or nil if there are no diffs.
-// If the version of model is unknown (Foreign), the result is assumed to contain all changes in floor, the low-water
-// mark.
-func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
+// resultVersionOf returns the version information for the result of adding diffs to model, or nil if there are no
+// diffs. If the version of model is unknown (Foreign), the result is assumed to contain all changes in floor, the
+// low-water mark.
+func resultVersionOf(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
 	}
@@ -138,16 +138,16 @@ func describeResult(model changes.Model, diffs []changes.Diff, floor changes.Flo
 
 // readDiff splits the payload b into a diff and its version information, which is nil if b has none.
 func readDiff(b []byte) (described *changes.Diff, diff []byte, err error) {
-	return splitDescription(b, (*changes.Diff).Read)
+	return splitVersionInfo(b, (*changes.Diff).Read)
 }
 
 // readModel splits the payload b into a packed model and its version, which is nil if b has none.
 func readModel(b []byte) (described *changes.Model, model []byte, err error) {
-	return splitDescription(b, (*changes.Model).Read)
+	return splitVersionInfo(b, (*changes.Model).Read)
 }
 
-// splitDescription splits the payload b into its version information, which the function read decodes, and the rest.
-func splitDescription[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
+// splitVersionInfo splits the payload b into its version information, which the function read decodes, and the rest.
+func splitVersionInfo[T any](b []byte, read func(*T, *mpack.Decoder)) (described *T, payload []byte, err error) {
 	r := mpack.NewReader(b)
 	if !r.SkipNil() {
 		return nil, b, nil

@@ -28,7 +28,7 @@ type participant struct {
 	mixables []engine.Mixable
 	stored   *positioned.Engine
 	journal  replica.Journal
-	encoder  encoder
+	encoder  diffCompressor
 
 	// modelCopies caches the packed copies of the model that other nodes fetch.
 	modelCopies packed.Copies
@@ -50,7 +50,7 @@ type participant struct {
 var errConfigNotSet = errors.New("config_not_set")
 
 func newParticipant(m *mixer) *participant {
-	p := &participant{mixer: m, mixables: m.Engine.Mixables(), journal: replica.Memory(m.replica), encoder: newEncoder(m.Engine.Mixables())}
+	p := &participant{mixer: m, mixables: m.Engine.Mixables(), journal: replica.Memory(m.replica), encoder: newDiffCompressor(m.Engine.Mixables())}
 	p.stored = positioned.Wrap(m.Engine)
 	p.stragglers.changed = make(chan struct{}, 1)
 	if m.State != nil {
@@ -68,7 +68,7 @@ func newParticipant(m *mixer) *participant {
 // registerMethods registers the methods that other nodes call. They do not wait for one of the server's threads,
 // because a node that waits for others must still answer them.
 func (p *participant) registerMethods() {
-	services := map[string]*partsMethod{
+	services := map[string]*chunkedMethod{
 		"get_diff": {do: func(format []byte, working func()) (payload, error) {
 			compact := bytes.Equal(format, compactDiff)
 			b, err := p.makeDiff(compact, working)
@@ -96,14 +96,14 @@ func (p *participant) registerMethods() {
 		"get_checkpoint": {do: p.getCheckpoint},
 	}
 	for name, handle := range p.server.Protocol.Methods() {
-		services[name] = &partsMethod{do: func(argument []byte, working func()) (payload, error) {
+		services[name] = &chunkedMethod{do: func(argument []byte, working func()) (payload, error) {
 			b, err := handle(argument, working)
 			return payload{bytes: b}, err
 		}}
 	}
 	if p.server.Member.Epochs {
-		services["sync_model"] = &partsMethod{do: p.syncModel}
-		services["get_previous"] = &partsMethod{do: p.getPrevious}
+		services["sync_model"] = &chunkedMethod{do: p.syncModel}
+		services["get_previous"] = &chunkedMethod{do: p.getPreviousModel}
 		services["get_previous"].mayRunLong.Store(true)
 		services["stage_backup"].mayRunLong.Store(true)
 		services["stage_model"].mayRunLong.Store(true)
@@ -113,8 +113,8 @@ func (p *participant) registerMethods() {
 	services["get_model"].mayRunLong.Store(true)
 	services["get_checkpoint"].mayRunLong.Store(true)
 
-	// Register the chunked methods (put_part and get_part) before the original's methods. transfers.fetch relies on
-	// that order to distinguish a starting node from one that lacks them.
+	// Register the chunked methods (put_part and get_part) before the original's methods. chunkedTransfers.fetch relies
+	// on that order to distinguish a starting node from one that lacks them.
 	p.transfers.serve(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
@@ -159,8 +159,8 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	defer p.journal.Pause(p.ctx)()
 	p.withReadLock(func() {
 		working()
-		p.scheduler.noteSent(began)
-		p.backlog.noteSent()
+		p.scheduler.noteDiffSent(began)
+		p.backlog.noteDiffSent()
 		p.journal.Sent()
 		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
 		p.sentIDs, p.sentChanges = append(p.sentIDs[max(0, len(p.sentIDs)-maxSentIDs):], d.ID), d.Own
@@ -223,7 +223,7 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 		p.Log.Warn(fmt.Sprintf("put_diff with %d bytes failed: %v", len(message), err))
 		return err
 	}
-	p.logRoutine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
+	p.logRoundMessage(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
 	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other nodes have this result too
 	// The master expects the list of active nodes to be up to date after this call. Wait for that, but only briefly,
 	// because the coordination service may be unresponsive.
@@ -270,7 +270,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 			}
 		}
 		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, needsAnotherMix)
-		incomplete = anyHeldBack(p.mixables)
+		incomplete = anyHoldsBackChanges(p.mixables)
 	})
 	if err != nil && !touched {
 		return t, nil, err

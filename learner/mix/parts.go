@@ -71,8 +71,8 @@ type payload struct {
 	mapped bool
 }
 
-// partsMethod is a method that other nodes call in parts, so that its argument and result can have any size.
-type partsMethod struct {
+// chunkedMethod is a method that other nodes call in parts, so that its argument and result can have any size.
+type chunkedMethod struct {
 	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
 	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
@@ -82,10 +82,10 @@ type partsMethod struct {
 	mayRunLong atomic.Bool
 }
 
-// transfers makes and answers calls in parts: calls whose argument and result are split into chunks, so that they can
-// have any size.
-type transfers struct {
-	services map[string]*partsMethod
+// chunkedTransfers makes and answers calls in parts: calls whose argument and result are split into chunks, so that
+// they can have any size.
+type chunkedTransfers struct {
+	services map[string]*chunkedMethod
 
 	// partSize is the size of a part, and expiry how long a transfer waits for its next request. Tests change both.
 	partSize    int
@@ -95,7 +95,7 @@ type transfers struct {
 	mu sync.Mutex
 
 	// open has the transfers that wait for their next request, by the caller's id.
-	open map[uint64]*transfer
+	open map[uint64]*chunkedTransfer
 
 	// expiryTimer removes the open transfers that have waited for too long.
 	expiryTimer *time.Timer
@@ -105,9 +105,9 @@ type transfers struct {
 	wg sync.WaitGroup
 }
 
-// transfer is the state of one call in parts. It belongs either to the request that is being served, or to
-// transfers.open.
-type transfer struct {
+// chunkedTransfer is the state of one call in parts. It belongs either to the request that is being served, or to
+// chunkedTransfers.open.
+type chunkedTransfer struct {
 	argument partBuffer
 
 	// modelLocked is closed when the method has locked the model, and done is closed when it has returned. Both are nil
@@ -129,20 +129,20 @@ var (
 	errTooManyTransfers = errors.New("too many transfers at a time")
 )
 
-func newTransfers() *transfers {
-	return &transfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
+func newChunkedTransfers() *chunkedTransfers {
+	return &chunkedTransfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*chunkedTransfer{}}
 }
 
 // serve registers put_part and get_part with s, through which other nodes then call services. s may be running, so
 // everything that services use must be ready.
-func (t *transfers) serve(s *rpc.Server, services map[string]*partsMethod) {
+func (t *chunkedTransfers) serve(s *rpc.Server, services map[string]*chunkedMethod) {
 	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
 }
 
 // close ends all transfers, and waits for running methods. Calls that need only one part are still answered.
-func (t *transfers) close() {
+func (t *chunkedTransfers) close() {
 	t.mu.Lock()
 	t.closed = true
 	open := t.open
@@ -159,7 +159,7 @@ func (t *transfers) close() {
 
 // putPart handles the method put_part: the next part of an argument, and after the last
 // one the first part of the result.
-func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (t *chunkedTransfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 5)
 	if err != nil {
 		return nil, err
@@ -173,9 +173,9 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	if s == nil {
 		return nil, rpc.ErrMethodNotFound
 	}
-	x := &transfer{argument: partBuffer{size: size}}
+	x := &chunkedTransfer{argument: partBuffer{size: size}}
 	if offset > 0 {
-		if x = t.takeOpen(id); x == nil {
+		if x = t.takeOpenTransfer(id); x == nil {
 			return nil, errTransferExpired
 		}
 	}
@@ -186,8 +186,8 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	if err := x.argument.add(part); err != nil {
 		return nil, err
 	}
-	if !x.argument.complete() {
-		return mpack.AppendNil(out), t.keepOpen(id, x)
+	if !x.argument.isComplete() {
+		return mpack.AppendNil(out), t.storeOpenTransfer(id, x)
 	}
 	t.start(x, s)
 	return t.appendNextPart(req, id, x, uint64(t.partSize), out)
@@ -195,7 +195,7 @@ func (t *transfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]
 
 // getPart handles the method get_part: the next part of the result, of at most the given
 // size. If that is 0, the transfer only stays open.
-func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+func (t *chunkedTransfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 2)
 	if err != nil {
 		return nil, err
@@ -205,7 +205,7 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 	if err := d.Err(); err != nil {
 		return nil, err
 	}
-	x := t.takeOpen(id)
+	x := t.takeOpenTransfer(id)
 	switch {
 	case x == nil:
 		return nil, errTransferExpired
@@ -216,7 +216,7 @@ func (t *transfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]
 }
 
 // start runs the method s for x, whose argument is complete. A method that may take long runs in the background.
-func (t *transfers) start(x *transfer, s *partsMethod) {
+func (t *chunkedTransfers) start(x *chunkedTransfer, s *chunkedMethod) {
 	x.modelLocked, x.done = make(chan struct{}), make(chan struct{})
 	long := s.mayRunLong.Load() || len(x.argument.bytes) > t.partSize
 	run := func() {
@@ -235,7 +235,7 @@ func (t *transfers) start(x *transfer, s *partsMethod) {
 }
 
 // inBackground calls run in a goroutine for which close waits. It returns false instead if close has been called.
-func (t *transfers) inBackground(run func()) bool {
+func (t *chunkedTransfers) inBackground(run func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed {
@@ -246,14 +246,14 @@ func (t *transfers) inBackground(run func()) bool {
 
 // appendNextPart appends the answer to req to out: [size of the whole result, part], with a part of at most size bytes,
 // or nil if the method is still working. It keeps x open under id if more is to come.
-func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, size uint64, out []byte) ([]byte, error) {
+func (t *chunkedTransfers) appendNextPart(req *rpc.Request, id uint64, x *chunkedTransfer, size uint64, out []byte) ([]byte, error) {
 	if x.isRunning() {
 		select {
 		case <-x.modelLocked:
 			select {
 			case <-x.done:
 			case <-time.After(keepaliveInterval):
-				return mpack.AppendNil(out), t.keepOpen(id, x)
+				return mpack.AppendNil(out), t.storeOpenTransfer(id, x)
 			}
 		case <-x.done:
 		}
@@ -274,7 +274,7 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	sent := func() {}
 	if len(x.unsentResult) == 0 {
 		sent = x.release
-	} else if err := t.keepOpen(id, x); err != nil {
+	} else if err := t.storeOpenTransfer(id, x); err != nil {
 		return nil, err
 	}
 	if len(part) <= maxCopiedPartBytes {
@@ -285,8 +285,8 @@ func (t *transfers) appendNextPart(req *rpc.Request, id uint64, x *transfer, siz
 	return mpack.AppendRawHeader(out, len(part)), nil
 }
 
-// takeOpen removes the transfer id from the open ones, and returns it. It returns nil if there is none.
-func (t *transfers) takeOpen(id uint64) *transfer {
+// takeOpenTransfer removes the transfer id from the open ones, and returns it. It returns nil if there is none.
+func (t *chunkedTransfers) takeOpenTransfer(id uint64) *chunkedTransfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	x := t.open[id]
@@ -294,8 +294,8 @@ func (t *transfers) takeOpen(id uint64) *transfer {
 	return x
 }
 
-// keepOpen stores x under id until its next request. If there are too many transfers, it releases x and fails.
-func (t *transfers) keepOpen(id uint64, x *transfer) error {
+// storeOpenTransfer stores x under id until its next request. If there are too many transfers, it releases x and fails.
+func (t *chunkedTransfers) storeOpenTransfer(id uint64, x *chunkedTransfer) error {
 	t.mu.Lock()
 	if t.closed || t.open[id] != nil || len(t.open) >= maxTransfers {
 		t.mu.Unlock()
@@ -312,7 +312,7 @@ func (t *transfers) keepOpen(id uint64, x *transfer) error {
 }
 
 // expire removes transfers that have waited for too long, unless they are still running.
-func (t *transfers) expire() {
+func (t *chunkedTransfers) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, x := range t.open {
@@ -327,12 +327,12 @@ func (t *transfers) expire() {
 	}
 }
 
-func (x *transfer) isRunning() bool {
+func (x *chunkedTransfer) isRunning() bool {
 	return x.done != nil && !wait.Closed(x.done)
 }
 
 // release frees the result of x. It waits for the method if that is still running.
-func (x *transfer) release() {
+func (x *chunkedTransfer) release() {
 	if x.done == nil {
 		return
 	}
@@ -349,7 +349,7 @@ type partBuffer struct {
 	bytes []byte
 }
 
-func (b *partBuffer) complete() bool { return uint64(len(b.bytes)) == b.size }
+func (b *partBuffer) isComplete() bool { return uint64(len(b.bytes)) == b.size }
 
 // add appends part. The announced size may be wrong, so it allocates at most 16 times what has arrived, and for the
 // first part only its size.
@@ -372,14 +372,14 @@ func (b *partBuffer) add(part []byte) error {
 //
 // If turn is not nil, call fetches only the first chunk of the result until turn is closed. That lets a master receive
 // one large diff at a time. Nodes of the original and of the first release return rpc.ErrMethodNotFound.
-func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
+func (t *chunkedTransfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	return t.callWatcher.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
 	})
 }
 
 // exchangeParts sends the parts of a call's argument, and receives those of its result.
-func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
+func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	id := rand.Uint64()
 	var reply []byte
 	for offset, end := 0, -1; end < len(argument); offset = end {
@@ -410,7 +410,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 			} else if err := result.add(part); err != nil {
 				return nil, err
 			}
-			if result.complete() {
+			if result.isComplete() {
 				return result.bytes, nil
 			}
 		}
@@ -434,7 +434,7 @@ func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, met
 // fetch calls method, which is get_diff or get_model, and returns the payload together with its version. Until turn is
 // closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the original's method,
 // and passes the reply to parse.
-func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
+func (t *chunkedTransfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err

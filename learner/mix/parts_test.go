@@ -18,7 +18,7 @@ import (
 
 // answering is a node with nothing but transfers.
 type answering struct {
-	*transfers
+	*chunkedTransfers
 	server *rpc.Server
 	addr   string
 	pool   *rpc.Pool // for calling it
@@ -32,11 +32,11 @@ func startAnswering(t testing.TB) *answering {
 	t.Helper()
 	l := nettest.Listen(t, 0)
 	n := &answering{server: rpc.NewServer(rpc.Options{}), addr: l.Addr().String()}
-	n.transfers = newTransfers()
+	n.chunkedTransfers = newChunkedTransfers()
 	n.partSize = 4
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
-	n.serve(n.server, map[string]*partsMethod{
+	n.serve(n.server, map[string]*chunkedMethod{
 		"echo": {do: func(b []byte, _ func()) (payload, error) {
 			return payload{bytes: bytes.Clone(b), release: release}, nil
 		}},
@@ -233,7 +233,7 @@ func FuzzParts(f *testing.F) {
 	f.Add([]byte("\x95\x01\xa4echo\x05\x00\xa5whole"), []byte("\x92\x01\x09"))
 	f.Add([]byte("\x95\x01\xa4echo\x09\x00\xa5whole"), []byte("\x95\x01\xa4echo\x09\x05\xa4part"))
 	n := startAnswering(f)
-	n.services = map[string]*partsMethod{"echo": n.services["echo"]}
+	n.services = map[string]*chunkedMethod{"echo": n.services["echo"]}
 	n.expiry = time.Millisecond
 	f.Fuzz(func(t *testing.T, first, second []byte) {
 		n.server.Call(t.Context(), "put_part", first)
@@ -247,7 +247,7 @@ func BenchmarkTransfer(b *testing.B) {
 	n.pool = rpc.NewPool(rpc.PoolOptions{})
 	defer n.pool.Close()
 	model := make([]byte, 256<<20)
-	n.services = map[string]*partsMethod{
+	n.services = map[string]*chunkedMethod{
 		"get": {do: func([]byte, func()) (payload, error) { return payload{bytes: model}, nil }},
 		"put": {do: func([]byte, func()) (payload, error) { return payload{}, nil }},
 	}

@@ -27,9 +27,9 @@ type pushMixer struct {
 	draining atomic.Bool
 }
 
-// newPush returns an error if no part of the model consists of rows of a table,
+// newPushMixer returns an error if no part of the model consists of rows of a table,
 // because such a model would never be shared.
-func newPush(s Settings, n Node, peers peerStrategy) (Mixer, error) {
+func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	var pushers []engine.Pusher
 	for _, m := range n.Engine.Mixables() {
 		if p, ok := m.(engine.Pusher); ok {
@@ -45,9 +45,9 @@ func newPush(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
 	m.handleDoMix(m.exchangeOnce)
-	m.transfers.serve(m.Server, map[string]*partsMethod{
+	m.transfers.serve(m.Server, map[string]*chunkedMethod{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
-			return payload{bytes: m.pullArgument(working)}, nil
+			return payload{bytes: m.summarizeOwnRows(working)}, nil
 		}},
 		"pull": {do: func(argument []byte, working func()) (payload, error) {
 			b, err := m.encodeRowsThatPeerLacks(argument, working)
@@ -156,13 +156,13 @@ func (m *pushMixer) round(ctx context.Context) error {
 		pulled += in
 		pushed += out
 		if err != nil {
-			m.history.countLeftOut()
+			m.history.countMissingDiff()
 			m.Log.Warn(fmt.Sprintf("%s failed at %s : %v", method, peer.Addr(), err))
 		}
 	}
 	m.Log.InfoContext(activity.Routine, fmt.Sprintf("%g time elapsed %d pulled  %d pushed", time.Since(start).Seconds(), pulled, pushed))
 	m.history.addRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
-	m.history.countLed(nil)
+	m.history.countLedRound(nil)
 	return m.activate(ctx)
 }
 
@@ -191,7 +191,7 @@ func (m *pushMixer) exchangeWith(ctx context.Context, addr string) (method strin
 		method = name
 		return m.callPeer(ctx, pool, addr, name, argument)
 	}
-	theirs, err := ask("pull", m.pullArgument(func() {}))
+	theirs, err := ask("pull", m.summarizeOwnRows(func() {}))
 	if err != nil {
 		return method, 0, 0, err
 	}

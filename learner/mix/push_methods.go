@@ -21,7 +21,7 @@ func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []b
 	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
 	}
-	return appendRaw(out, m.pullArgument(func() {}))
+	return appendRaw(out, m.summarizeOwnRows(func() {}))
 }
 
 // pull handles the original's method pull. Given a peer's summary of its rows, it returns the rows that the peer lacks.
@@ -74,8 +74,8 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 	return b, nil
 }
 
-// pullArgument returns a summary of the rows that this node has, from which a peer can tell which ones it lacks.
-func (m *pushMixer) pullArgument(working func()) []byte {
+// summarizeOwnRows returns a summary of the rows that this node has, from which a peer can tell which ones it lacks.
+func (m *pushMixer) summarizeOwnRows(working func()) []byte {
 	m.diffLock.Lock()
 	defer m.diffLock.Unlock()
 	m.Model.RLock()
@@ -88,7 +88,7 @@ func (m *pushMixer) pullArgument(working func()) []byte {
 	return b
 }
 
-// encodeRowsThatPeerLacks returns the rows that a peer lacks. argument is that peer's pullArgument.
+// encodeRowsThatPeerLacks returns the rows that a peer lacks. argument is that peer's summary of its rows.
 func (m *pushMixer) encodeRowsThatPeerLacks(argument []byte, working func()) ([]byte, error) {
 	parts, err := splitArray(argument, len(m.pushers), errPullShape)
 	if err != nil {
@@ -99,7 +99,7 @@ func (m *pushMixer) encodeRowsThatPeerLacks(argument []byte, working func()) ([]
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	working()
-	m.backlog.noteSent()
+	m.backlog.noteDiffSent()
 	b := mpack.AppendArrayHeader(nil, len(m.pushers))
 	for i, p := range m.pushers {
 		r := mpack.NewReader(parts[i])

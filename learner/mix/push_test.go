@@ -148,7 +148,7 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 		t.Fatal(err)
 	}
 	switch m := n.mixer.(type) {
-	case *linear:
+	case *linearMixer:
 		m.transfers.partSize = size
 	case *pushMixer:
 		m.transfers.partSize = size

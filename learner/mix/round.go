@@ -28,14 +28,14 @@ type roundRunner struct {
 	// typ is the type of the cluster's servers.
 	typ       string
 	mixables  []engine.Mixable
-	transfers *transfers
-	conns     *connections
-	encoder   encoder
-	history   *history
+	transfers *chunkedTransfers
+	conns     *reusablePool
+	encoder   diffCompressor
+	history   *roundHistory
 	log       *slog.Logger
 
-	// logRoutine logs a message that occurs in every round, at a level that does not flood the log.
-	logRoutine func(text string)
+	// logRoundMessage logs a message that occurs in every round, at a level that does not flood the log.
+	logRoundMessage func(text string)
 
 	self     coord.Identity
 	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
@@ -103,19 +103,19 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	if mixed == nil {
 		return o, explainNoUsableDiff(described, p.modelFilter)
 	}
-	o.contributors, o.diffs = from, descriptionsOf(from, described)
+	o.contributors, o.diffs = from, diffVersionsOf(from, described)
 	var calls []engine.Change
-	if o.result = describeResult(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
+	if o.result = resultVersionOf(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
 	}
 	origin := appendOrigin(nil, from, o.result)
 	hasTrailers := len(mixed.positions) > 0 || countLeadingMixables(r.mixables) < len(r.mixables)
 	if len(calls) > 0 || hasTrailers && o.result != nil {
-		origin = mixed.positions.AppendTrailer(mixed.appendTrailing(replica.AppendCalls(origin, calls)))
+		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}
 	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
 	o.missed = r.distribute(ctx, p.nodes, described, sent)
-	r.logRoutine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
+	r.logRoundMessage(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
 }
@@ -138,10 +138,10 @@ func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilte
 //
 // It stores the version information of each diff in described. Only the nodes that send such information support the
 // compact format.
-func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
+func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
-		r.history.countLeftOut()
+		r.history.countMissingDiff()
 		r.log.Warn("the diff of " + id.Addr() + " is left out : " + err.Error())
 	}
 	for {
@@ -162,7 +162,7 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 		list = current
 	}
 	if len(from) > 0 {
-		r.logRoutine("success to get_diff from " + formatAddresses(from))
+		r.logRoundMessage("success to get_diff from " + formatAddresses(from))
 	}
 	return mixed, from, model
 }
@@ -220,7 +220,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 				a.err = finite.Scan(r.typ, a.diff)
 			}
 			if a.err != nil {
-				r.history.countLeftOut()
+				r.history.countMissingDiff()
 				r.log.Warn("get_diff failed at " + id.Addr() + " : " + a.err.Error())
 				a.diff = nil
 			}
@@ -258,7 +258,7 @@ type encodedResult struct {
 
 // newEncodedResult encodes a mixed diff and its origin in the compact format, in the original's, or in
 // both.
-func newEncodedResult(e encoder, mixed *accumulator, origin []byte, compact, original bool) (r encodedResult) {
+func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, compact, original bool) (r encodedResult) {
 	if compact {
 		r.compact = e.encodeResult(append(mixed.append(nil, true), origin...))
 	}
@@ -302,7 +302,7 @@ func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, des
 		received = append(received, id)
 	}
 	if len(received) > 0 {
-		r.logRoutine("success to put_diff to " + formatAddresses(received))
+		r.logRoundMessage("success to put_diff to " + formatAddresses(received))
 	}
 	return missed
 }

@@ -16,7 +16,7 @@ func BenchmarkRound(b *testing.B) {
 		e := &brittle{Counts: shared.NewCounts()}
 		nodes = append(nodes, brittleNode{startServing(b, service, LinearMixer, e, partSize, direct), e})
 	}
-	m := nodes[0].mixer.(*linear)
+	m := nodes[0].mixer.(*linearMixer)
 	for b.Loop() {
 		nodes[1].learn(b, "label")
 		if err := m.mixOnce(context.Background()); err != nil {

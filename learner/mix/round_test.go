@@ -26,10 +26,10 @@ func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 		want   string
 	}{{"this implementation", true, "described"}, {"the original", false, "plain"}} {
 		t.Run(tt.name, func(t *testing.T) {
-			l, server, node := nettest.Listen(t, 0), rpc.NewServer(rpc.Options{}), newTransfers()
+			l, server, node := nettest.Listen(t, 0), rpc.NewServer(rpc.Options{}), newChunkedTransfers()
 			server.HandleUnbounded("get_diff", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 				if tt.starts {
-					node.serve(server, map[string]*partsMethod{
+					node.serve(server, map[string]*chunkedMethod{
 						"get_diff": {do: func([]byte, func()) (payload, error) { return payload{bytes: []byte("described")}, nil }},
 					})
 				}
@@ -45,7 +45,7 @@ func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 			}()
 			turn := make(chan struct{})
 			close(turn)
-			r := roundRunner{transfers: newTransfers()}
+			r := roundRunner{transfers: newChunkedTransfers()}
 			if got, err := r.getDiffFrom(t.Context(), pool, l.Addr().String(), turn); err != nil || string(got) != tt.want {
 				t.Errorf("got %q, %v; want %q", got, err, tt.want)
 			}

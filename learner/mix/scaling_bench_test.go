@@ -82,8 +82,8 @@ type steps struct {
 
 // mix makes a MIX as linear does, but without a network.
 func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
-	m := newEncoder(nil)
-	all := newAccumulator(models[0])
+	m := newDiffCompressor(nil)
+	all := newDiffAccumulator(models[0])
 	for _, model := range models {
 		var sent []byte
 		s.makes += used(func() { sent = m.compress(appendDiffs(model, nil, true)) })
@@ -128,9 +128,9 @@ func BenchmarkNetwork(b *testing.B) {
 	certs := certtest.New(b).Node(b, "node")
 	policy := &access.Policy{Settings: access.Settings{Certs: certs}, Role: func(string) role.Role { return role.Node }}
 	server := rpc.NewServer(rpc.Options{Access: policy})
-	t := newTransfers()
+	t := newChunkedTransfers()
 	defer t.close()
-	t.serve(server, map[string]*partsMethod{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
+	t.serve(server, map[string]*chunkedMethod{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		b.Fatal(err)

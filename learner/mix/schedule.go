@@ -22,12 +22,12 @@ type mixScheduler struct {
 
 	// lastMixEnd is when the last MIX ended.
 	lastMixEnd time.Time
-	trigger    trigger
+	trigger    mixThresholds
 
 	// sharesPromptly is Settings.Prompt. If it is set, the field pace decides when a MIX is due, and otherwise the
 	// field trigger.
 	sharesPromptly bool
-	pace           pace
+	pace           roundPacer
 
 	// diffStart is when this node began to make its diff for the present round.
 	diffStart time.Time
@@ -61,7 +61,7 @@ func (e exampleCounts) hasLargeUnsharedFraction() bool {
 	return unshared >= few && unshared >= (e.shared-e.atModelStart)/share
 }
 
-func newMixScheduler(t trigger) *mixScheduler {
+func newMixScheduler(t mixThresholds) *mixScheduler {
 	return &mixScheduler{trigger: t, lastMixEnd: time.Now(), wakeups: make(chan struct{}, 1)}
 }
 
@@ -85,8 +85,8 @@ func (c *mixScheduler) noteUpdate(examples uint64) {
 	}
 }
 
-// noteSent records that all updates so far are in a diff, for a round that began at the time began.
-func (c *mixScheduler) noteSent(began time.Time) {
+// noteDiffSent records that all updates so far are in a diff, for a round that began at the time began.
+func (c *mixScheduler) noteDiffSent(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sentUpdates, c.diffStart = c.updates, began
@@ -108,19 +108,19 @@ func (c *mixScheduler) noteMixed(includesOwnDiff bool) (examples uint64, took ti
 	if !includesOwnDiff {
 		c.diffStart = c.lastMixEnd
 	}
-	c.pace = pace{began: c.diffStart, took: c.lastMixEnd.Sub(c.diffStart)}
+	c.pace = roundPacer{began: c.diffStart, took: c.lastMixEnd.Sub(c.diffStart)}
 	return examples, c.pace.took
 }
 
-// noteLed records that this node has led a round since the time began, successfully or not.
-func (c *mixScheduler) noteLed(began time.Time) {
+// noteLedRound records that this node has led a round since the time began, successfully or not.
+func (c *mixScheduler) noteLedRound(began time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pace = pace{began: began, took: time.Since(began), wasMaster: true}
+	c.pace = roundPacer{began: began, took: time.Since(began), wasMaster: true}
 }
 
-// lastRound returns when the latest round began in which this node took part, or the zero time.
-func (c *mixScheduler) lastRound() time.Time {
+// lastRoundStart returns when the latest round began in which this node took part, or the zero time.
+func (c *mixScheduler) lastRoundStart() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.pace.began
@@ -200,9 +200,9 @@ func (c *mixScheduler) timeUntilCheck() time.Duration {
 	return min(checkInterval, c.pace.timeUntilRound(time.Now(), c.examples.hasLargeUnsharedFraction()))
 }
 
-// trigger contains the conditions for a MIX: a number of updates and a time.
+// mixThresholds contains the conditions for a MIX: a number of updates and a time.
 // Zero disables a condition.
-type trigger struct {
+type mixThresholds struct {
 	minUpdates uint64
 	interval   time.Duration
 
@@ -211,13 +211,13 @@ type trigger struct {
 }
 
 // hasEnoughUpdates reports whether there are enough updates for a MIX right away.
-func (t trigger) hasEnoughUpdates(updates uint64) bool {
+func (t mixThresholds) hasEnoughUpdates(updates uint64) bool {
 	return t.minUpdates > 0 && updates >= t.minUpdates
 }
 
 // isDue reports whether a MIX is due, given the number of updates and the time
 // since the last one.
-func (t trigger) isDue(updates uint64, since time.Duration) bool {
+func (t mixThresholds) isDue(updates uint64, since time.Duration) bool {
 	return t.hasEnoughUpdates(updates) || (updates > 0 || t.evenIfIdle) && t.interval > 0 && since > t.interval
 }
 
@@ -236,9 +236,9 @@ const (
 	lastMasterHeadStart = 100 * time.Millisecond
 )
 
-// pace determines when a node with Settings.Prompt may start its next round. The zero value is for a node that has not
-// seen a round yet.
-type pace struct {
+// roundPacer determines when a node with Settings.Prompt may start its next round. The zero value is for a node that
+// has not seen a round yet.
+type roundPacer struct {
 	// began is when the last round began. took is the time from then until this node received the result.
 	began time.Time
 	took  time.Duration
@@ -249,7 +249,7 @@ type pace struct {
 
 // timeUntilRound returns how long after now a node with updates may start a round. It is 0 or less if it may start at
 // once. young is set if a large share of the node's examples is unshared, which allows shorter gaps.
-func (p pace) timeUntilRound(now time.Time, young bool) time.Duration {
+func (p roundPacer) timeUntilRound(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}

@@ -32,7 +32,7 @@ func TestDue(t *testing.T) {
 		{0, 0, true, 0, time.Hour, false},
 	}
 	for _, tt := range tests {
-		if got := (trigger{tt.count, tt.interval, tt.idle}).isDue(tt.updates, tt.since); got != tt.want {
+		if got := (mixThresholds{tt.count, tt.interval, tt.idle}).isDue(tt.updates, tt.since); got != tt.want {
 			t.Errorf("%+v: %v", tt, got)
 		}
 	}
@@ -43,16 +43,16 @@ func TestPace(t *testing.T) {
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	for _, test := range []struct {
 		name string
-		pace pace
+		pace roundPacer
 		want time.Duration
 	}{
-		{"no round yet", pace{}, 0},
-		{"at most once a second", pace{ago(300 * time.Millisecond), 10 * time.Millisecond, true}, 700 * time.Millisecond},
-		{"others wait a little longer", pace{ago(300 * time.Millisecond), 10 * time.Millisecond, false}, 800 * time.Millisecond},
-		{"a fifth of the time", pace{ago(2 * time.Second), time.Second, true}, 3 * time.Second},
-		{"overdue", pace{ago(time.Minute), time.Second, true}, -55 * time.Second},
-		{"in time for the next round to end", pace{ago(5 * time.Second), 2 * time.Second, true}, 1500 * time.Millisecond},
-		{"a pause after a round that is too slow", pace{ago(20 * time.Second), 20 * time.Second, true}, 10 * time.Second},
+		{"no round yet", roundPacer{}, 0},
+		{"at most once a second", roundPacer{ago(300 * time.Millisecond), 10 * time.Millisecond, true}, 700 * time.Millisecond},
+		{"others wait a little longer", roundPacer{ago(300 * time.Millisecond), 10 * time.Millisecond, false}, 800 * time.Millisecond},
+		{"a fifth of the time", roundPacer{ago(2 * time.Second), time.Second, true}, 3 * time.Second},
+		{"overdue", roundPacer{ago(time.Minute), time.Second, true}, -55 * time.Second},
+		{"in time for the next round to end", roundPacer{ago(5 * time.Second), 2 * time.Second, true}, 1500 * time.Millisecond},
+		{"a pause after a round that is too slow", roundPacer{ago(20 * time.Second), 20 * time.Second, true}, 10 * time.Second},
 	} {
 		if got := test.pace.timeUntilRound(now, false); got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
@@ -64,7 +64,7 @@ func TestPace(t *testing.T) {
 func TestPaceBoundsDelay(t *testing.T) {
 	now := time.Now()
 	for took := time.Millisecond; took < 3900*time.Millisecond; took += 10 * time.Millisecond {
-		if delay := (pace{began: now, took: took}).timeUntilRound(now, false) + took; delay > maxShareDelay {
+		if delay := (roundPacer{began: now, took: took}).timeUntilRound(now, false) + took; delay > maxShareDelay {
 			t.Errorf("rounds of %v delay an update by %v", took, delay)
 		}
 	}
@@ -72,7 +72,7 @@ func TestPaceBoundsDelay(t *testing.T) {
 
 // The first update after a MIX wakes the mixer; without updates nothing is due.
 func TestPromptCounter(t *testing.T) {
-	c := newMixScheduler(trigger{minUpdates: 1, interval: time.Nanosecond})
+	c := newMixScheduler(mixThresholds{minUpdates: 1, interval: time.Nanosecond})
 	c.sharesPromptly = true
 	if c.isDue() || c.timeUntilCheck() != checkInterval {
 		t.Error("due without an update")
@@ -81,7 +81,7 @@ func TestPromptCounter(t *testing.T) {
 	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("not due at the first update")
 	}
-	c.noteSent(time.Now())
+	c.noteDiffSent(time.Now())
 	c.noteMixed(true)
 	<-c.wakeups
 	c.noteUpdate(1)
@@ -93,7 +93,7 @@ func TestPromptCounter(t *testing.T) {
 // While a model is young, only the time that rounds take limits their rate.
 func TestYoungModelsMixSooner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newMixScheduler(trigger{})
+		c := newMixScheduler(mixThresholds{})
 		c.sharesPromptly = true
 		// rounds counts those in ten seconds with 1,000 examples each. A round takes 10 ms.
 		rounds := func() (n int) {
@@ -102,9 +102,9 @@ func TestYoungModelsMixSooner(t *testing.T) {
 				began, due := time.Now(), c.isDue()
 				time.Sleep(10 * time.Millisecond)
 				if due {
-					c.noteSent(began)
+					c.noteDiffSent(began)
 					c.noteMixed(true)
-					c.noteLed(began)
+					c.noteLedRound(began)
 					n++
 				}
 			}
@@ -120,7 +120,7 @@ func TestYoungModelsMixSooner(t *testing.T) {
 
 // Updates between get_diff and put_diff are mixed later.
 func TestCounter(t *testing.T) {
-	c := newMixScheduler(trigger{minUpdates: 3})
+	c := newMixScheduler(mixThresholds{minUpdates: 3})
 	expect := func(step string, want uint64) {
 		t.Helper()
 		if got, _ := c.unsharedUpdates(); got != want {
@@ -136,7 +136,7 @@ func TestCounter(t *testing.T) {
 	if len(c.wakeups) != 0 || c.isDue() {
 		t.Error("two updates are enough")
 	}
-	c.noteSent(time.Now())
+	c.noteDiffSent(time.Now())
 	c.noteUpdate(1)
 	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("three updates are not enough")

@@ -84,13 +84,14 @@ func (s *stragglers) list() []coord.Identity {
 // pingInterval is the time between two pings of a straggler, and the timeout of each.
 const pingInterval = time.Second
 
-// isRetryDue reports whether to lead another round after the stragglers have answered n pings in a row. A node may
-// answer pings and still fail in every round, so the retries back off exponentially, and end after about two minutes.
-func isRetryDue(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
+// isRetryDueAfterPings reports whether to lead another round after the stragglers have answered n pings in a row. A
+// node may answer pings and still fail in every round, so the retries back off exponentially, and end after about two
+// minutes.
+func isRetryDueAfterPings(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
 // awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when
 // there are no such nodes, or the mixer stops.
-func (m *linear) awaitStragglers() {
+func (m *linearMixer) awaitStragglers() {
 	for answers := uint(0); wait.Sleep(m.ctx, pingInterval); {
 		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
 		if err != nil {
@@ -105,14 +106,14 @@ func (m *linear) awaitStragglers() {
 		if !slices.ContainsFunc(nodes, m.answersPing) {
 			answers = 0
 		}
-		if isRetryDue(answers) {
+		if isRetryDueAfterPings(answers) {
 			m.scheduler.requestRound()
 		}
 	}
 }
 
 // answersPing reports whether the node id is reachable. It calls a method that does not exist, and expects that error.
-func (m *linear) answersPing(id coord.Identity) bool {
+func (m *linearMixer) answersPing(id coord.Identity) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, pingInterval)
 	defer cancel()
 	pool := m.newPool()

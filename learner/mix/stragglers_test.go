@@ -8,7 +8,7 @@ import (
 func TestRetriesForAStragglerEnd(t *testing.T) {
 	var got []uint
 	for answers := range uint(100_000) {
-		if isRetryDue(answers) {
+		if isRetryDueAfterPings(answers) {
 			got = append(got, answers)
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// tenure is a period in which this server holds the master lock across several rounds. Such a server is called the
+// lockTenure is a period in which this server holds the master lock across several rounds. Such a server is called the
 // keeper. The mixer's goroutine leads all these rounds, within one call of master.tryWithLock.
 //
 // The keeper stores its address in the lock's coordination node. Other servers then ask it for a round, instead of
 // queuing for the lock; see tenure_request.go.
-type tenure struct {
+type lockTenure struct {
 	// lockNodeName is the name of the coordination node by which this server has the lock.
 	lockNodeName string
 	began        time.Time
@@ -31,14 +31,14 @@ type tenure struct {
 	contested atomic.Bool
 }
 
-// holdLockAcrossRounds begins a tenure after a round that began at the time lastRound, and leads further rounds until
-// it ends. This server has the lock, and must release it afterwards without using it for anything else.
-func (m *linear) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) error {
-	t := &tenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
-	if !m.tenureFacts(t, lastRound).mayKeepLock() {
+// holdLockAcrossRounds begins a tenure after a round that began at the time lastRound, and leads further rounds
+// until it ends. This server has the lock, and must release it afterwards without using it for anything else.
+func (m *linearMixer) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) error {
+	t := &lockTenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
+	if !m.lockTenureState(t, lastRound).mayKeepLock() {
 		return nil
 	}
-	if t.lockNodeName = m.master.soleLockNode(ctx); t.lockNodeName == "" {
+	if t.lockNodeName = m.master.uncontendedLockNode(ctx); t.lockNodeName == "" {
 		return nil
 	}
 
@@ -55,14 +55,14 @@ func (m *linear) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) 
 	ctx, lost := context.WithCancelCause(ctx)
 	defer lost(nil)
 	defer wait.Go(ctx, func(ctx context.Context) { m.watchLock(ctx, t, lost) })()
-	return m.leadTenure(ctx, t, lastRound)
+	return m.leadRoundsWhileHoldingLock(ctx, t, lastRound)
 }
 
-// leadTenure keeps the master lock for the tenure t, and leads a round whenever one is due, or another server requests
-// one.
-func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time) error {
+// leadRoundsWhileHoldingLock keeps the master lock for the tenure t, and leads a round whenever one is due, or another
+// server requests one.
+func (m *linearMixer) leadRoundsWhileHoldingLock(ctx context.Context, t *lockTenure, lastRound time.Time) error {
 	for {
-		facts := m.tenureFacts(t, lastRound)
+		facts := m.lockTenureState(t, lastRound)
 		if !facts.mayKeepLock() {
 			return nil
 		}
@@ -98,7 +98,7 @@ func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time)
 
 // pendingRequests returns, without blocking, the requests for a round that other servers have sent and that have not
 // been received yet.
-func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
+func (t *lockTenure) pendingRequests() (pending []chan<- struct{}) {
 	for {
 		select {
 		case served := <-t.requests:
@@ -109,20 +109,20 @@ func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
 	}
 }
 
-func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
-	return tenureFacts{
-		needsOnlyRounds: m.needsOnlyRounds(),
-		allDiffsCurrent: m.lastRoundComplete,
-		contested:       t.contested.Load() || m.master.contenders.Load() > 0,
-		idle:            time.Since(lastRound),
-		age:             time.Since(t.began),
+func (m *linearMixer) lockTenureState(t *lockTenure, lastRound time.Time) lockTenureState {
+	return lockTenureState{
+		needsLockOnlyForRounds: m.needsLockOnlyForRounds(),
+		allDiffsCurrent:        m.lastRoundComplete,
+		contested:              t.contested.Load() || m.master.contenders.Load() > 0,
+		idle:                   time.Since(lastRound),
+		age:                    time.Since(t.began),
 	}
 }
 
-// needsOnlyRounds reports whether this server has no other use for the master lock than sharing its updates, which a
-// round led by any server does. It is false while the server must catch up, commit or shut down, and without
+// needsLockOnlyForRounds reports whether this server has no other use for the master lock than sharing its updates,
+// which a round led by any server does. It is false while the server must catch up, commit or shut down, and without
 // Settings.Prompt.
-func (m *linear) needsOnlyRounds() bool {
+func (m *linearMixer) needsLockOnlyForRounds() bool {
 	s := m.server.Status.State()
 	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil
 	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()
@@ -130,7 +130,7 @@ func (m *linear) needsOnlyRounds() bool {
 
 // watchLock marks t as contested when another process queues for the lock, until ctx is done. If the tenure's own node
 // is deleted, it calls lost, which also abandons a round in progress.
-func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCauseFunc) {
+func (m *linearMixer) watchLock(ctx context.Context, t *lockTenure, lost context.CancelCauseFunc) {
 	dir := m.master.lockPath()
 	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {
 		names, err := m.Coordinator.Children(ctx, dir)
@@ -144,9 +144,9 @@ func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCa
 	})
 }
 
-// soleLockNode returns the name of the coordination node by which this server has the lock. It returns "" if others are
-// queuing.
-func (m *master) soleLockNode(ctx context.Context) string {
+// uncontendedLockNode returns the name of the coordination node by which this server has the lock. It returns "" if
+// others are queuing.
+func (m *master) uncontendedLockNode(ctx context.Context) string {
 	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
 	if err != nil || len(nodes) != 1 || nodes[0].Owner != m.Coordinator.Session().ID {
 		return ""

@@ -24,9 +24,9 @@ const askKeeperMethod = "ask_keeper"
 // keeperRequestTimeout is how long a server waits for the keeper's answer before it queues for the lock.
 const keeperRequestTimeout = time.Second
 
-// handleAskKeeper answers another server's call of ask_keeper. It returns whether this server still holds the master
-// lock under the given node name, after leading a round if the caller has asked for one.
-func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// handleAskLockHolder answers another server's call of ask_keeper. It returns whether this server still holds the
+// master lock under the given node name, after leading a round if the caller has asked for one.
+func (m *linearMixer) handleAskLockHolder(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var node string
 	var round bool
 	params := mpack.NewReader(req.Params)
@@ -40,13 +40,13 @@ func (m *linear) handleAskKeeper(ctx context.Context, req *rpc.Request, out []by
 	if t == nil || t.lockNodeName != node {
 		return mpack.AppendBool(out, false), nil
 	}
-	keeps, err := t.answerAskKeeper(ctx, round)
+	keeps, err := t.answerLockHolderRequest(ctx, round)
 	return mpack.AppendBool(out, keeps), err
 }
 
-// answerAskKeeper answers another server's call of ask_keeper: it reports whether this server still keeps the master
-// lock. If the flag round is set, it first waits for the next round.
-func (t *tenure) answerAskKeeper(ctx context.Context, round bool) (keeps bool, err error) {
+// answerLockHolderRequest answers another server's call of ask_keeper: it reports whether this server still keeps the
+// master lock. If the flag round is set, it first waits for the next round.
+func (t *lockTenure) answerLockHolderRequest(ctx context.Context, round bool) (keeps bool, err error) {
 	if !round {
 		return !wait.Closed(t.ended), nil
 	}
@@ -68,12 +68,12 @@ func (t *tenure) answerAskKeeper(ctx context.Context, round bool) (keeps bool, e
 	}
 }
 
-// askKeeper calls the server that holds the master lock across rounds (the keeper), if there is one. If round is set,
-// it asks that server to lead a round. After any failure, the caller queues for the lock as usual.
+// askLockHolder calls the server that holds the master lock across rounds (the keeper), if there is one. If round is
+// set, it asks that server to lead a round. After any failure, the caller queues for the lock as usual.
 //
-// If the keeper no longer uses the lock, askKeeper deletes the lock's node, which would otherwise block the cluster
+// If the keeper no longer uses the lock, askLockHolder deletes the lock's node, which would otherwise block the cluster
 // until the keeper's session expires.
-func (m *master) askKeeper(ctx context.Context, round bool) {
+func (m *master) askLockHolder(ctx context.Context, round bool) {
 	ctx, cancel := context.WithTimeout(ctx, keeperRequestTimeout)
 	defer cancel()
 	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
@@ -94,16 +94,16 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	})
 	m.conns.release(pool, err == nil)
 
-	if keeperEnded(answer, err) {
+	if hasLockTenureEnded(answer, err) {
 		// If the deletion fails, the node still disappears when the keeper's session ends.
 		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name)
 	}
 }
 
-// keeperEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the tenure has ended. That is also
-// so if no process listens at the keeper's address, or one of an earlier release. A keeper that does not answer may
-// still be leading a round.
-func keeperEnded(answer []byte, err error) bool {
+// hasLockTenureEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the tenure has ended.
+// That is also so if no process listens at the keeper's address, or one of an earlier release. A keeper that does not
+// answer may still be leading a round.
+func hasLockTenureEnded(answer []byte, err error) bool {
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)
 	}

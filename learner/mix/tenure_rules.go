@@ -13,12 +13,12 @@ const (
 	maxTenure = time.Minute
 )
 
-// tenureFacts is what a master knows after a round, from which it decides whether to keep the lock. The zero value ends
-// a tenure.
-type tenureFacts struct {
-	// needsOnlyRounds is set if the server needs the master lock only for ordinary rounds. A commit or a copy of a
-	// model needs a lock that is newly acquired, because other servers may break one that is held across rounds.
-	needsOnlyRounds bool
+// lockTenureState is what a master knows after a round, from which it decides whether to keep the lock. The zero value
+// ends a tenure.
+type lockTenureState struct {
+	// needsLockOnlyForRounds is set if the server needs the master lock only for ordinary rounds. A commit or a copy of
+	// a model needs a lock that is newly acquired, because other servers may break one that is held across rounds.
+	needsLockOnlyForRounds bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
 	// of the original and of the first release send no versions. They also do not queue for the lock, so they could not
 	// get it during a tenure.
@@ -32,9 +32,11 @@ type tenureFacts struct {
 }
 
 // mayKeepLock reports whether the master may keep the lock for another round.
-func (f tenureFacts) mayKeepLock() bool {
-	return f.needsOnlyRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
+func (f lockTenureState) mayKeepLock() bool {
+	return f.needsLockOnlyForRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
 }
 
 // timeLeft returns the time after which the tenure ends, unless there is another round.
-func (f tenureFacts) timeLeft() time.Duration { return min(maxTenureIdleTime-f.idle, maxTenure-f.age) }
+func (f lockTenureState) timeLeft() time.Duration {
+	return min(maxTenureIdleTime-f.idle, maxTenure-f.age)
+}

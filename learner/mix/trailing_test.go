@@ -17,14 +17,14 @@ func TestTrailingMixables(t *testing.T) {
 	nodes := [][]engine.Mixable{{old[0]}, {a[0], trailingCounts{a[1]}}, {b[0], trailingCounts{b[1]}}}
 
 	for leader, want := range []uint64{1, 2, 2} {
-		all := newAccumulator(nodes[leader])
+		all := newDiffAccumulator(nodes[leader])
 		for _, mixables := range nodes {
 			if _, err := all.add(appendDiffs(mixables, nil, true)); err != nil {
 				t.Fatal(err)
 			}
 		}
 
-		result := all.appendTrailing(appendOrigin(all.append(nil, true), nil, nil))
+		result := all.appendTrailingDiffs(appendOrigin(all.append(nil, true), nil, nil))
 		for _, mixables := range nodes {
 			parts, err := splitDiffs(result, mixables)
 			if err != nil {

@@ -88,9 +88,9 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	return mappedModel(content, release)
 }
 
-// getPrevious handles the method get_previous, which returns the model that was replaced last. argument is the epoch of
-// that model.
-func (p *participant) getPrevious(argument []byte, working func()) (payload, error) {
+// getPreviousModel handles the method get_previous, which returns the model that was replaced last. argument is the
+// epoch of that model.
+func (p *participant) getPreviousModel(argument []byte, working func()) (payload, error) {
 	r := mpack.NewReader(argument)
 	epoch, err := r.Uint64()
 	if err != nil {
@@ -189,7 +189,7 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	alone := false
 	err := p.server.Protocol.LoadBackup(cmp.Or(as.Name, member.NewName()), r.Rest(), func() (err error) {
 		alone = true
-		as, err = p.loadGeneration(as, r.Rest())
+		as, err = p.loadAsNewEpoch(as, r.Rest())
 		return err
 	})
 	if !alone {
@@ -198,9 +198,9 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadGeneration loads the model in file, in a cluster without a manifest, and returns the model's new version. That is
+// loadAsNewEpoch loads the model in file, in a cluster without a manifest, and returns the model's new version. That is
 // the version in the parameter as, but with a higher epoch if the old model's epoch was not lower.
-func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
+func (p *participant) loadAsNewEpoch(as changes.Model, file []byte) (changes.Model, error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
 	var failed error
@@ -218,11 +218,11 @@ func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Mod
 // markAllShared makes everything in the model count as shared. All nodes load the same file, so they would otherwise
 // each contribute its unshared part to the next MIX. The model is locked for writing.
 func markAllShared(mixables []engine.Mixable) error {
-	all := newAccumulator(mixables)
+	all := newDiffAccumulator(mixables)
 	if _, err := all.add(appendDiffs(mixables, nil, false)); err != nil {
 		return err
 	}
-	parts, err := splitDiffs(all.appendTrailing(all.append(nil, false)), mixables)
+	parts, err := splitDiffs(all.appendTrailingDiffs(all.append(nil, false)), mixables)
 	if err == nil {
 		_, _, err = applyDiffs(mixables, parts)
 	}
