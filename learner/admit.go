@@ -68,7 +68,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 		if holdable && kind != lifecycle.Control {
-			if err := n.cluster.checkFence(ctx, req, kind); err != nil {
+			if err := n.cluster.checkNotFenced(ctx, req, kind); err != nil {
 				return nil, err
 			}
 		}
@@ -130,7 +130,7 @@ func (n *Node) stoppingError() error {
 
 // refusalError returns the error for a call of m that the state s does not admit.
 func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
-	switch progress := n.replayProgress(s); {
+	switch progress := n.replayProgressError(s); {
 	case s.Phase >= lifecycle.Draining:
 		return lifecycle.ErrLeaving
 	case progress == nil && s.Phase > lifecycle.Restoring && n.checkCallsSuspended(lifecycle.Update) == errReplacing:
@@ -145,9 +145,9 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }
 
-// replayProgress returns an error with the progress of the journal's replay if the state s is restoring, and otherwise
-// nil. The result is also nil if the replay has just ended.
-func (n *Node) replayProgress(s *lifecycle.State) error {
+// replayProgressError returns an error with the progress of the journal's replay if the state s is restoring, and
+// otherwise nil. The result is also nil if the replay has just ended.
+func (n *Node) replayProgressError(s *lifecycle.State) error {
 	if s.Phase != lifecycle.Restoring {
 		return nil
 	}
@@ -165,7 +165,7 @@ func (n *Node) checkReady() error {
 	}
 
 	s := n.life.State()
-	switch progress := n.replayProgress(s); {
+	switch progress := n.replayProgressError(s); {
 	case progress != nil:
 		return progress
 	case s.Phase != lifecycle.Serving:

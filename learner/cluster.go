@@ -170,11 +170,11 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fitsConfig, Divided: c.service.Divided,
-		Find: n.files.findPath, Unpack: n.unpack, ConfigFor: n.configFor, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.keepVersion, Retired: n.rememberPrevious, Previous: n.previous.read, Preserve: n.emptyForReplacement,
+		Find: n.files.findPath, Unpack: n.unpack, ConfigFor: n.configAfterLoading, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
+		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.read, Preserve: n.emptyForReplacement,
 		Watched: c.watchdog.Call,
 	}
-	if c.entersRingLate() {
+	if c.joinsRingOnlyWhenServing() {
 		server.Ring = c.ringEntries()
 	}
 	if c.handover != nil {
@@ -191,12 +191,12 @@ func (c *cluster) createMixer(n *Node) (err error) {
 	return err
 }
 
-// keepVersion archives the cluster's model of the given epoch, so that a clear or load can be undone. It implements
+// archiveVersion archives the cluster's model of the given epoch, so that a clear or load can be undone. It implements
 // member.Server.Keep.
 //
 // It only logs a failure, because clear and load must work while servers are down, and each server keeps its old model
 // on disk anyway.
-func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
+func (c *cluster) archiveVersion(ctx context.Context, cause string, epoch uint64) {
 	if keep := c.Versions.Keep; keep != nil {
 		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch, Previous: cause == versions.Load}); err != nil {
 			c.Log.Warn(fmt.Sprintf("no version has the model from before %s: %v", cause, err))
@@ -204,9 +204,10 @@ func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	}
 }
 
-// entersRingLate reports whether the node joins the hash ring only once it answers calls. A node that stores its own
-// part of the data must join earlier, because it needs the ring to find the servers with which it compares those data.
-func (c *cluster) entersRingLate() bool { return c.member.Epochs && !c.service.Divided }
+// joinsRingOnlyWhenServing reports whether the node joins the hash ring only once it answers calls. A node that stores
+// its own part of the data must join earlier, because it needs the ring to find the servers with which it compares
+// those data.
+func (c *cluster) joinsRingOnlyWhenServing() bool { return c.member.Epochs && !c.service.Divided }
 
 // ringEntries returns the paths of the node's entries in the ring, if the service has one.
 func (c *cluster) ringEntries() (paths []string) {
@@ -218,9 +219,9 @@ func (c *cluster) ringEntries() (paths []string) {
 	return paths
 }
 
-// removePredecessor removes an earlier process with this node's address from the active servers. That
+// deactivateEarlierProcess removes an earlier process with this node's address from the active servers. That
 // process has ended, because this node has its port, but its session lasts for some more seconds.
-func (c *cluster) removePredecessor(ctx context.Context, life *lifecycle.Lifecycle) error {
+func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.Lifecycle) error {
 	active := coord.ActivePath(c.Type, c.Name, c.self)
 	_, err := c.coordinator.Get(ctx, active)
 	if errors.Is(err, coord.ErrNoNode) {
@@ -241,7 +242,7 @@ func (c *cluster) removePredecessor(ctx context.Context, life *lifecycle.Lifecyc
 // register adds the node to the tree. Its entries in the ring come first, because a process that
 // finds the node among the servers may look for its keys.
 func (c *cluster) register(ctx context.Context) error {
-	if !c.entersRingLate() {
+	if !c.joinsRingOnlyWhenServing() {
 		for _, path := range c.ringEntries() {
 			if err := c.presence.Add(ctx, path, []byte(c.self.String())); err != nil {
 				return fmt.Errorf("Failed to register cht node: %w", err)
@@ -270,7 +271,7 @@ func (c *cluster) register(ctx context.Context) error {
 	c.lostSessions.Store(coord.FollowLosses(c.coordinator, c.Type, c.Name))
 	c.watchers.Go(func() { c.watchOwnEntry(path) })
 	if c.member.Epochs {
-		c.pinKeys(path)
+		c.undoEditsOfPinnedKeys(path)
 	}
 	c.Log.Info("watch start: " + path)
 	return nil

@@ -29,9 +29,9 @@ type pinnedKey struct {
 // pinCheckTimeout is the timeout of one attempt to check and restore a pinned key.
 const pinCheckTimeout = 2 * time.Second
 
-// pinKeys undoes manual edits of the cluster's configuration and id in the coordination tree, until the node stops. own
-// is the path of the node's entry in the tree.
-func (c *cluster) pinKeys(own string) {
+// undoEditsOfPinnedKeys undoes manual edits of the cluster's configuration and id in the coordination tree, until the
+// node stops. own is the path of the node's entry in the tree.
+func (c *cluster) undoEditsOfPinnedKeys(own string) {
 	for path, value := range map[string]string{
 		coord.ConfigPath(c.Type, c.Name): c.storedConfig,
 		coord.IDPath(c.Type, c.Name):     c.member.Service(),

@@ -11,9 +11,9 @@ import (
 // modelConfig returns the text of the configuration with the column declarations of the present model.
 func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present().Text }
 
-// configFor returns the configuration that the node has after loading a model that was learned with the configuration
-// learned. It implements member.Server.ConfigFor.
-func (n *Node) configFor(learned string) string {
+// configAfterLoading returns the configuration that the node has after loading a model that was learned with the
+// configuration learned. It implements member.Server.ConfigFor.
+func (n *Node) configAfterLoading(learned string) string {
 	c, err := n.storedEngine.Declarations.For(learned)
 	if err != nil {
 		// The error can be ignored, because loading the model later fails on the same configuration (see unpack).
@@ -22,10 +22,10 @@ func (n *Node) configFor(learned string) string {
 	return c.Text
 }
 
-// retryIfRedeclared returns a handler that calls query, and calls it again if the model's column declarations have
+// retryIfColumnsChanged returns a handler that calls query, and calls it again if the model's column declarations have
 // changed meanwhile. A query decodes its data before it locks the model, so the model may have been replaced by one for
 // which the data must be decoded differently.
-func (n *Node) retryIfRedeclared(query rpc.Handler) rpc.Handler {
+func (n *Node) retryIfColumnsChanged(query rpc.Handler) rpc.Handler {
 	declarations := n.storedEngine.Declarations
 	if !declarations.Variable() {
 		return query

@@ -252,7 +252,7 @@ func TestRollbackBringsDeclarations(t *testing.T) {
 
 		r.place(t, file)
 		path, _ := r.files.pathFor("nightly")
-		undo, err := r.history.replace(t.Context(), replacement{path: path, cause: versions.Load})
+		undo, err := r.history.replace(t.Context(), modelReplacement{path: path, cause: versions.Load})
 		for _, want := range []string{first, loaded} {
 			if err == nil {
 				undo, err = r.history.rollback(t.Context(), versions.Request{Number: undo.Number})
@@ -269,7 +269,7 @@ func TestQueryIsRepeatedAfterLoad(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		file, _ := learnedFile(t, asDates)
 		r := startDeclaring(t, asText, "")
-		query := r.retryIfRedeclared(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
+		query := r.retryIfColumnsChanged(func(context.Context, *rpc.Request, []byte) ([]byte, error) {
 			readBy := r.modelConfig()
 			if readBy == declaring(asText) {
 				r.loadContent(t, file)
@@ -324,7 +324,7 @@ func TestDeclarationsInCluster(t *testing.T) {
 		a.loadContent(t, file)
 		a = f.start(a.kill(t))
 		a.expectReading(t, "after a load and a crash", want)
-		if report, _ := a.reportModel(); report.Config != declaring(learned) {
+		if report, _ := a.versionReport(); report.Config != declaring(learned) {
 			t.Errorf("its versions get %s", report.Config)
 		}
 

@@ -28,7 +28,7 @@ const exportIdleTimeout = time.Minute
 
 // copyModel copies the model in memory for a command that exports it, and returns the id and size with which the
 // command downloads the copy. It drops any earlier copy. It handles versions.MethodCopy.
-func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
+func (h *versionHistory) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
 	n, e := h.n, &h.exports
 	if err := n.checkReady(); err != nil {
 		return versions.Copy{}, err

@@ -35,11 +35,11 @@ type modelFiles struct {
 
 	// loadLock allows one load at a time, so that at most two models are in memory.
 	loadLock      waitlock.Mutex
-	saved, loaded atomic.Pointer[fileEvent]
+	saved, loaded atomic.Pointer[saveOrLoadRecord]
 }
 
-// fileEvent describes the last time that a model file was saved or loaded.
-type fileEvent struct {
+// saveOrLoadRecord describes the last time that a model file was saved or loaded.
+type saveOrLoadRecord struct {
 	// at is the time in Unix seconds.
 	at int64
 
@@ -149,12 +149,12 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	// A load or clear can change the column declarations during the save. The file is then written again, so that its
 	// configuration fits its model.
 	for current := false; !current; current = system.Config == n.modelConfig() {
-		system = n.newSystemBlock(id)
+		system = n.newFileMetadata(id)
 		if err := n.files.Save(ctx, path, system); err != nil {
 			return "", err
 		}
 	}
-	n.files.saved.Store(&fileEvent{system.Time, path, id})
+	n.files.saved.Store(&saveOrLoadRecord{system.Time, path, id})
 	n.log.Info("saved to " + path)
 	return path, nil
 }
@@ -175,7 +175,7 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 // caller must release model.
 func (n *Node) packModelFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
-		system := n.newSystemBlock(id)
+		system := n.newFileMetadata(id)
 		if model, err = n.files.Copies.Get(ctx); err != nil {
 			return nil, nil, err
 		}
@@ -188,8 +188,8 @@ func (n *Node) packModelFile(ctx context.Context, id string) (head []byte, model
 	}
 }
 
-// newSystemBlock returns the metadata for a file with the present model and the given id.
-func (n *Node) newSystemBlock(id string) modelfile.System {
+// newFileMetadata returns the metadata for a file with the present model and the given id.
+func (n *Node) newFileMetadata(id string) modelfile.System {
 	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.modelConfig()}
 }
 
@@ -213,7 +213,7 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 		return err
 	}
 	if n.history != nil && n.durable != nil {
-		_, err := n.history.replace(ctx, replacement{path: path, cause: versions.Load})
+		_, err := n.history.replace(ctx, modelReplacement{path: path, cause: versions.Load})
 		return err
 	}
 	n.files.loadLock.Lock()
@@ -284,14 +284,14 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		replace()
 		declarations.Use(own)
 		if notFinite != nil {
-			n.dropUnusable(path, notFinite)
+			n.dropNonFiniteValues(path, notFinite)
 		}
 		if e := n.capabilities.Leftovers; e != nil {
 			e.DropLeftovers()
 		}
 		n.sizeLimiter.noteReplaced()
 		n.secondCopies.mayBeMissing.Store(true)
-		n.files.loaded.Store(&fileEvent{n.opts.Now().Unix(), path, id})
+		n.files.loaded.Store(&saveOrLoadRecord{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 		declarations.Report(n.log, learned)
 	}, nil

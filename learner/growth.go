@@ -168,7 +168,7 @@ func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 // calls collect, because the heap may only be full of garbage.
 func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
-	if err := g.selfLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
+	if err := g.engineLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
 		g.storeSizeAndError(h.live, err)
 		// Clear awaitsMix, which may still be set from a previous model that did not limit its own size.
 		g.awaitsMix.Store(false)
@@ -197,9 +197,9 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	g.awaitsMix.Store(g.sizeAfterMix(h.live, s) >= g.max)
 }
 
-// selfLimitError returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it returns
-// bounded.ErrUnbounded.
-func (g *sizeLimiter) selfLimitError() error {
+// engineLimitError returns why a model that keeps itself within the limit cannot grow, or nil. For other models, it
+// returns bounded.ErrUnbounded.
+func (g *sizeLimiter) engineLimitError() error {
 	if overflow := g.engineLimitCheck.Load(); overflow != nil {
 		return (*overflow)()
 	}
@@ -262,8 +262,8 @@ func (g *sizeLimiter) checkMayGrow() error {
 		service.NotReady, g.size.Load()>>20, g.max>>20))
 }
 
-// delegateLimit passes the limit to e, an engine that can stay within it by itself. e is nil for other engines.
-func (g *sizeLimiter) delegateLimit(e bounded.Engine, model *sync.RWMutex) {
+// delegateLimitToEngine passes the limit to e, an engine that can stay within it by itself. e is nil for other engines.
+func (g *sizeLimiter) delegateLimitToEngine(e bounded.Engine, model *sync.RWMutex) {
 	if e == nil || g.max <= 0 {
 		return
 	}

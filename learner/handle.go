@@ -18,9 +18,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// ownMethods returns the handlers of the methods that the node implements instead of its engine. They need no
+// nonEngineHandlers returns the handlers of the methods that the node implements instead of its engine. They need no
 // thread of the server, so get_status and get_config never wait for other calls, and a long load or save delays no call.
-func (n *Node) ownMethods() map[string]engine.Handler {
+func (n *Node) nonEngineHandlers() map[string]engine.Handler {
 	return map[string]engine.Handler{"get_config": n.getConfig, "save": n.save, "load": n.load, "get_status": n.getStatus}
 }
 
@@ -45,7 +45,7 @@ func (n *Node) registerMethods() {
 		register(&m, m.Role == service.Read)
 	}
 	n.addLateLabels()
-	for name := range n.ownMethods() {
+	for name := range n.nonEngineHandlers() {
 		m, _ := n.service.Method(name) // every service has these methods
 		register(m, true)
 	}
@@ -67,7 +67,7 @@ func (n *Node) routingLayer(m *service.Method, local rpc.Handler) rpc.Handler {
 	case m.Name == "clear":
 		return n.clusterClearHandler(m, local)
 	case m.Commits && n.cluster != nil:
-		return n.commitHandler(m, local)
+		return n.broadcastUpdateHandler(m, local)
 	}
 	return n.requireOwnership(m, local)
 }
@@ -108,10 +108,10 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 	}
 }
 
-// commitHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, it distributes a
-// call with the result of a MIX. Without one, a proxy sends the call to each node, so the handler changes only this
-// node, by calling the parameter alone.
-func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
+// broadcastUpdateHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, it
+// distributes a call with the result of a MIX. Without one, a proxy sends the call to each node, so the handler changes
+// only this node, by calling the parameter alone.
+func (n *Node) broadcastUpdateHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
 	commit := n.wrapEngineHandler(&unlocked, func(c *engine.Call) error {
@@ -127,7 +127,7 @@ func (n *Node) commitHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 		return err
 	})
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		switch c, legacy := routingOf(m, req), n.cluster.member.Placement().Legacy; {
+		switch c, legacy := routingInfoOf(m, req), n.cluster.member.Placement().Legacy; {
 		case c.Relayed && c.Stamped == legacy:
 			return nil, lifecycle.Refusal(manifest.ErrOutdated.Error())
 		case legacy:
@@ -209,16 +209,16 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 			n.callPool.Put(c)
 		}()
 		err = h(c)
-		if err != nil && argc > 1+len(m.Args) && optional.WantsCount(req.Params) && refusesExample(err) {
+		if err != nil && argc > 1+len(m.Args) && optional.WantsCount(req.Params) && isExampleRejection(err) {
 			err = optional.Counted(err, c.Learned)
 		}
 		return c.Out, err
 	}
 }
 
-// refusesExample reports whether err means that an update has rejected one of its examples. MessagePack type errors do
-// not count, because clients receive no message for them that could name the example.
-func refusesExample(err error) bool {
+// isExampleRejection reports whether err means that an update has rejected one of its examples. MessagePack type errors
+// do not count, because clients receive no message for them that could name the example.
+func isExampleRejection(err error) bool {
 	kind := outcome.Of(err)
 	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect
 }

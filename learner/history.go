@@ -16,8 +16,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// history manages the archived versions of a standalone node's model. In a cluster, agents manage them.
-type history struct {
+// versionHistory manages the archived versions of a standalone node's model. In a cluster, agents manage them.
+type versionHistory struct {
 	n        *Node
 	archiver versions.Archiver
 
@@ -40,14 +40,14 @@ const standaloneID = "model"
 // registerVersionMethods registers the methods for versions.
 func (n *Node) registerVersionMethods() {
 	if n.cluster != nil {
-		versions.Handle(n.server, versions.MethodReport, n.handleReport)
+		versions.Handle(n.server, versions.MethodReport, n.handleVersionReport)
 		return
 	}
-	h := &history{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
+	h := &versionHistory{n: n, archiver: versions.Archiver{Store: n.opts.Versions.Store, ID: standaloneID}, modelReplaced: make(chan struct{}, 1)}
 	h.lastReplacement.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
-	versions.Handle(n.server, versions.MethodKeep, h.keepForExport)
+	versions.Handle(n.server, versions.MethodKeep, h.archiveForExport)
 	versions.Handle(n.server, versions.MethodRollback, h.rollback)
 	versions.Handle(n.server, versions.MethodCopy, h.copyModel)
 	versions.HandleUpload(n.server, h.upload)
@@ -81,7 +81,7 @@ func (n *Node) versionBefore(t time.Time) uint64 {
 
 // start reads the retention policy, and archives and deletes versions accordingly until stop is called. The state
 // directory must be locked.
-func (h *history) start(ctx context.Context) (stop func(), err error) {
+func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
 	o := h.n.opts.Versions
 	if h.n.durable != nil {
 		h.removeStateFiles(uploadPrefix+"*", "*"+stagedFile+"*", convertingDir)
@@ -102,7 +102,7 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 	h.lastReplacement.Store(new(o.Store.Lineage(standaloneID).Latest()))
 	h.n.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
 	if h.n.opts.ModelPath != "" && h.n.durable.Fresh() {
-		h.importFirstModel(ctx)
+		h.archiveInitialModel(ctx)
 	}
 	return wait.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
 		var guard sync.WaitGroup
@@ -112,9 +112,9 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 	}), nil
 }
 
-// importFirstModel archives the model file with which a new node has started as a version, before any update. It links
-// the node's checkpoint instead of that file, which the user may overwrite.
-func (h *history) importFirstModel(ctx context.Context) {
+// archiveInitialModel archives the model file with which a new node has started as a version, before any update. It
+// links the node's checkpoint instead of that file, which the user may overwrite.
+func (h *versionHistory) archiveInitialModel(ctx context.Context) {
 	path, err := h.n.durable.Snapshot(ctx)
 	if err != nil {
 		h.n.log.Warn(notImportedPrefix + err.Error())
@@ -128,16 +128,16 @@ func (h *history) importFirstModel(ctx context.Context) {
 	}
 	h.n.model.RUnlock()
 
-	if v := h.importFile(ctx, f); v.Number != 0 {
+	if v := h.archiveModelFile(ctx, f); v.Number != 0 {
 		h.noteReplacement(versions.Rollback, v)
 	}
 }
 
 const notImportedPrefix = "the model file is not kept as a version: "
 
-// importFile archives f as a version, and returns that. After a failure, it returns zero: a full disk must prevent
-// neither a start nor a rollback.
-func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions.Version {
+// archiveModelFile archives f as a version, and returns that. After a failure, it returns zero: a full disk must
+// prevent neither a start nor a rollback.
+func (h *versionHistory) archiveModelFile(ctx context.Context, f versions.ModelFile) versions.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
 		h.n.log.Warn(notImportedPrefix + err.Error())
@@ -146,7 +146,7 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 }
 
 // runSchedule archives versions when they are due, and deletes those that have expired, until ctx is done.
-func (h *history) runSchedule(ctx context.Context) {
+func (h *versionHistory) runSchedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
 		origin := *h.lastReplacement.Load()
 		if !h.archiver.Due(h.settings.Policy, origin, time.Now()) {
@@ -168,7 +168,7 @@ func (h *history) runSchedule(ctx context.Context) {
 
 // withArchiverLock calls do while no other version is being archived, and then deletes the versions that the policy no
 // longer keeps. cause says why do runs.
-func (h *history) withArchiverLock(ctx context.Context, cause string, do func(context.Context) error) error {
+func (h *versionHistory) withArchiverLock(ctx context.Context, cause string, do func(context.Context) error) error {
 	ctx, end, err := h.archiver.Begin(ctx, cause)
 	if err != nil {
 		return err
@@ -185,17 +185,17 @@ func (h *history) withArchiverLock(ctx context.Context, cause string, do func(co
 }
 
 // keepsVersions reports whether a serving node has versions of its own. h may be nil.
-func (h *history) keepsVersions() bool { return h != nil && h.settings.Keeps() }
+func (h *versionHistory) keepsVersions() bool { return h != nil && h.settings.Keeps() }
 
 // checkVersionsAvailable returns an error unless the node serves and keeps versions.
-func (h *history) checkVersionsAvailable() error {
+func (h *versionHistory) checkVersionsAvailable() error {
 	if err := h.n.checkReady(); err != nil || h.keepsVersions() {
 		return err
 	}
 	return errors.New("this server keeps no versions: start it with --keep_for 7d")
 }
 
-func (h *history) list(context.Context, versions.Request) (versions.Listing, error) {
+func (h *versionHistory) list(context.Context, versions.Request) (versions.Listing, error) {
 	if err := h.n.checkReady(); err != nil {
 		return versions.Listing{}, err
 	}
@@ -208,9 +208,9 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 	return l, nil
 }
 
-// keepForExport archives the present model as a version, which a command then downloads. It handles
+// archiveForExport archives the present model as a version, which a command then downloads. It handles
 // versions.MethodKeep.
-func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
+func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Request) (v versions.Version, err error) {
 	if err := h.checkVersionsAvailable(); err != nil {
 		return v, err
 	}
@@ -224,7 +224,7 @@ func (h *history) keepForExport(ctx context.Context, _ versions.Request) (v vers
 
 // noteReplacement records in the lineage that the model was replaced for cause. from is the version that was loaded, or
 // zero. No other version may be archived meanwhile; see withArchiverLock.
-func (h *history) noteReplacement(cause string, from versions.Version) {
+func (h *versionHistory) noteReplacement(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return
 	}
@@ -240,7 +240,7 @@ func (h *history) noteReplacement(cause string, from versions.Version) {
 
 // archiveBeforeClear returns a handler that archives a version, and then calls the handler clear. The model is cleared
 // even if archiving fails, just as in servers that keep no versions.
-func (h *history) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
+func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		if !h.keepsVersions() {
 			return clear(ctx, req, out)
@@ -259,16 +259,16 @@ func (h *history) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 }
 
 // Reports implements versions.Model.
-func (h *history) Reports(context.Context) ([]versions.Report, error) {
-	r, err := h.n.reportModel()
+func (h *versionHistory) Reports(context.Context) ([]versions.Report, error) {
+	r, err := h.n.versionReport()
 	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
 
 // Save implements versions.Model. It links a checkpoint file to path instead of packing the model, so that clients'
 // calls hardly wait.
-func (h *history) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	r, failed := h.n.reportModel()
+func (h *versionHistory) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
+	r, failed := h.n.versionReport()
 	from, err := h.n.durable.Snapshot(ctx)
 	if err = cmp.Or(failed, err); err != nil {
 		return nil, err
@@ -289,9 +289,9 @@ func linkVersion(from, path string, room func(int64) error) error {
 	return files.LinkOrCopy(from, path)
 }
 
-func (h *history) Base([]versions.Entry, uint64) uint64 { return h.settings.Base }
+func (h *versionHistory) Base([]versions.Entry, uint64) uint64 { return h.settings.Base }
 
-func (h *history) Number(_ context.Context, above uint64) (uint64, error) {
+func (h *versionHistory) Number(_ context.Context, above uint64) (uint64, error) {
 	h.settings.Last = max(h.settings.Last, above) + 1
 	return h.settings.Last, h.archiver.Store.Record(h.settings)
 }

@@ -47,11 +47,11 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// Correcting timestamps writes a journal record of its own, so it must be finished before the client's call
 		// begins to write its records.
-		onlyIf(n.stampCorrector() != nil, n.correctStampsBeforeCopy),
+		onlyIf(n.timestampCorrector() != nil, n.correctTimestampsBeforeCopy),
 
 		// The routing layer decides whether this node alone or the whole cluster executes a call. The layers listed
 		// after it wrap it, so they apply in both cases.
-		forEngine(n.service, n.routingLayer),
+		forEngineMethods(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
 		// If the model has a default label, this layer delays the learning of explicit labels. It is inside the layer
@@ -77,7 +77,7 @@ func (n *Node) layers(mode startMode) []layer {
 // and its journal.
 func (n *Node) bindMethods(mode startMode) error {
 	n.lateLabels.Attach(n.capabilities, n.journal)
-	n.consumers = n.newConsumers()
+	n.consumers = n.newConsumerService()
 	n.skew = n.newSkewWatcher()
 
 	cores, err := n.coreHandlers()
@@ -108,7 +108,7 @@ func (n *Node) coreHandlers() (map[*service.Method]rpc.Handler, error) {
 		m := &n.service.Methods[i]
 		cores[m] = n.journaledHandler(m, ofEngine[m.Name])
 	}
-	for name, h := range n.ownMethods() {
+	for name, h := range n.nonEngineHandlers() {
 		m, _ := n.service.Method(name) // every service has these methods
 		cores[m] = n.wrapEngineHandler(m, h)
 	}
@@ -147,8 +147,8 @@ func forMethod(name string, wrap layer) layer {
 	}
 }
 
-// forEngine restricts the layer wrap to the methods of s that its engine implements.
-func forEngine(s *service.Service, wrap layer) layer {
+// forEngineMethods restricts the layer wrap to the methods of s that its engine implements.
+func forEngineMethods(s *service.Service, wrap layer) layer {
 	return func(m *service.Method, next rpc.Handler) rpc.Handler {
 		if !slices.ContainsFunc(s.Methods, func(own service.Method) bool { return own.Name == m.Name }) {
 			return next

@@ -18,11 +18,11 @@ import (
 func (n *Node) Open(configuration string) error {
 	n.started = n.opts.Now()
 	if path := n.opts.ModelPath; path != "" {
-		if err := n.startFrom(path); err != nil {
-			return fmt.Errorf("open model %s: %w", path, withDetails(err))
+		if err := n.startFromModelFile(path); err != nil {
+			return fmt.Errorf("open model %s: %w", path, withErrorDetails(err))
 		}
 	} else if err := n.buildEngine(configuration, "configuration", false); err != nil {
-		return withDetails(err)
+		return withErrorDetails(err)
 	}
 	n.journal = replica.Memory(n.replica)
 	if err := n.bindMethods(startedInProcess); err != nil {
@@ -32,8 +32,8 @@ func (n *Node) Open(configuration string) error {
 	return nil
 }
 
-// withDetails returns err with the details that are otherwise only logged.
-func withDetails(err error) error {
+// withErrorDetails returns err with the details that are otherwise only logged.
+func withErrorDetails(err error) error {
 	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
 	}

@@ -133,14 +133,14 @@ func (n *Node) metrics() metrics.Collector {
 		n.journal.Metrics(set)
 		n.skew.collect(set)
 		if n.cluster != nil {
-			collectMix(n.cluster.mixer.Stats(), set)
+			collectMixMetrics(n.cluster.mixer.Stats(), set)
 			n.cluster.handover.Metrics(set)
 			n.cluster.watchdog.Metrics(set)
 		}
 	}
 }
 
-func collectMix(s mix.Stats, set metrics.Set) {
+func collectMixMetrics(s mix.Stats, set metrics.Set) {
 	set(mixRounds, float64(s.Rounds))
 	set(mixDuration, s.Took.Seconds())
 	set(mixBytes, float64(s.Bytes))

@@ -107,11 +107,11 @@ type Node struct {
 	// time.
 	lastReport atomic.Pointer[engineReport]
 
-	tally        *changeTally
-	history      *history // nil in a cluster
+	tally        *changeCounters
+	history      *versionHistory // nil in a cluster
 	files        modelFiles
 	previous     previousModels
-	secondCopies secondCopies
+	secondCopies partialCopyDetector
 	unshared     *unshared.Persister // nil if the node is standalone
 	lateLabels   *latelabel.Service
 	callTracker  callTracker

@@ -172,7 +172,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}
 	opts.Log = opts.Overview.Logger(opts.Log)
 	opts.Program = filepath.Base(opts.Program)
-	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newTally()}
+	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newChangeCounters()}
 	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.storedEngine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
@@ -185,7 +185,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
-		n.unshared = n.newUnshared()
+		n.unshared = n.newUnsharedPersister()
 	}
 	n.server = n.newServer()
 	n.registerMethods()
@@ -198,7 +198,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	if n.cluster != nil || opts.State != "" {
 		site.Ready = n.checkReady
 	}
-	n.overview = n.newOverview()
+	n.overview = n.newActivityOverview()
 	site.Overview = n.overview
 	web.Attach(n.server, site)
 	return n, nil

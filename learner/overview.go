@@ -12,9 +12,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// newOverview returns the component that serves the activity of the node and its cluster to "jubatus top" and the web
-// page.
-func (n *Node) newOverview() *overview.Node {
+// newActivityOverview returns the component that serves the activity of the node and its cluster to "jubatus top" and
+// the web page.
+func (n *Node) newActivityOverview() *overview.Node {
 	o := overview.Options{
 		Settings: n.opts.Overview,
 		Kind:     activity.Server,

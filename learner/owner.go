@@ -27,18 +27,18 @@ func (n *Node) newHandover() *handover.Handover {
 		copies = max(copies, m.Copies)
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsCompleteOwner,
+		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsOwnerWithAllData,
 		Compare: n.collectFromOwners, Empty: n.isEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 
-// needsCompleteOwner reports whether method may only be executed by a server that owns its key and has all of that
+// needsOwnerWithAllData reports whether method may only be executed by a server that owns its key and has all of that
 // key's data.
 //
 // That is only so for remove_node in a graph of edition 1, which looks for the vertex's edges in this server's data
 // alone. Later editions ask all servers for edges, so any substitute for the owner can record the removal.
-func (n *Node) needsCompleteOwner(method string) bool {
+func (n *Node) needsOwnerWithAllData(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
@@ -47,7 +47,7 @@ func (n *Node) collectFromOwners(ctx context.Context) error {
 	// An engine that cannot compare its data with other nodes gets all of them through MIX, so there is nothing to
 	// fetch.
 	if n.replica.Rejoin.Compare != nil {
-		if err := n.tryCompare(ctx); err != nil {
+		if err := n.tryCompareWithOwners(ctx); err != nil {
 			return err
 		}
 	}
@@ -61,9 +61,9 @@ func (n *Node) isEmpty() bool {
 	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
 }
 
-// routingOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the right
-// one to execute the call.
-func routingOf(m *service.Method, req *rpc.Request) handover.Call {
+// routingInfoOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the
+// right one to execute the call.
+func routingInfoOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {
 		r := mpack.NewReader(req.Params)
@@ -84,7 +84,7 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 		return h
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
-		c := routingOf(m, req)
+		c := routingInfoOf(m, req)
 		err = n.cluster.handover.Execute(ctx, &c, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err

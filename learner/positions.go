@@ -7,9 +7,9 @@ import (
 
 // This file connects a node with its consumers.Service.
 
-// newConsumers returns the service that tracks the model's read positions in message topics. The node must have its
-// engine and its journal.
-func (n *Node) newConsumers() *consumers.Service {
+// newConsumerService returns the service that tracks the model's read positions in message topics. The node must have
+// its engine and its journal.
+func (n *Node) newConsumerService() *consumers.Service {
 	server := consumers.Server{ID: n.opts.id(), Run: n.tally.run, Model: n.replica, Stored: n.storedEngine, Journal: n.durable}
 	if c := n.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{

@@ -79,7 +79,7 @@ func (n *Node) dryRun(ctx context.Context) error {
 	if err := n.joinAndConfigure(ctx, true); err != nil {
 		return err
 	}
-	return n.assemble()
+	return n.attachJournalHandlersAndMixer()
 }
 
 // prepare builds all parts of the node, which has reached its coordination service if it has one.
@@ -98,7 +98,7 @@ func (n *Node) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	return cmp.Or(n.assemble(), ctx.Err())
+	return cmp.Or(n.attachJournalHandlersAndMixer(), ctx.Err())
 }
 
 func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
@@ -121,9 +121,9 @@ func (n *Node) join(ctx context.Context) error {
 	return nil
 }
 
-// assemble gives the engine its journal, its handlers and its mixer.
-func (n *Node) assemble() error {
-	n.sizeLimiter.delegateLimit(n.capabilities.Bounded, &n.model)
+// attachJournalHandlersAndMixer gives the engine its journal, its handlers and its mixer.
+func (n *Node) attachJournalHandlersAndMixer() error {
+	n.sizeLimiter.delegateLimitToEngine(n.capabilities.Bounded, &n.model)
 	n.journal = replica.Memory(n.replica)
 	if n.opts.State != "" {
 		n.durable = n.newStore()
@@ -151,7 +151,7 @@ func (n *Node) configure(ctx context.Context, test bool) error {
 		if o.ConfigPath != "" {
 			n.log.Info("both model file and configuration are specified; using configuration from model file")
 		}
-		return n.startFrom(o.ModelPath)
+		return n.startFromModelFile(o.ModelPath)
 	default:
 		return n.configureFromFile()
 	}
@@ -268,8 +268,8 @@ func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) 
 	return n.factory(cfg, env)
 }
 
-// startFrom builds the engine with the configuration and the model in the file at path.
-func (n *Node) startFrom(path string) error {
+// startFromModelFile builds the engine with the configuration and the model in the file at path.
+func (n *Node) startFromModelFile(path string) error {
 	n.log.Info("starting load from " + path)
 	f, err := modelfile.Read(path)
 	if err != nil {

@@ -147,7 +147,7 @@ func (n *Node) writeEmptyModel(path string) (string, error) {
 		return "", err
 	}
 
-	system := n.newSystemBlock("version")
+	system := n.newFileMetadata("version")
 	// An empty model has the configured columns, and not those that the present model was learned with.
 	system.Config = n.configText
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
@@ -165,10 +165,10 @@ func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 	}).Repeat(ctx)
 }
 
-// rememberPrevious records that the present model was preserved in aside, and is replaced at the time ended. It
+// rememberReplacedModel records that the present model was preserved in aside, and is replaced at the time ended. It
 // implements member.Server.Retired.
-func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
-	if r, err := n.reportModel(); err == nil && n.durable != nil {
+func (n *Node) rememberReplacedModel(aside replica.Aside, ended time.Time) {
+	if r, err := n.versionReport(); err == nil && n.durable != nil {
 		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
 		// successor.
 		r.Ended = ended.Add(-time.Microsecond)
@@ -176,11 +176,11 @@ func (n *Node) rememberPrevious(aside replica.Aside, ended time.Time) {
 	}
 }
 
-// handleReport returns the metadata for archiving a version: that of the present model or, if r asks for it, of the
-// model that was replaced last. It handles versions.MethodReport.
-func (n *Node) handleReport(_ context.Context, r versions.Request) (versions.Report, error) {
+// handleVersionReport returns the metadata for archiving a version: that of the present model or, if r asks for it, of
+// the model that was replaced last. It handles versions.MethodReport.
+func (n *Node) handleVersionReport(_ context.Context, r versions.Request) (versions.Report, error) {
 	if !r.Previous || r.Epoch == nil {
-		return n.reportModel()
+		return n.versionReport()
 	}
 	p, err := n.previous.ofEpoch(*r.Epoch)
 	if err != nil {

@@ -28,9 +28,9 @@ func (n *Node) mustFetchRowsFromPeers() bool {
 	return onZooKeeper && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
 }
 
-// alignEpoch brings the model into the cluster's epoch. It must be called before the node first compares its data with
-// other nodes, because nodes only compare models of the same epoch.
-func (n *Node) alignEpoch(ctx context.Context) error {
+// adoptClusterEpoch brings the model into the cluster's epoch. It must be called before the node first compares its
+// data with other nodes, because nodes only compare models of the same epoch.
+func (n *Node) adoptClusterEpoch(ctx context.Context) error {
 	if n.durable != nil {
 		return n.durable.ClearOutdated(ctx)
 	}
@@ -51,7 +51,7 @@ const (
 // It only logs a failure: nodes that cannot be reached compare their data when they rejoin.
 func (n *Node) compareWithOwners(ctx context.Context) error {
 	for attempt := 1; ; attempt++ {
-		err := n.tryCompare(ctx)
+		err := n.tryCompareWithOwners(ctx)
 		if err == nil || ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -69,10 +69,10 @@ func (n *Node) compareWithOwners(ctx context.Context) error {
 // because proxies leave it out of updates for a few more seconds, until they notice that it is back.
 var recompareDelays = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// startRecomparing reconciles the node's data with other owners again after each of recompareDelays, and starts over
+// startAntiEntropy reconciles the node's data with other owners again after each of recompareDelays, and starts over
 // whenever the copies may have diverged. It ends when stop is called, or once the manifest has a ring, because the
 // handover then does this work.
-func (n *Node) startRecomparing(ctx context.Context) (stop func()) {
+func (n *Node) startAntiEntropy(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
 		for ctx.Err() == nil {
@@ -102,14 +102,14 @@ func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-ch
 	}
 }
 
-// tryCompare makes one attempt to reconcile the node's data with the copies on other nodes. While the manifest's ring
-// is being created, both the handover and startRecomparing may call it at the same time.
-func (n *Node) tryCompare(ctx context.Context) error {
+// tryCompareWithOwners makes one attempt to reconcile the node's data with the copies on other nodes. While the
+// manifest's ring is being created, both the handover and startAntiEntropy may call it at the same time.
+func (n *Node) tryCompareWithOwners(ctx context.Context) error {
 	if err := n.compareLock.LockContext(ctx); err != nil {
 		return err
 	}
 	defer n.compareLock.Unlock()
-	n.correctFutureStamps(ctx)
+	n.correctFutureTimestamps(ctx)
 	return n.callInternally(ctx, n.replica.Rejoin.Compare.Return)
 }
 
@@ -118,7 +118,7 @@ func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
 	if n.durable != nil {
-		if err := n.durable.Begin(noPause{}); err != nil {
+		if err := n.durable.Begin(noopPauser{}); err != nil {
 			return err
 		}
 		defer n.durable.End()
@@ -132,10 +132,10 @@ func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error
 	return errors.Join(err, n.journal.Commit())
 }
 
-// noPause is the durable.Pauser of a call that no client has made, and that therefore has no thread to give up.
-type noPause struct{}
+// noopPauser is the durable.Pauser of a call that no client has made, and that therefore has no thread to give up.
+type noopPauser struct{}
 
-func (noPause) Pause(wait func()) error {
+func (noopPauser) Pause(wait func()) error {
 	wait()
 	return nil
 }

@@ -29,8 +29,8 @@ const (
 	uploadPrefix = "upload-"
 )
 
-// replacement is a model file that is to take the place of the model.
-type replacement struct {
+// modelReplacement is a model file that is to take the place of the model.
+type modelReplacement struct {
 	path string
 
 	// cause is versions.Load or versions.Rollback.
@@ -46,9 +46,9 @@ type replacement struct {
 
 // replace replaces the model by that of the file in r. It returns the version that contains the old model, or why there
 // is none.
-func (h *history) replace(ctx context.Context, r replacement) (undo versions.Undo, err error) {
+func (h *versionHistory) replace(ctx context.Context, r modelReplacement) (undo versions.Undo, err error) {
 	err = h.withArchiverLock(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
-		old := replacedModel{history: h, base: h.settings.Base}
+		old := replacedModel{versionHistory: h, base: h.settings.Base}
 		if err := h.switchToFile(ctx, &r, &old.previousModel); err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (h *history) replace(ctx context.Context, r replacement) (undo versions.Und
 
 // switchToFile stages the model in the file of r, switches to it, and describes the replaced model in old. It updates the
 // lineage as soon as the new model answers, even if that is not on disk yet.
-func (h *history) switchToFile(ctx context.Context, r *replacement, old *previousModel) error {
+func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, old *previousModel) error {
 	n := h.n
 	n.files.loadLock.Lock()
 	defer n.files.loadLock.Unlock()
@@ -84,7 +84,7 @@ func (h *history) switchToFile(ctx context.Context, r *replacement, old *previou
 
 	// Only a file that has passed all checks becomes a version.
 	if r.cause == versions.Rollback && r.sourceVersion.Number == 0 && h.keepsVersions() {
-		r.sourceVersion = h.importFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
+		r.sourceVersion = h.archiveModelFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
 	}
 
 	s.Before = func() {
@@ -114,8 +114,8 @@ func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
 		return err
 	}
 
-	system := n.newSystemBlock("checkpoint")
-	system.Config = n.configFor(f.System.Config)
+	system := n.newFileMetadata("checkpoint")
+	system.Config = n.configAfterLoading(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
 		// If the disk is full, report that, because it is clearer than the error of the write.
 		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err)
@@ -124,7 +124,7 @@ func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
 }
 
 // archiveReplacedModel archives old as a version. If that fails, the directory in which it was set aside stays.
-func (h *history) archiveReplacedModel(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
+func (h *versionHistory) archiveReplacedModel(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
 	if !h.keepsVersions() {
 		undo.Lacking = "the server keeps no versions"
 	} else if e, _, err := h.archiver.Keep(ctx, old, r); err != nil {
@@ -148,7 +148,7 @@ func (h *history) archiveReplacedModel(ctx context.Context, old replacedModel, r
 
 // replacedModel is the model that a standalone node had before a replacement. It implements versions.Model.
 type replacedModel struct {
-	*history
+	*versionHistory
 	previousModel
 	base uint64
 }
@@ -165,7 +165,7 @@ func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
 
 // rollback replaces the model by the archived version in r or, if r.ID is set, by the file that was uploaded under that
 // id. It returns how to undo that. It handles versions.MethodRollback.
-func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
+func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)
 		defer os.Remove(path) //nolint:errcheck // the next start deletes what remains
@@ -173,8 +173,8 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 			return versions.Undo{}, err
 		}
 		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // from is zero for a user's file
-		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, sourceVersion: from.Version, examples: r.Examples})
-		return undo, withDetails(err)
+		undo, err := h.replace(ctx, modelReplacement{path: path, cause: versions.Rollback, sourceVersion: from.Version, examples: r.Examples})
+		return undo, withErrorDetails(err)
 	}
 	if err := h.checkVersionsAvailable(); err != nil {
 		return versions.Undo{}, err
@@ -183,26 +183,28 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 	if !ok {
 		return versions.Undo{}, versions.Missing(r.Number)
 	}
-	undo, err := h.replace(ctx, replacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, sourceVersion: target.Version})
+	undo, err := h.replace(ctx, modelReplacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, sourceVersion: target.Version})
 	if err != nil {
-		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, withDetails(err))
+		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, withErrorDetails(err))
 	}
 	return undo, nil
 }
 
 // checkAcceptsFiles returns an error unless the node serves, and can keep the model that a file would replace.
-func (h *history) checkAcceptsFiles() error {
+func (h *versionHistory) checkAcceptsFiles() error {
 	if err := h.n.checkReady(); err != nil || h.n.durable != nil {
 		return err
 	}
 	return errors.New("this server has no state directory: start it with the file instead")
 }
 
-func (h *history) uploadPath(id string) string { return filepath.Join(h.n.opts.State, uploadPrefix+id) }
+func (h *versionHistory) uploadPath(id string) string {
+	return filepath.Join(h.n.opts.State, uploadPrefix+id)
+}
 
 // upload appends part to the model file that a command is uploading under id, and returns the id. An empty id begins a
 // new upload. It handles versions.MethodUpload.
-func (h *history) upload(id string, part []byte) (string, error) {
+func (h *versionHistory) upload(id string, part []byte) (string, error) {
 	if err := h.checkAcceptsFiles(); err != nil {
 		return "", err
 	}
@@ -228,7 +230,7 @@ func (h *history) upload(id string, part []byte) (string, error) {
 }
 
 // removeStateFiles deletes the entries of the state directory that match any of patterns.
-func (h *history) removeStateFiles(patterns ...string) {
+func (h *versionHistory) removeStateFiles(patterns ...string) {
 	for _, pattern := range patterns {
 		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
 		for _, name := range names {

@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 )
 
-// runner has the state of one execution of Run.
-type runner struct {
+// nodeRunner has the state of one execution of Run.
+type nodeRunner struct {
 	*Node
 	listener net.Listener
 
@@ -43,7 +43,7 @@ type runner struct {
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
 	n.useStateDirFromAgent(supervised.FromContext(ctx))
-	r := &runner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
+	r := &nodeRunner{Node: n, notifyServing: func() {}, stopWatchdog: func() {}}
 	if n.opts.Serving != nil {
 		r.notifyServing = sync.OnceFunc(n.opts.Serving)
 	}
@@ -74,7 +74,7 @@ func (n *Node) Run(ctx context.Context) error {
 const restoreWait = 2 * time.Second
 
 // startStandalone starts a standalone node.
-func (r *runner) startStandalone(ctx context.Context) error {
+func (r *nodeRunner) startStandalone(ctx context.Context) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (r *runner) startStandalone(ctx context.Context) error {
 
 // startInCluster starts a node of a cluster. Its port is open from the beginning, so that it can say
 // what it is waiting for.
-func (r *runner) startInCluster(ctx context.Context) error {
+func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	c := r.cluster
 	c.open()
 	if err := r.listen(); err != nil {
@@ -122,7 +122,7 @@ func (r *runner) startInCluster(ctx context.Context) error {
 		r.startBackground()
 	}
 	if err == nil {
-		err = c.removePredecessor(ctx, r.life)
+		err = c.deactivateEarlierProcess(ctx, r.life)
 	}
 	if err == nil && !offline {
 		if err = r.restore(ctx); err != nil {
@@ -143,19 +143,19 @@ func (r *runner) startInCluster(ctx context.Context) error {
 		c.stopHandover = c.handover.Start()
 	}
 	if r.mustCompareOnRejoin() {
-		r.stopFuncs = append(r.stopFuncs, r.startRecomparing(ctx))
+		r.stopFuncs = append(r.stopFuncs, r.startAntiEntropy(ctx))
 	}
 	return nil
 }
 
 // enterCluster brings the restored model into the cluster's epoch, and registers the node.
-func (r *runner) enterCluster(ctx context.Context) error {
+func (r *nodeRunner) enterCluster(ctx context.Context) error {
 	c := r.cluster
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
 		return err
 	}
 	if r.mustCompareOnRejoin() {
-		if err := r.alignEpoch(ctx); err != nil {
+		if err := r.adoptClusterEpoch(ctx); err != nil {
 			return err
 		}
 		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
@@ -166,8 +166,8 @@ func (r *runner) enterCluster(ctx context.Context) error {
 	}
 	// Start watching for timestamps in the future before registering, because after a crash, the node accepts updates
 	// while it waits to register.
-	if r.stampCorrector() != nil {
-		r.stopFuncs = append(r.stopFuncs, r.watchStamps(ctx))
+	if r.timestampCorrector() != nil {
+		r.stopFuncs = append(r.stopFuncs, r.watchFutureTimestamps(ctx))
 	}
 	if err := c.register(ctx); err != nil {
 		return err
@@ -187,7 +187,7 @@ func (r *runner) enterCluster(ctx context.Context) error {
 }
 
 // listen opens the port.
-func (r *runner) listen() (err error) {
+func (r *nodeRunner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
 	}
@@ -203,7 +203,7 @@ func (r *runner) listen() (err error) {
 }
 
 // serve accepts connections.
-func (r *runner) serve() {
+func (r *nodeRunner) serve() {
 	r.serveErr = make(chan error, 1)
 	go func() {
 		r.serveErr <- r.server.Serve(r.listener)
@@ -212,7 +212,7 @@ func (r *runner) serve() {
 }
 
 // startBackground starts the node's background tasks. The port must be open, and the node prepared.
-func (r *runner) startBackground() {
+func (r *nodeRunner) startBackground() {
 	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
 	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
 	r.overview.Start()
@@ -220,7 +220,7 @@ func (r *runner) startBackground() {
 }
 
 // awaitStop waits until the node must stop.
-func (r *runner) awaitStop(ctx context.Context) error {
+func (r *nodeRunner) awaitStop(ctx context.Context) error {
 	var shutdownRequested <-chan struct{}
 	if r.cluster != nil {
 		shutdownRequested = r.cluster.shutdownRequested
@@ -237,7 +237,7 @@ func (r *runner) awaitStop(ctx context.Context) error {
 }
 
 // stop shuts down all parts of the node that have been started. It returns an error if the model could not be saved.
-func (r *runner) stop(ctx context.Context) error {
+func (r *nodeRunner) stop(ctx context.Context) error {
 	for _, stop := range r.stopFuncs {
 		stop()
 	}
@@ -301,7 +301,7 @@ const offlineWait = 4 * time.Second
 
 // connect waits for the coordination service. If that takes long and the state directory belongs to a member, the node
 // meanwhile serves its stored model, and offline is set.
-func (r *runner) connect(ctx context.Context) (offline bool, err error) {
+func (r *nodeRunner) connect(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
 	ctx, cancel := context.WithCancel(ctx)
@@ -328,7 +328,7 @@ func (r *runner) connect(ctx context.Context) (offline bool, err error) {
 // startOffline starts the node without the coordination service. It restores the model with text, the cached
 // configuration, and serves it if the cached manifest allows that. It does nothing if the node's own configuration file
 // differs from text.
-func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
+func (r *nodeRunner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
 		if err := r.configureFromFile(); err != nil {
@@ -343,7 +343,7 @@ func (r *runner) startOffline(ctx context.Context, text string) (prepared bool, 
 	if err := r.buildEngine(text, "<cached>", own == nil); err != nil {
 		return false, err
 	}
-	if err := r.assemble(); err != nil {
+	if err := r.attachJournalHandlersAndMixer(); err != nil {
 		return false, err
 	}
 	r.startBackground()
@@ -368,12 +368,12 @@ func (n *Node) cachedManifestAllowsServing() bool {
 
 // verifyOfflineStart joins the cluster after the node has started without the coordination service. It returns an error
 // if the cached state with which the node started turns out to be outdated.
-func (r *runner) verifyOfflineStart(ctx context.Context) error {
+func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
 	if err := r.join(ctx); err != nil {
 		return err
 	}
-	text, _, err := c.lockAndReadConfig(ctx, r.ownConfig())
+	text, _, err := c.lockAndReadConfig(ctx, r.localConfigText())
 	if err != nil {
 		return err
 	}
@@ -383,8 +383,8 @@ func (r *runner) verifyOfflineStart(ctx context.Context) error {
 	return c.member.Connect(ctx)
 }
 
-// ownConfig returns the text of the node's configuration file, or "" if it has none.
-func (n *Node) ownConfig() string {
+// localConfigText returns the text of the node's configuration file, or "" if it has none.
+func (n *Node) localConfigText() string {
 	if n.opts.ConfigPath == "" {
 		return ""
 	}

@@ -25,56 +25,56 @@ const (
 	clockCheckTimeout = time.Second
 )
 
-// stampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or the
-// node is standalone.
-func (n *Node) stampCorrector() *stamps.Corrector {
+// timestampCorrector returns the corrector of the timestamps of the engine's changes, or nil if the engine has none or
+// the node is standalone.
+func (n *Node) timestampCorrector() *stamps.Corrector {
 	if holder, ok := n.replica.Rejoin.Compare.(stamps.Holder); ok && n.cluster != nil {
 		return holder.Stamps()
 	}
 	return nil
 }
 
-// watchStamps checks periodically for timestamps in the future. They must be found promptly: once the clock has passed
-// a wrong timestamp, it looks valid.
-func (n *Node) watchStamps(ctx context.Context) (stop func()) {
+// watchFutureTimestamps checks periodically for timestamps in the future. They must be found promptly: once the clock
+// has passed a wrong timestamp, it looks valid.
+func (n *Node) watchFutureTimestamps(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		for ctx.Err() == nil {
-			n.correctFutureStamps(ctx)
+			n.correctFutureTimestamps(ctx)
 			wait.Sleep(ctx, stampReviewPeriod)
 		}
 	})
 }
 
-// correctStampsBeforeCopy is the layer that corrects timestamps in the future before other nodes copy the data that
+// correctTimestampsBeforeCopy is the layer that corrects timestamps in the future before other nodes copy the data that
 // carry them. Otherwise, those nodes would mistake an old change for one that has just been made.
-func (n *Node) correctStampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
+func (n *Node) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) rpc.Handler {
 	copies := func(*rpc.Request) bool { return true }
 	switch m.Name {
 	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
 	case "get_records_here":
-		copies = readsWholeLog
+		copies = readsWholeGraphLog
 	default:
 		return next
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if copies(req) {
-			n.correctFutureStamps(ctx)
+			n.correctFutureTimestamps(ctx)
 		}
 		return next(ctx, req, out)
 	}
 }
 
-// readsWholeLog reports whether req, a call of get_records_here, has no cursor and so reads all records of a graph's
-// log. Calls with a cursor are much more frequent, because every read of a graph makes them.
-func readsWholeLog(req *rpc.Request) bool {
+// readsWholeGraphLog reports whether req, a call of get_records_here, has no cursor and so reads all records of a
+// graph's log. Calls with a cursor are much more frequent, because every read of a graph makes them.
+func readsWholeGraphLog(req *rpc.Request) bool {
 	args := argumentsOf(req)
 	log, err := args.Uint64()
 	return err == nil && log == 0
 }
 
-// correctFutureStamps corrects timestamps from the future if other nodes confirm this node's clock.
-func (n *Node) correctFutureStamps(ctx context.Context) {
-	corrector := n.stampCorrector()
+// correctFutureTimestamps corrects timestamps from the future if other nodes confirm this node's clock.
+func (n *Node) correctFutureTimestamps(ctx context.Context) {
+	corrector := n.timestampCorrector()
 	if corrector == nil || !corrector.MayBeAhead() {
 		return
 	}

@@ -31,7 +31,7 @@ func (n *Node) newStore() *durable.Store {
 		o.Cluster, o.Foreign, o.Shared = n.opts.Name, n.opts.Foreign, &n.version
 		o.Default, o.ID = n.opts.DefaultState, c.member.Service()
 		if n.opts.Mixer == mix.LinearMixer {
-			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.firstVersion
+			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.initialModelVersion
 		}
 		// A journal normally keeps its records until other servers have received their changes. Do not do that in a
 		// directory that an agent has provided: if there is never a MIX, the journal would grow without limit.
@@ -82,8 +82,8 @@ func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
 	return f, err
 }
 
-// firstVersion returns the version of the model with which the node begins in a new directory.
-func (n *Node) firstVersion(ctx context.Context) (version changes.Model, err error) {
+// initialModelVersion returns the version of the model with which the node begins in a new directory.
+func (n *Node) initialModelVersion(ctx context.Context) (version changes.Model, err error) {
 	if cached := n.cluster.member.Cached(); !cached.Legacy {
 		return changes.Model{Clears: cached.Epoch.Number}, nil
 	}
@@ -110,7 +110,7 @@ func (n *Node) fitsConfig(config string) bool {
 // directory, the changes of a call are journaled before it is answered.
 func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	if !durable.Records(m) {
-		return n.retryIfRedeclared(n.wrapEngineHandler(m, h))
+		return n.retryIfColumnsChanged(n.wrapEngineHandler(m, h))
 	}
 	if n.durable == nil {
 		if m.Name == "clear" {

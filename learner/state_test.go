@@ -22,7 +22,7 @@ func TestRestoring(t *testing.T) {
 func restoring(t *testing.T) {
 	n, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
 	if err == nil {
-		err = errors.Join(n.buildEngine(configText, "test", false), n.assemble())
+		err = errors.Join(n.buildEngine(configText, "test", false), n.attachJournalHandlersAndMixer())
 	}
 	if err != nil {
 		t.Fatal(err)

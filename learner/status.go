@@ -36,7 +36,7 @@ func (n *Node) status(set func(key, value string)) {
 	set("configpath", n.configPath)
 	flag("is_standalone", n.cluster == nil)
 	set("update_count", strconv.FormatUint(n.updates.Load(), 10))
-	saved, loaded := cmp.Or(n.files.saved.Load(), &fileEvent{}), cmp.Or(n.files.loaded.Load(), &fileEvent{})
+	saved, loaded := cmp.Or(n.files.saved.Load(), &saveOrLoadRecord{}), cmp.Or(n.files.loaded.Load(), &saveOrLoadRecord{})
 	number("last_saved", saved.at)
 	set("last_saved_path", saved.path)
 	number("last_loaded", loaded.at)

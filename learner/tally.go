@@ -8,9 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// changeTally counts the updates since the process started. Package versions uses the counts to find out whether the
+// changeCounters counts the updates since the process started. Package versions uses the counts to find out whether the
 // model has changed.
-type changeTally struct {
+type changeCounters struct {
 	run string
 
 	// changes counts the calls that change the model. The other three count examples by how they are routed: single for
@@ -19,11 +19,11 @@ type changeTally struct {
 	changes, single, owned, shared atomic.Uint64
 }
 
-func newTally() *changeTally { return &changeTally{run: rand.Text()} }
+func newChangeCounters() *changeCounters { return &changeCounters{run: rand.Text()} }
 
 // counterFor returns the function that counts a call of m and its examples. It returns nil if m only reads the model, or
 // replaces it.
-func (t *changeTally) counterFor(m *service.Method) func(examples int) {
+func (t *changeCounters) counterFor(m *service.Method) func(examples int) {
 	to := &t.single
 	switch {
 	case m.Role != service.Write && m.Role != service.Node || m.Lock == service.Analysis:
@@ -44,9 +44,9 @@ func (t *changeTally) counterFor(m *service.Method) func(examples int) {
 // qualityFigures has the names of the metrics of engine.Evaluated that are recorded with a version.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
-// reportModel returns the metadata that are archived with a version of the present model: its configuration, its epoch,
-// its counts of updates and its quality.
-func (n *Node) reportModel() (r versions.Report, err error) {
+// versionReport returns the metadata that are archived with a version of the present model: its configuration, its
+// epoch, its counts of updates and its quality.
+func (n *Node) versionReport() (r versions.Report, err error) {
 	if !n.isPrepared() {
 		return r, n.checkReady()
 	}

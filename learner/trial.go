@@ -56,13 +56,13 @@ func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 		c.query = usual
 	case "train":
 		c.train = usual
-		return intercept(m, usual, c.reportTrain)
+		return interceptTrialCalls(m, usual, c.scoreAndTrain)
 	case "label":
 		c.label = usual
-		return intercept(m, usual, c.reportLabel)
+		return interceptTrialCalls(m, usual, c.scoreAndLabel)
 	case "predict":
 		c.predict = usual
-		return intercept(m, usual, c.copyPrediction)
+		return interceptTrialCalls(m, usual, c.copyPrediction)
 	}
 	return usual
 }
@@ -70,8 +70,8 @@ func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 // trialHandler executes a call from whose arguments a trial.Request has been removed.
 type trialHandler func(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error)
 
-// intercept returns a handler that passes the calls with a trial.Request to handle, and all others to usual.
-func intercept(m *service.Method, usual rpc.Handler, handle trialHandler) rpc.Handler {
+// interceptTrialCalls returns a handler that passes the calls with a trial.Request to handle, and all others to usual.
+func interceptTrialCalls(m *service.Method, usual rpc.Handler, handle trialHandler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r, params, found := trial.Cut(req.Params, len(m.Args))
 		if !found {
@@ -114,8 +114,8 @@ func (c *trialHandlers) score(x trial.Example, answer []byte) trial.Score {
 	return c.engine.Score(x, answer)
 }
 
-// reportTrain scores the model's answers to a sample of the examples in req, and then learns all of them.
-func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+// scoreAndTrain scores the model's answers to a sample of the examples in req, and then learns all of them.
+func (c *trialHandlers) scoreAndTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	sample := r.Sample(argumentsOf(req))
 	report, _ := c.newReport()
 	if len(r.ID) == 0 {
@@ -131,7 +131,7 @@ func (c *trialHandlers) reportTrain(ctx context.Context, req *rpc.Request, r tri
 	// prediction, too, it learns the example without being scored.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.pendingPredictions.Peek(id); predicted && len(sample) == 1 {
-		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
+		result, err := c.scoreAndLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
 		if !errors.Is(err, waiting.ErrUnknown) { // ErrUnknown means that the prediction has expired since Peek
 			return result, err
 		}
@@ -167,12 +167,12 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 	return scores
 }
 
-// reportLabel executes a call of the method label, and returns its result with a trial.Report, by which a proxy
+// scoreAndLabel executes a call of the method label, and returns its result with a trial.Report, by which a proxy
 // compares the model with its challenger.
 //
 // The report has the datum of the labeled prediction. It also has the prediction's score, unless the prediction was
 // inherited from another server or made before the model's epoch began.
-func (c *trialHandlers) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
+func (c *trialHandlers) scoreAndLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
 	args := argumentsOf(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)

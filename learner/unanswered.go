@@ -59,7 +59,7 @@ func isUnanswered(prediction []byte) bool {
 // reason explains why the model has no answer to the datum in args, the arguments of predict.
 func (u noAnswerExplainer) reason(args mpack.Reader) string {
 	const untrained = "the model has learned no examples yet"
-	unknown := "the model knows none of the datum's keys (" + quoteFirstKeys(args) + "), or their values are missing; get_columns lists the known keys"
+	unknown := "the model knows none of the datum's keys (" + quoteFirstDatumKeys(args) + "), or their values are missing; get_columns lists the known keys"
 
 	u.model.RLock()
 	defer u.model.RUnlock()
@@ -72,8 +72,8 @@ func (u noAnswerExplainer) reason(args mpack.Reader) string {
 	return untrained + ", or " + unknown
 }
 
-// quoteFirstKeys returns the first keys of encoded, a valid datum, quoted for a message.
-func quoteFirstKeys(encoded mpack.Reader) string {
+// quoteFirstDatumKeys returns the first keys of encoded, a valid datum, quoted for a message.
+func quoteFirstDatumKeys(encoded mpack.Reader) string {
 	const most = 3
 	var d datum.Datum
 	_ = d.Decode(&encoded)

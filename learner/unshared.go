@@ -9,9 +9,9 @@ import (
 
 // This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
 
-// newUnshared returns the component that persists the data which only this server has. The node must not have started
-// yet.
-func (n *Node) newUnshared() *unshared.Persister {
+// newUnsharedPersister returns the component that persists the data which only this server has. The node must not have
+// started yet.
+func (n *Node) newUnsharedPersister() *unshared.Persister {
 	o := &n.opts
 	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{

@@ -10,9 +10,9 @@ import (
 // maxDroppedNames limits how many of the values that were dropped from a model are named in the log.
 const maxDroppedNames = 100
 
-// dropUnusable removes NaNs and infinities from the model that was just loaded from path, and logs them. The error
-// found describes the first such number in the file. The model is locked.
-func (n *Node) dropUnusable(path string, found error) {
+// dropNonFiniteValues removes NaNs and infinities from the model that was just loaded from path, and logs them. The
+// error found describes the first such number in the file. The model is locked.
+func (n *Node) dropNonFiniteValues(path string, found error) {
 	var dropped []string
 	if e := n.capabilities.Dropper; e != nil {
 		dropped = e.DropUnusable()

@@ -29,14 +29,14 @@ func (n *Node) addWatchdog() {
 	}
 	c.watchdog = watchdog.New(watchdog.Server{
 		Member: c.member, Coordinator: c.coordinator, Returning: returning, Log: n.log,
-		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.watchdogContents,
+		Client: rpc.ClientOptions{Dial: c.Dial, TLS: c.Access.Certs.Client}, Contents: n.dataSummaryForWatchdog,
 	})
 	c.watchdog.Handle(n.server)
 }
 
-// watchdogContents returns the summary of the node's data that the watchdog publishes when it withdraws the node: the
-// model's version, the acknowledged updates, and whether predictions wait for labels.
-func (n *Node) watchdogContents() (c watchdog.Contents) {
+// dataSummaryForWatchdog returns the summary of the node's data that the watchdog publishes when it withdraws the node:
+// the model's version, the acknowledged updates, and whether predictions wait for labels.
+func (n *Node) dataSummaryForWatchdog() (c watchdog.Contents) {
 	if store := n.capabilities.Waiting; store != nil {
 		c.Predictions = store.Size() > 0
 	}
@@ -61,9 +61,9 @@ func (n *Node) checkWithdrawn() error {
 	return nil
 }
 
-// checkFence refuses the call req if the node has withdrawn, and its cluster has meanwhile replaced the model or
+// checkNotFenced refuses the call req if the node has withdrawn, and its cluster has meanwhile replaced the model or
 // forgotten this node.
-func (c *cluster) checkFence(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
+func (c *cluster) checkNotFenced(ctx context.Context, req *rpc.Request, kind lifecycle.Call) error {
 	withdrawn := c.watchdog.Withdrawn() != ""
 	if !withdrawn && !c.justRejoined.Load() {
 		return nil
