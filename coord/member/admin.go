@@ -19,9 +19,9 @@ import (
 
 // This file inspects and changes an ensemble for an operator.
 
-// Survey contains the Answers of all slots of an ensemble.
+// Survey is the result of asking every slot (an address that can host an etcd member) of an ensemble for its state.
 type Survey struct {
-	// Answers has the Answer of each slot by address. Slots that did not answer are missing.
+	// Answers has the state that each slot has reported, by address. Slots that did not answer are missing.
 	Answers map[string]*Answer
 
 	// Asked lists the addresses of all slots that were asked, in sorted order.
@@ -83,8 +83,8 @@ func (s *Survey) askTransitively(ctx context.Context, client *http.Client, askin
 	}
 }
 
-// mentionedSlots returns the addresses of all slots that are listed in the answer a, either in its record or by its
-// member.
+// mentionedSlots returns the addresses that should have members according to a: those in the membership file on its
+// disk, and those that its running member reports.
 func (a *Answer) mentionedSlots() (addresses []string) {
 	if a.Record != nil {
 		addresses = append(addresses, a.Record.Wanted...)
@@ -100,9 +100,9 @@ var (
 	errNotOpen    = errors.New("the ensemble is not complete yet; see jubatus cluster check")
 )
 
-// Change adds and removes wanted slots. The ensemble then adds and removes
-// members by itself, until Settled reports true. Change returns an error if the
-// ensemble would lose its majority.
+// Change adds slots to the list of those that should have a voting member, and removes others from it. The ensemble
+// then adds and removes members by itself, until Settled reports true. Change returns an error if the ensemble would
+// lose its majority.
 func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	if s.Ensemble == nil {
 		return errNoMajority
@@ -121,8 +121,8 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 }
 
 // writeThroughVoter calls f with a client of one voter after the other, until a voter accepts the calls that f makes.
-// Without certificates, only a voter on this machine does. That voter may not have answered the survey, as during an
-// election, so the survey is repeated a few times.
+// Without certificates, only a voter on this machine does. That voter may not have answered when s was made, as during
+// an election, so the slots are asked again a few times.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
 	voters := servingVoters(s.Answers, s.Ensemble.ID)
@@ -161,8 +161,8 @@ func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx contex
 	return err
 }
 
-// planChange returns the list of wanted slots after adding the addresses in add and removing those in remove, or an
-// error if the ensemble could not safely change its members to match that list.
+// planChange returns the addresses that should have voters after adding those in add and removing those in remove. It
+// returns an error if the ensemble could not safely change its members to match that list.
 func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	e := s.Ensemble
 	if !e.Open {
@@ -225,7 +225,7 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	}
 	var lacking []string
 	for _, m := range s.Ensemble.Members {
-		// The survey connects with TLS only, so a member that has answered is ready for TLS.
+		// The members were asked over TLS only, so one that has answered is ready for TLS.
 		if !s.Answers[m.Address].runsMember(m.ID) {
 			lacking = append(lacking, m.Address)
 		}
@@ -249,8 +249,8 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	return nil
 }
 
-// Settled reports whether exactly the wanted slots have voters. If not, the result missing says what remains to be
-// done.
+// Settled reports whether the members match the desired membership: each address in Ensemble.Wanted has a voter, and no
+// member is still to be removed. If not, the result missing says what remains to be done.
 func (s *Survey) Settled() (settled bool, missing string) {
 	e := s.Ensemble
 	if e == nil {

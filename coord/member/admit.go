@@ -17,20 +17,21 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 )
 
-// This file adds a member for a slot that joins an ensemble. Members refuse etcd's own call for that, so the slot's
-// process sends an HTTP join request to one of them. Only a wanted slot gets a member, and only if its process has
-// really sent the request, which the member checks by calling the slot back.
+// This file adds a member for a slot that joins an ensemble. Members may refuse etcd's own call for that, so the slot's
+// process sends an HTTP join request to one of them. The request succeeds only if the ensemble should have a member at
+// that address, and if the process there has really sent it, which the member checks by calling back.
 
-// A joinRequest is the request with which a slot asks a voter to add a member for it.
+// A joinRequest asks a voter to add an etcd member at the sender's address, which is in the field Slot.
 type joinRequest struct {
 	Slot     string `json:"slot"`
 	Ensemble ID     `json:"ensemble"`
 
-	// Token is a random value by which the slot recognizes its own request when the voter asks it to confirm.
+	// Token is a random value by which the sender recognizes its request when the voter calls back to verify it.
 	Token string `json:"token"`
 }
 
-// An admission is a voter's answer to a slot's request to join the ensemble.
+// An admission is a voter's answer to an accepted request to join the ensemble. It has what the new member needs to
+// start.
 type admission struct {
 	Member ID `json:"member"`
 
@@ -41,10 +42,11 @@ type admission struct {
 	Open bool `json:"open"`
 }
 
-// joinConfirmPath is the HTTP path at which a voter asks a slot to confirm that it has sent a join request.
+// joinConfirmPath is the HTTP path at which a voter calls back the sender of a join request, to verify that it has sent
+// it.
 const joinConfirmPath = slotPath + "/application"
 
-// joinConfirmTimeout is how long a voter waits for a slot to confirm that it has sent a join request.
+// joinConfirmTimeout is how long a voter waits for the sender of a join request to confirm that it has sent it.
 const joinConfirmTimeout = time.Second
 
 // addMemberTimeout is the timeout for adding a member, which takes several changes. It is
@@ -160,7 +162,8 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
 
-	// Adding a member removes the slot's earlier member, so a forged or stale request must not get that far.
+	// Adding a member removes any earlier member at the same address, so a forged or stale request must be refused
+	// first.
 	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
@@ -175,8 +178,8 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 		return nil, err
 	}
 
-	// Read openKey again, because the ensemble may have begun to accept writes since e was read. The new slot's record
-	// must then be permanent from the start.
+	// Read openKey again, because the ensemble may have begun to accept writes since e was read. The joining slot must
+	// then record from the start that its membership is permanent.
 	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

@@ -17,8 +17,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// slotPath is the HTTP path of a slot's Answer, on its port for clients. It
-// exists whether its member runs or not.
+// slotPath is the HTTP path, on etcd's client port, that serves a slot's state as an Answer. It is served whether or
+// not the slot's etcd member runs.
 const slotPath = "/jubatus/slot"
 
 // askSlotTimeout is the timeout for asking a slot for its state. It exceeds quorumReadTimeout, which the slot's member
@@ -28,11 +28,12 @@ const askSlotTimeout = quorumReadTimeout + 500*time.Millisecond
 // maxAnswerBytes is the largest size of an Answer that is read.
 const maxAnswerBytes = 1 << 20
 
-// connectTimeout is the timeout for connecting to a slot. It is short because
-// addresses that no machine has any more would delay every decision.
+// connectTimeout is the timeout for connecting to another slot. It is short because the slots are polled before each
+// decision, which an address that no machine has any more would delay.
 const connectTimeout = 400 * time.Millisecond
 
-// newClient returns an HTTP client for asking slots repeatedly. certs and insecure are passed to etcd.Dialer.
+// newClient returns an HTTP client for polling the state of slots. It uses TLS unless certs is nil. With certs,
+// insecure lets it also reach slots that have no TLS.
 func newClient(certs *cert.Folder, insecure bool) *http.Client {
 	dial := etcd.Dialer(certs, insecure, connectTimeout)
 	return &http.Client{Transport: &http.Transport{
@@ -45,16 +46,16 @@ func newClient(certs *cert.Folder, insecure bool) *http.Client {
 	}}
 }
 
-// Process is a process that hosts a slot.
+// Process identifies the Jubatus process that hosts a slot, which means that it starts and supervises the etcd member
+// there.
 type Process struct {
 	Program string    `json:"program"`
 	PID     int       `json:"pid"`
 	Since   time.Time `json:"since"` // when it began to host the slot
 }
 
-// Ask returns the Answers of slots by address. Each slot is asked directly,
-// which also works while the ensemble has no majority. Slots that do not answer
-// are missing in the result.
+// Ask fetches the state of the slots at addresses, and returns it by address. Each slot is asked directly, which also
+// works while the ensemble has no majority. Slots that do not answer are missing in the result.
 func Ask(ctx context.Context, certs *cert.Folder, addresses []string) map[string]*Answer {
 	client := newClient(certs, false)
 	defer client.CloseIdleConnections()
@@ -178,7 +179,7 @@ func programName(args []string) string {
 	return name
 }
 
-// thisProcess returns the description of this process that a slot's Answer contains, with the current time as Since.
+// thisProcess returns the program name and process id of this process, with the current time as Since.
 func thisProcess() Process {
 	return Process{Program: programName(os.Args), PID: os.Getpid(), Since: time.Now()}
 }

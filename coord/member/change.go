@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// This file changes an ensemble: its members and its own keys.
+// This file changes an ensemble: its members, and the etcd keys that store its desired membership.
 
 // changeTimeout is the timeout of an attempt to change an ensemble. It is short because attempts are repeated, and etcd
 // may not answer a change of membership that coincides with another.
@@ -84,8 +84,8 @@ func (c *ensembleClient) setWantedSlots(ctx context.Context, oldSlots, newSlots 
 	return err
 }
 
-// openWhenConfirmed lets the ensemble accept writes, provided that the current member of every wanted slot has
-// confirmed that the slot has joined for good; see Record.Permanent.
+// openWhenConfirmed lets a new ensemble begin to accept writes, provided that every voter in e.Wanted has confirmed
+// that its membership is permanent. Otherwise, it changes nothing.
 func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
@@ -99,14 +99,14 @@ func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) err
 	return err
 }
 
-// moveMember records that the slot of member id has moved from oldAddress to newSlot. It retries if other members
-// change the list of wanted slots at the same time.
+// moveMember stores in the ensemble that the member id has moved from oldAddress to the address of newSlot. It retries
+// if other members change the list of desired voters at the same time.
 func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress string, newSlot Slot, encrypted bool) error {
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(newSlot.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
-	// Prefer the address that the ensemble has stored for the member. oldAddress comes from the slot's record, which is
-	// outdated if the process stopped during an earlier move.
+	// Prefer the address that the ensemble has stored for the member. oldAddress comes from the membership file on the
+	// local disk, which is outdated if the process stopped during an earlier move.
 	confirmed, err := c.Get(ctx, confirmedKeys+id.String())
 	if err != nil {
 		return err
@@ -145,8 +145,8 @@ func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 	return err
 }
 
-// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed that its slot's
-// record is permanent.
+// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed that its membership
+// is permanent.
 func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err

@@ -74,7 +74,7 @@ func (s *Survey) describeFailures(silent ...string) string {
 	return " (" + strings.Join(slices.Compact(reasons), "; ") + ")"
 }
 
-// checkAlarms returns the corruptions that members report.
+// checkAlarms returns a problem for each of etcd's CORRUPT alarms, which mean that the members' data differ.
 func (s *Survey) checkAlarms() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]
@@ -98,7 +98,7 @@ func (s *Survey) checkAlarms() (problems []Problem) {
 	return problems
 }
 
-// checkSlot returns the problem of the wanted slot at address w, or the zero Problem.
+// checkSlot returns what is wrong at the address w, which should have a member, or the zero Problem.
 func (s *Survey) checkSlot(w string) Problem {
 	a := s.Answers[w]
 	switch {
@@ -156,7 +156,8 @@ func (s *Survey) checkLostMajority() []Problem {
 				stopped = append(stopped, Problem{address + " has no member: " + a.Waits, "remove the cause, and the member starts by itself"})
 			}
 		case a.Record != nil && a.Record.Ensemble == 0:
-			// The record names no ensemble, so this machine may never have had a member. Do not report its data as lost.
+			// The membership file at this address names no ensemble, so the machine may never have had a member. Do not
+			// report its data as lost.
 		case a.Record != nil:
 			empty = append(empty, address)
 		default:

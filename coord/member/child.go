@@ -20,11 +20,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/childenv"
 )
 
-// child is the process of a member that this process has started.
+// child is a child process that runs an etcd member.
 type child struct {
 	cmd *exec.Cmd
 
-	// secret opens a privileged connection to the member; see own.go.
+	// secret is what this process sends first on a connection to the member, so that the member accepts calls that it
+	// refuses from other clients.
 	secret string
 	input  io.Closer // closing it stops the member
 
@@ -35,8 +36,8 @@ type child struct {
 	started  time.Time
 }
 
-// startChild starts a member in a process of its own. That process also holds the
-// slot's lock, and ends when this one does.
+// startChild starts an etcd member in a child process, which ends when this process does. The child inherits lock, the
+// locked file of the member's directory, and listener, the socket of its client port.
 func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*child, error) {
 	// Prefer /proc/self/exe, which still names this program after an upgrade has replaced its file.
 	self := "/proc/self/exe"
@@ -98,8 +99,8 @@ func explainExit(ended error, log *logRelay, panicked string) error {
 	return fmt.Errorf("the member ended (%w): %s", ended, reason)
 }
 
-// stop stops the member. Its data is then closed, and only this process holds the
-// slot's lock.
+// stop stops the member, and waits until its process has ended. Only this process then holds the lock on the member's
+// directory.
 func (c *child) stop() {
 	c.stopping.Store(true)
 	c.input.Close()

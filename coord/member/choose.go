@@ -12,8 +12,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file changes the placement of members, for the ensemble and for an
-// operator.
+// This file changes which addresses should have members, when the ensemble chooses them itself or an operator overrides
+// its choice.
 
 // SetVoters changes how many members vote, if the ensemble chooses them itself.
 func (s *Survey) SetVoters(ctx context.Context, n int) error {
@@ -49,8 +49,8 @@ func (s *Survey) Chosen() (slots []Slot) {
 	return slots
 }
 
-// setPlacement writes p as the placement of e. It returns errChanged if the operator has meanwhile changed the wanted
-// slots, or withdrawn a slot that p would add.
+// setPlacement stores p as the desired membership of e. It returns errChanged if the operator has meanwhile changed the
+// list of desired voters, or has excluded an address that p would add.
 func (c *ensembleClient) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {
@@ -75,8 +75,8 @@ func checkVoters(n int) error {
 	return nil
 }
 
-// withdrawalWrites returns the writes that mark the slots in removed as withdrawn by the operator, and clear that mark
-// for those in added. Without the mark, an ensemble that chooses its members would choose a removed slot again.
+// withdrawalWrites returns the writes that exclude the slots in removed from the ensemble's automatic choice of
+// members, and make those in added eligible again. Otherwise, the ensemble would choose a removed slot again.
 func (e *Ensemble) withdrawalWrites(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil

@@ -142,7 +142,8 @@ func readLog(dir string) (last logPosition, err error) {
 	return last, nil
 }
 
-// openLog opens a log for reading from the newest snapshot.
+// openLog calls open for the write-ahead log of the member in dir, positioned at its newest snapshot, which it also
+// returns.
 func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.WAL, error)) (*wal.WAL, *walpb.Snapshot, error) {
 	logger, logs := zap.NewNop(), filepath.Join(dir, "member", "wal")
 	snapshots, err := wal.ValidSnapshotEntries(logger, logs)

@@ -8,21 +8,22 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-// This file decides what happens to a slot, as a function of the known state.
+// This file decides what happens to a slot (this machine's place for an etcd member), as a function of the known state.
 //
-// The rule that keeps data safe: an ensemble opens, which means that it accepts
-// writes, only after every wanted slot has a permanent record of it. Until then
-// it may be forgotten and founded again; an open ensemble never is.
+// The rule that keeps data safe: an ensemble accepts writes only after every slot that should have a voter has recorded
+// on disk that its membership is permanent. Until then, the ensemble may be discarded and founded again. Afterwards, it
+// never is.
 
-// A situation is all that the host of a slot knows when it decides what to do next.
+// A situation is what a process has observed about its slot (its place for an etcd member) and about the other slots.
+// The next step is decided from it alone.
 type situation struct {
 	// self is the address of this slot.
 	self string
 
-	// initialSlots has the sorted addresses of the slots that this process was started with.
+	// initialSlots has the sorted addresses in the cluster list that this process was started with.
 	initialSlots []string
 
-	// record is nil if the slot has never joined an ensemble.
+	// record is the membership file on the slot's disk. It is nil if the slot has never joined an ensemble.
 	record *Record
 
 	// hasData is set if a member was ever started in the slot.
@@ -31,30 +32,30 @@ type situation struct {
 	// damageReason says why the slot's data cannot be used, or is empty.
 	damageReason string
 
-	// answers has the Answers of the slots that answered, by address. It only includes this slot while its member runs.
+	// answers has the state that each slot has reported, by address. It includes this slot only while its member runs.
 	answers map[string]*Answer
 
 	// targetVoters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is
 	// set.
 	targetVoters int
 
-	// offeredSlots lists the addresses of the slots that machines have made available for new members of the ensemble.
+	// offeredSlots lists the addresses at which machines have volunteered to run a member of the ensemble.
 	offeredSlots []string
 
 	// lostSlots lists the slots that have had no running member for longer than Config.ReplaceAfter.
 	lostSlots []string
 }
 
-// action is what the host of a slot does next with the slot's member and data.
+// action is what a process does next with its local etcd member and that member's data.
 type action int
 
 const (
-	actionWait          action = iota // do nothing until the situation changes
+	actionWait          action = iota // do nothing, and check again later
 	actionFoundEnsemble               // create a new ensemble with this slot's member
 	actionJoin                        // join an ensemble as a new member
 	actionRun                         // run the member from its data
 	actionSetAside                    // stop the member and move its data aside
-	actionForget                      // stop the member, move its data aside and delete the record
+	actionForget                      // stop the member, move its data aside and delete the membership file
 	actionStayClient                  // host no member in the slot, and only be a client of the ensemble
 )
 
@@ -62,8 +63,8 @@ func (a action) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
-// A slotStep is what the host of a slot has decided to do next, such as to found or join an ensemble: an action and its
-// arguments.
+// A slotStep is what a process has decided to do next with its local etcd member, such as to found or join an ensemble:
+// an action and its arguments.
 type slotStep struct {
 	action
 
@@ -73,12 +74,13 @@ type slotStep struct {
 	// reason explains the step in the log.
 	reason string
 
-	// onlyIfSoleVoter restricts actionForget to the case that the member, once stopped, is still the only voter.
+	// onlyIfSoleVoter makes actionForget discard the ensemble only if the local member, once stopped, is still its only
+	// voter.
 	onlyIfSoleVoter bool
 }
 
-// decideStep returns the next step for the slot in s. The first case that applies wins. A slot whose data is unusable
-// gets a new member in several steps.
+// decideStep returns what to do next with the local etcd member, given the observed state s. The first case that
+// applies wins. Unusable data are first moved aside, and a later step then joins the ensemble as a new member.
 func decideStep(s situation) slotStep {
 	r := s.record
 	if r != nil {
@@ -112,16 +114,16 @@ func decideStep(s situation) slotStep {
 	}
 	reason := s.waitReason()
 
-	// Only a slot without a record may found an ensemble. A slot that has merely lost its data would create a second
-	// ensemble beside the first.
+	// Only a slot without a membership file, which has never joined an ensemble, may found one. A slot that has merely
+	// lost its data would create a second ensemble beside the first.
 	if reason == "" && r == nil {
 		return slotStep{action: actionFoundEnsemble}
 	}
 	return slotStep{action: actionWait, reason: reason}
 }
 
-// joinOrAbstainStep returns the step for a slot without data that has found the ensemble e: to join if e wants a member
-// in the slot, and otherwise to wait or to remain only a client.
+// joinOrAbstainStep returns the step for a slot without data that has discovered the running ensemble e. It joins if e
+// should have a member at its address. Otherwise, it remains a client, or waits while e is still being founded.
 func (s situation) joinOrAbstainStep(e *Ensemble) slotStep {
 	if len(e.Wanted) == 0 {
 		return slotStep{action: actionWait, reason: "the ensemble is being founded"}
@@ -147,24 +149,24 @@ func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
 	return nil
 }
 
-// successorEnsemble returns the ensemble that a restore or recovery has created in place of the one in the slot's
-// record, or nil.
+// successorEnsemble returns the ensemble that a restore or recovery has created in place of the one that this slot has
+// joined, or nil.
 func (s situation) successorEnsemble() *Ensemble {
 	return s.findServing(func(e *Ensemble) bool {
 		return e.ID != s.record.Ensemble && slices.Contains(e.Ancestors, s.record.Ensemble)
 	})
 }
 
-// servingEnsemble returns the ensemble in the slot's record if it has a majority, or nil. For a slot that has neither
-// data nor a usable record, it returns any ensemble that has a majority, preferably one that wants a member in this
-// slot.
+// servingEnsemble returns the ensemble that this slot has joined if it has a majority, or nil. For a slot that has
+// neither data nor a usable membership file, it returns any ensemble that has a majority, preferably one that should
+// have a member at this address.
 func (s situation) servingEnsemble() *Ensemble {
 	if s.record != nil && s.record.Ensemble != 0 {
 		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		// The slot has data, but no record says of which ensemble. Do not join any ensemble: once the slot's own member
-		// runs, it reports the right one.
+		// The slot has data, but no membership file says of which ensemble. Do not join any ensemble: once the local
+		// member runs, it reports the right one.
 		return nil
 	}
 	if e := s.findServing(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
@@ -173,8 +175,8 @@ func (s situation) servingEnsemble() *Ensemble {
 	return s.findServing(func(*Ensemble) bool { return true })
 }
 
-// isOwnMemberDispensable reports whether the ensemble in the slot's record has a majority without this slot's member,
-// so that the member's data is not needed.
+// isOwnMemberDispensable reports whether the ensemble that this slot has joined has a majority without the local
+// member, so that this member's data is not needed.
 func (s situation) isOwnMemberDispensable() bool {
 	e := s.servingEnsemble()
 	if e == nil {
@@ -189,9 +191,9 @@ func (s situation) isOwnMemberDispensable() bool {
 	return 2*others > len(voters)
 }
 
-// majorityLost reports whether an ensemble that is still forming cannot get a majority any more. That is certain if all
-// wanted slots in s.initialSlots answer, none has a permanent record of the ensemble, and none has a member that can
-// lead it.
+// majorityLost reports whether an ensemble that is still forming can never get a majority again. That is certain if all
+// its intended voters that are in s.initialSlots answer, none has joined it permanently, and none has a member that
+// could be elected leader.
 func (s situation) majorityLost() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canLead(own) {
 		return false
@@ -209,9 +211,9 @@ func (s situation) majorityLost() bool {
 	return true
 }
 
-// canLead reports whether the member in the slot that answered a can lead the recorded ensemble: it is a voter, and
-// more than half of the voters may still have their data. As in etcd, the member's own list of voters counts, even if
-// it is outdated.
+// canLead reports whether the member whose state is a could be elected leader of this slot's ensemble: it is a voter,
+// and more than half of the voters may still have their data. As in etcd, the member's own list of voters counts, even
+// if it is outdated.
 func (s situation) canLead(a *Answer) bool {
 	if a.Member == nil {
 		// The member is not running. If it has data, it may lead once it runs.
@@ -235,10 +237,12 @@ func (s situation) canLead(a *Answer) bool {
 	return votes && 2*left > voters
 }
 
-// shouldAbandonEnsemble reports whether this slot should abandon its ensemble, which is still forming and has this
-// slot's member as its only voter. That is so if the operator has corrected the list of slots, or if a wanted slot
-// belongs to a rival ensemble that is permanent or whose founder's address sorts first. It reports false unless the
-// member runs, because only the member knows the current voters.
+// shouldAbandonEnsemble reports whether this slot should discard its ensemble, which is still forming and has the local
+// member as its only voter. That is so if the operator has corrected the cluster list, or if an intended voter has
+// joined another ensemble that takes precedence. The other one does if that voter has joined it for good, or if its
+// founder's address sorts first.
+//
+// It reports false unless the local member runs, because only that member knows the current voters.
 func (s situation) shouldAbandonEnsemble() bool {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves || len(own.Member.Ensemble.Wanted) == 0 {
@@ -258,8 +262,8 @@ func (s situation) shouldAbandonEnsemble() bool {
 	})
 }
 
-// waitReason returns why a slot without data can neither found an ensemble nor rejoin its own. It returns "" if the
-// slot may found one.
+// waitReason returns why a slot without data can neither found an ensemble nor rejoin the one that it belonged to. It
+// returns "" if the slot may found one.
 func (s situation) waitReason() string {
 	var silent, differ []string
 	for _, address := range s.initialSlots {

@@ -5,32 +5,31 @@ import (
 	"slices"
 )
 
-// This file decides what a slot's process does for the ensemble while its
-// member runs.
+// This file decides which maintenance a process performs on the ensemble while its local etcd member runs.
 
-// duty is a kind of maintenance that the host of a running member performs, such as promoting a learner or updating the
-// slot's own record.
+// duty is a kind of maintenance that a process performs while its local etcd member runs, such as promoting a learner
+// or correcting a peer address.
 type duty int
 
 const (
 	dutyNone               duty = iota
-	dutyInitWanted              // write the list of wanted slots of a new ensemble
-	dutyWantCurrentMembers      // write the list of wanted slots for an ensemble that was founded without one
-	dutyUpdateOwnAddress        // store this slot's new address in the ensemble
+	dutyInitWanted              // store which addresses should have voters in a new ensemble
+	dutyWantCurrentMembers      // store the current members as the desired voters, if an ensemble has no such list
+	dutyUpdateOwnAddress        // store the local member's new address in the ensemble
 	dutyCorrectPeer             // correct a member's peer address
-	dutyMakePermanent           // make this slot's record permanent
-	dutyConfirmPermanent        // tell the ensemble that this slot's record is permanent
-	dutyOpenForWrites           // open the ensemble for writes
+	dutyMakePermanent           // record on disk that the local member has joined for good
+	dutyConfirmPermanent        // tell the ensemble that the local member has joined for good
+	dutyOpenForWrites           // let a new ensemble begin to accept writes
 	dutyPromote                 // make a learner a voter
-	dutyRemove                  // remove a member whose slot is not wanted
-	dutyChangePlacement         // change which slots should have members
+	dutyRemove                  // remove a member from an address that should have none
+	dutyChangePlacement         // change which addresses should have members
 )
 
 func (d duty) String() string {
 	return [...]string{"nothing", "want", "inherit", "relocate", "locate", "make permanent", "confirm", "open", "promote", "remove", "choose"}[d]
 }
 
-// task is a duty and the member that it concerns.
+// task is one step of maintenance on the ensemble: its kind, and the member that it concerns.
 type task struct {
 	duty
 	member ID
@@ -42,11 +41,12 @@ type task struct {
 	// another member is removed, or if no voter can take over.
 	nextLeader ID
 
-	// placement is the new placement, for dutyChangePlacement.
+	// placement is the new desired membership, for dutyChangePlacement.
 	placement
 }
 
-// nextTask returns the next task for the host of the slot in s, whose member must be running.
+// nextTask returns the next step of maintenance on the ensemble, given the observed state s. The local member must be
+// running.
 func nextTask(s situation) task {
 	m := s.answers[s.self].Member
 	e := &m.Ensemble
@@ -73,7 +73,7 @@ func nextTask(s situation) task {
 		return task{}
 	}
 
-	// The remaining duties are the leader's alone, so that two hosts do not change the members at once.
+	// Only the leader's process performs the remaining tasks, so that two processes do not change the members at once.
 	if id, peer := s.findWrongPeer(e); id != 0 {
 		return task{duty: dutyCorrectPeer, member: id, peerAddr: peer}
 	}
@@ -141,15 +141,15 @@ func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 	return 0, ""
 }
 
-// isRunning reports whether m is running in its slot now. etcd's own checks are not enough: it would promote a learner
-// that has lost its data, which would block a single voter.
+// isRunning reports whether m has answered as a running member at its address. etcd's own checks are not enough: it
+// would promote a learner that has lost its data, and a single voter would then lose its majority.
 func (s situation) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
 
-// allWantedSlotsVote reports whether every wanted slot runs a voter that has already learned of its promotion. Until
-// then, losing one disk could cost the majority, so no record may become permanent: the slots must remain free to
-// abandon this ensemble and found another.
+// allWantedSlotsVote reports whether every address in e.Wanted runs a voter that has already learned of its promotion.
+// Until then, losing one disk could cost the majority. So no slot may record its membership as permanent yet: the slots
+// must remain free to discard this ensemble and found another.
 func (s situation) allWantedSlotsVote(e *Ensemble) bool {
 	for _, w := range e.Wanted {
 		a := s.answers[w]
@@ -164,7 +164,8 @@ func (s situation) allWantedSlotsVote(e *Ensemble) bool {
 }
 
 // isPromotable reports whether a learner may become a voter. While the ensemble has a single voter, no learner is
-// promoted until members run in all wanted slots, because a second voter makes the majority depend on other machines.
+// promoted until members run at all addresses in e.Wanted, because a second voter makes the majority depend on other
+// machines.
 func (s situation) isPromotable(e *Ensemble, m Member) bool {
 	if !e.wantsVoterAt(m.Address) || !s.isRunning(m) {
 		return false

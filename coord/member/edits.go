@@ -18,17 +18,19 @@ import (
 // same certificate, and released programs do not identify themselves, so the form of the request decides.
 // That prevents mistakes, and is no access control.
 
-// Keys of package coord/etcd.
+// These keys belong to package coord/etcd, which keeps the bookkeeping for its tree of nodes and its ids in them.
 const (
 	internalKeys  = "/.jubatus/"
 	directoryKeys = internalKeys + "directory"
 	firstIDKey    = internalKeys + "first_id"
 )
 
-// minAdvancedID is the smallest number that etcd.AdvanceIDs writes.
+// minAdvancedID is the smallest value to which etcd.AdvanceIDs sets an id generator. A write of a smaller one is
+// refused as a manual edit.
 const minAdvancedID = 1 << 20
 
-// errManualEdit refuses a manual edit. Its status code keeps etcd's clients from retrying.
+// errManualEdit refuses a direct write to the keys of Jubatus, as with etcdctl. Its status code keeps etcd's clients
+// from retrying.
 var errManualEdit = status.Error(codes.FailedPrecondition,
 	"nothing was changed: the keys below /jubatus and /.jubatus are read-only, because an edit could destroy a model. "+
 		"Use jubatus model, machine, token, cert or cluster, or jubaconfig")
@@ -83,7 +85,8 @@ func isAllowedNumberWrite(r *pb.PutRequest) bool {
 	return key == votersKey && checkVoters(int(n)) == nil
 }
 
-// deletesServerNode reports whether a request deletes the node of one server, which is the original's way to stop it.
+// deletesServerNode reports whether a request deletes the registration of one server, which is how the original C++
+// Jubatus stops a server.
 func deletesServerNode(r *pb.DeleteRangeRequest) bool {
 	isNode, _ := path.Match(coord.NodesPath("*", "*")+"/*", string(r.GetKey())) // the pattern is valid
 	return isNode && len(r.GetRangeEnd()) == 0

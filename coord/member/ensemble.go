@@ -14,8 +14,7 @@ type Ensemble struct {
 	// read. Otherwise, the other fields may be outdated.
 	Serves bool `json:"serves"`
 
-	// Open is set once the ensemble accepts writes, which is when every wanted
-	// slot has a permanent record.
+	// Open is set once the ensemble accepts writes, which it does after all its initial voters have joined for good.
 	Open bool `json:"open"`
 
 	// Encrypted is set if the members use TLS, and accept no other connections.
@@ -24,14 +23,14 @@ type Ensemble struct {
 	// Wanted lists the addresses of the slots that should have a voter.
 	Wanted []string `json:"wanted,omitempty"`
 
-	// Confirmed maps each member whose slot has a permanent record (see Record.Permanent) to the address of that slot.
+	// Confirmed maps each member that has joined the ensemble for good (see Record.Permanent) to its address.
 	Confirmed map[ID]string `json:"confirmed,omitempty"`
 
 	// Ancestors has the id of this ensemble, and the ids of the ensembles that it has replaced.
 	Ancestors []ID `json:"ancestors,omitempty"`
 
-	// Voters is the number of voters that the ensemble aims for, if it chooses its wanted slots itself from the offers
-	// of machines. It is 0 if only the operator changes the wanted slots.
+	// Voters is the number of voters that the ensemble aims for, if it chooses its members itself from the machines
+	// that volunteer. It is 0 if only the operator chooses the members.
 	Voters int `json:"voters,omitempty"`
 
 	// Learner is the address of a slot that should have a non-voting member, or is empty.
@@ -68,7 +67,7 @@ func (e *Ensemble) voters() (voters []Member) {
 
 func (e *Ensemble) wantsVoterAt(address string) bool { return slices.Contains(e.Wanted, address) }
 
-// memberSlots returns the addresses of all slots that should have a member: the wanted voters, and the learner.
+// memberSlots returns all addresses that should have a member: those in e.Wanted, and e.Learner.
 func (e *Ensemble) memberSlots() []string {
 	if e.Learner == "" || e.wantsVoterAt(e.Learner) {
 		return e.Wanted
@@ -81,8 +80,7 @@ func (e *Ensemble) wantsMemberAt(address string) bool {
 	return slices.Contains(e.memberSlots(), address)
 }
 
-// allConfirmed reports whether every wanted slot has a voter with a permanent
-// record.
+// allConfirmed reports whether every address in e.Wanted has a voter that has confirmed that it has joined for good.
 func (e *Ensemble) allConfirmed() bool {
 	for _, w := range e.Wanted {
 		if !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
@@ -92,11 +90,12 @@ func (e *Ensemble) allConfirmed() bool {
 	return len(e.Wanted) > 0
 }
 
-// Answer is the state of a slot, as the process with the slot's lock reports it.
+// Answer is the state of a slot (an address that can host an etcd member), as the process that hosts it reports it over
+// HTTP.
 type Answer struct {
 	Address string `json:"address"`
 
-	// List has the addresses of the slots that the process was started with.
+	// List has the addresses in the cluster list that the reporting process was started with.
 	List   []string `json:"list"`
 	Record *Record  `json:"record,omitempty"`
 
@@ -125,12 +124,12 @@ func (a *Answer) runsMember(member ID) bool {
 	return a != nil && a.Member != nil && a.Member.ID == member
 }
 
-// belongsTo reports whether the slot's record names ensemble.
+// belongsTo reports whether the slot has joined ensemble, according to its membership file.
 func (a *Answer) belongsTo(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
 
-// members returns the members of the slot's ensemble as its own member reports them, or else as last recorded. A
-// member's report is ignored until it lists wanted slots, which shows that it has copied the ensemble's data. Before
-// that, it lists all members as voters.
+// members returns the members of the slot's ensemble, as its running member reports them or else as its membership file
+// lists them. A member's report is ignored while its Ensemble.Wanted is empty: that member has not copied the
+// ensemble's data yet, and wrongly lists all members as voters.
 func (a *Answer) members() []Member {
 	if a.Member != nil && len(a.Member.Ensemble.Wanted) > 0 {
 		return a.Member.Ensemble.Members

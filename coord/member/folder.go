@@ -15,8 +15,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// DefaultDir returns the default directory for the data of slots:
-// $XDG_STATE_HOME/jubatus/coord, or ~/.local/state/jubatus/coord.
+// DefaultDir returns the default directory for the data of this machine's etcd members: $XDG_STATE_HOME/jubatus/coord,
+// or ~/.local/state/jubatus/coord.
 func DefaultDir() (string, error) {
 	state, err := files.StateDir()
 	if err != nil {
@@ -25,9 +25,8 @@ func DefaultDir() (string, error) {
 	return filepath.Join(state, "coord"), nil
 }
 
-// folder is a slot's directory, which all processes on the machine share. It
-// contains the lock, the record, etcd's data, and old data that was moved
-// aside.
+// folder is the directory of one etcd member, which all processes on the machine share. It contains a lock file, the
+// membership file (a Record), etcd's data, and old data that was moved aside.
 type folder string
 
 func folderOf(dir string, s Slot) folder { return folder(filepath.Join(dir, s.name())) }
@@ -64,8 +63,8 @@ func (f folder) setAside(now time.Time) (string, error) {
 	return to, nil
 }
 
-// forget moves the data aside and deletes the record, so that the slot counts as one that never joined an ensemble. The
-// record is deleted last, so that the slot still counts as having joined after a crash in between.
+// forget moves the data aside and deletes the membership file, so that the slot counts as one that never joined an
+// ensemble. That file is deleted last, so that the slot still counts as having joined after a crash in between.
 func (f folder) forget(now time.Time) error {
 	if _, err := f.setAside(now); err != nil {
 		return err
@@ -76,9 +75,9 @@ func (f folder) forget(now time.Time) error {
 	return files.SyncDir(string(f))
 }
 
-// lock is a slot's lock, a lock on a file. The kernel releases it when no
-// process has the file open any more, neither this one nor the member that it
-// has started. So it is never unlocked, only closed.
+// lock is the file lock that decides which process of a machine runs an etcd member. The kernel releases it when no
+// process has the file open any more, neither this one nor the member that it has started. So it is never unlocked,
+// only closed.
 type lock struct{ file *os.File }
 
 // prepare creates the folder if necessary, and checks that this process can lock
@@ -136,8 +135,9 @@ func (f folder) waitLock(ctx context.Context) (*lock, error) {
 
 // await locks the file as soon as it is free. After an error, the file is closed, or will be.
 //
-// Every server of a machine is a standby for its slot, so it waits in the kernel instead of polling. That wait cannot
-// be canceled. If ctx ends first, its goroutine stays until the lock is free, and then releases it at once.
+// All servers of a machine wait for this lock to take over its etcd member, so they wait in the kernel instead of
+// polling. That wait cannot be canceled. If ctx ends first, the waiting goroutine stays until the lock is free, and
+// then releases it at once.
 func (l *lock) await(ctx context.Context) error {
 	free, err := l.tryLock()
 	if err != nil {
@@ -196,9 +196,10 @@ func (l *lock) isCurrent(f folder) bool {
 	return err == nil && os.SameFile(own, there)
 }
 
-// claimFolder creates the folder of s in dir if there is none. If dir has the folder of a slot whose address this
-// machine no longer has (the function ours reports false), it renames that folder instead, and returns its old name.
-// All processes on a machine may call it at once.
+// claimFolder makes sure that dir has a folder for the member at s. If there is none, but one for an address that this
+// machine no longer has, it renames that folder and returns its old name. Otherwise, it creates the folder. The
+// function ours reports whether the machine still has an address. All processes on a machine may call claimFolder at
+// once.
 func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
 	l, err := folder(dir).waitLock(ctx)
 	if err != nil {
@@ -243,8 +244,8 @@ func findAbandonedFolder(dir string, ours func(Slot) bool) (found folder, err er
 		if r == nil || err != nil {
 			continue
 		}
-		// Take the host from the folder's name, not from the record. After a move, the record keeps the old address until
-		// the ensemble has learned the new one.
+		// Take the host from the folder's name, not from its membership file. After a change of address, that file
+		// keeps the old address until the ensemble has learned the new one.
 		host, _, _ := strings.Cut(name.Name(), "_")
 		info, err := os.Stat(f.path(recordFile))
 		if err == nil && !ours(Slot{Host: strings.ReplaceAll(host, "-", ":")}) && info.ModTime().After(newest) {

@@ -34,8 +34,11 @@ import (
 
 // These keys are only used by members. Package coord/etcd has the keys that clients read too.
 const (
-	openKey       = etcd.EnsembleKeys + "open"       // exists once the ensemble has finished forming and accepts writes
-	confirmedKeys = etcd.EnsembleKeys + "confirmed/" // prefix of a key for each member's id, whose value is its slot's address
+	// openKey exists once the ensemble has finished forming and accepts writes.
+	openKey = etcd.EnsembleKeys + "open"
+	// confirmedKeys is the prefix of a key for each member that has joined for good. The key ends with the member's id,
+	// and its value is the member's address.
+	confirmedKeys = etcd.EnsembleKeys + "confirmed/"
 )
 
 // quorumReadTimeout is the timeout of the linearizable read that shows whether the ensemble has a majority.
@@ -48,9 +51,8 @@ var keepalivePolicy = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeep
 // flowWindow is a fixed window for gRPC's flow control, which saves the pings that would size a dynamic one.
 const flowWindow = 1 << 20
 
-// front serves a member's client port: etcd's API, and the Answer of the slot.
-// It replaces etcd's own server, which does not answer until there is a
-// majority. The other slots need the answers before that.
+// front serves a member's client port: etcd's API, and the member's state over HTTP. It replaces etcd's own server,
+// which does not answer until there is a majority. The other machines need that state earlier, to form the majority.
 type front struct {
 	server *etcdserver.EtcdServer
 	upkeep *upkeep
@@ -64,7 +66,8 @@ type front struct {
 	diskStall     *stallDetector
 	grpc          *grpc.Server
 
-	// privilegedServer serves the process that started this one, without any guard; see own.go.
+	// privilegedServer serves etcd's KV and Cluster APIs without any restriction, but only to the parent process, which
+	// identifies itself with launchSpec.Secret.
 	privilegedServer *grpc.Server
 	http             *http.Server
 	listener         net.Listener
@@ -115,9 +118,10 @@ func (f *front) stop() {
 	f.wg.Wait()
 }
 
-// guardUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, manual edits,
-// and all but maintenance calls while there is no leader. It refuses writes beyond the limits, and writes while the
-// ensemble is still forming, since its slots may then still abandon it and its data.
+// guardUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, and direct
+// edits of the keys of Jubatus. While there is no leader, it refuses all but maintenance calls. It refuses writes
+// beyond the quota or the rate limit. It also refuses writes while the ensemble is still forming, since the ensemble
+// and its data may then still be discarded.
 func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
@@ -138,7 +142,7 @@ func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerI
 	}
 	resp, err := handler(ctx, req)
 	if s, ok := resp.(*pb.StatusResponse); ok && err == nil {
-		// Report the quota that upkeep enforces, because etcd's own is disabled.
+		// Report the quota that this package enforces, because etcd's own is disabled.
 		s.DbSizeQuota = f.upkeep.quota
 	}
 	return resp, err
@@ -178,8 +182,8 @@ func (f *front) guardStream(srv any, s grpc.ServerStream, info *grpc.StreamServe
 	return handler(srv, s)
 }
 
-// authorize returns an error if a call of method with req is not public, and comes neither from this machine nor from a
-// node with a certificate.
+// authorize returns an error if the caller may not call method with req. Calls that could stop the ensemble or change
+// its members must come from this machine, or from a node with a certificate.
 func (f *front) authorize(ctx context.Context, method string, req any) error {
 	if isPublic(method, req) {
 		return nil
@@ -230,8 +234,8 @@ func (f *front) ensembleAcceptsWrites() bool {
 
 // describeSlot returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
 func (f *front) describeSlot(ctx context.Context) Answer {
-	// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that the
-	// slot has joined an ensemble for good. That keeps the other slots from founding a second one.
+	// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
+	// joined an ensemble for good. That keeps the other slots from founding a second one.
 	record, _ := readRecord(string(f.launch.Folder))
 	s := &Status{
 		ID:      ID(f.server.MemberID()),

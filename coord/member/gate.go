@@ -33,7 +33,7 @@ type tlsGate struct {
 	accepted       chan net.Conn
 	listenerFailed chan struct{} // closed when Listener does not accept any more
 
-	// err is the error of Listener. It is set before failed is closed.
+	// err is the error of Listener. It is set before listenerFailed is closed.
 	err  error
 	ctx  context.Context
 	stop context.CancelFunc
@@ -182,7 +182,7 @@ type nodeConn struct {
 	certs    *cert.Folder
 	openedAt time.Time
 
-	// lastVerified is when the certificate was last checked, in nanoseconds since opened.
+	// lastVerified is when the certificate was last checked, in nanoseconds since openedAt.
 	lastVerified atomic.Int64
 }
 

@@ -39,7 +39,7 @@ func isPublic(method string, req any) bool {
 	return slices.Contains(publicCalls, method) && !writesMembershipKeys(req)
 }
 
-// membershipKeys are prefixes of the keys that determine which slots have members.
+// membershipKeys are prefixes of the etcd keys that determine which addresses have members.
 var membershipKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnKeys}
 
 // writesMembershipKeys reports whether a request writes membershipKeys.

@@ -20,15 +20,15 @@ import (
 
 // Config configures a Host.
 type Config struct {
-	// Slots is the list of slots, as ParseSlots returns it. It is used to find or found the ensemble.
+	// Slots lists the addresses that can host etcd members, as ParseSlots returns them. It is used to find the
+	// ensemble, or to create it.
 	Slots []Slot
 
-	// Dir contains one directory for each slot of this machine. The default is
-	// DefaultDir.
+	// Dir contains one directory for each etcd member that this machine can host. The default is DefaultDir.
 	Dir string
 
-	// SlotFlag is the address of this machine's slot, or SlotNone. If it is
-	// empty, this machine's slots are those whose address it has.
+	// SlotFlag is the address in Slots at which this machine hosts a member, or SlotNone. If it is empty, the machine
+	// hosts members at all addresses in Slots that it has.
 	SlotFlag string
 
 	// TLS has the certificates of this process. The members of an ensemble that it
@@ -36,12 +36,13 @@ type Config struct {
 	TLS *cert.Folder
 
 	// Insecure allows this process to found an ensemble that other machines can reach, without certificates. Any of
-	// those machines can then read and change what the cluster stores. If TLS is set, Insecure is passed to
-	// etcd.Dialer.
+	// those machines can then read and change what the cluster stores. If TLS is set, Insecure lets the process also
+	// connect to members that have no TLS.
 	Insecure bool
 
-	// Offer offers this machine's slot to the ensemble, until the process ends. Once a machine that hosts a member does
-	// so, the ensemble chooses its members itself from the offered slots. Offer has no effect until Host.Use is called.
+	// Offer makes this machine volunteer to run an etcd member, until the process ends. Once a machine that runs a
+	// member does so, the ensemble chooses its members itself from the volunteers. Offer has no effect until Host.Use
+	// is called.
 	Offer bool
 
 	// Voters is how many voters an ensemble that chooses its members aims for at first: 3, which is the default, 5 or
@@ -68,7 +69,8 @@ type Config struct {
 	resolver func(host string) ([]netip.Addr, error)
 }
 
-// Host hosts the slots of this machine, or waits as a standby while other processes do. A machine may have no slot.
+// Host runs the etcd members of this machine, or waits as a standby while other processes do. A machine may have no
+// member to run.
 type Host struct {
 	offersSlot bool
 
@@ -79,19 +81,20 @@ type Host struct {
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
-	// foundingRefused is the channel that Refused returns.
+	// foundingRefused receives an error wrapping ErrInsecure if this process should found an ensemble, but lacks the
+	// certificates for that.
 	foundingRefused chan error
 
-	// slotFound is closed when slots gets its first element.
+	// slotFound is closed when this process has found the first address at which it can host a member.
 	slotFound chan struct{}
 
 	mu    sync.Mutex
 	slots []*slotHost
 
-	// knownSlots lists the wanted slots of the ensemble, as last recorded on this machine.
+	// knownSlots lists the addresses that should have voters, according to the membership files on this machine.
 	knownSlots []string
 
-	// hostingFailure says why a slot of this machine has no host, or is empty.
+	// hostingFailure says why no process can run an etcd member that belongs on this machine, or is empty.
 	hostingFailure string
 }
 
@@ -102,8 +105,8 @@ func (h *Host) hostedSlots() []*slotHost {
 	return h.slots
 }
 
-// Start begins to compete with this machine's other processes for hosting its slots, and returns at once. The context
-// only bounds the resolution of host names.
+// Start begins to compete with this machine's other processes for running its etcd members, and returns at once. The
+// context only bounds the resolution of host names.
 func Start(ctx context.Context, config Config) (*Host, error) {
 	if len(os.Args) > 0 && os.Args[0] == processName {
 		return nil, errors.New("host a slot: this program does not call member.Main")
@@ -161,8 +164,8 @@ func (h *Host) Known() []string {
 	return clientAddresses(h.knownSlots)
 }
 
-// Refused returns a channel that receives an error wrapping ErrInsecure if this
-// process should found an ensemble but must not.
+// Refused returns a channel that receives an error wrapping ErrInsecure if this process should found an ensemble, but
+// lacks the certificates for that.
 func (h *Host) Refused() <-chan error { return h.foundingRefused }
 
 // Waits returns the reasons why no member runs yet in the slots of this machine, or "".
@@ -216,8 +219,7 @@ var (
 		"Members that the embedded coordination service should have.")
 )
 
-// Stop stops hosting. For each slot that this process hosted, a standby takes
-// over.
+// Stop stops the etcd members that this process runs. For each of them, a waiting process of this machine takes over.
 func (h *Host) Stop() {
 	h.stop()
 	h.wg.Wait()

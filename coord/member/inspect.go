@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// Report describes the member in a slot.
+// Report has the version, role and database size of the etcd member at one address.
 type Report struct {
 	Slot Slot
 	Host Process // zero if the member is an etcd that Jubatus does not host
@@ -65,7 +65,7 @@ func inspect(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	return r
 }
 
-// askEtcd completes a report on an etcd that Jubatus does not host.
+// askEtcd fills in r from etcd's own status call, for an etcd that Jubatus does not host.
 func (r *Report) askEtcd(ctx context.Context, certs *cert.Folder) error {
 	client, err := connectTo(certs, r.Slot)
 	if err != nil {

@@ -37,7 +37,7 @@ type writeLimiter struct {
 }
 
 // wait waits until host may write the given number of bytes. It returns an error if that would take longer than
-// maxWriteDelay. Small writes get a head start, so that they do not wait for large ones.
+// maxWriteDelay. The delay of a small write is reduced by maxWriteDelay, so that it does not wait behind large ones.
 func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) error {
 	r := w.limiterFor(host).ReserveN(time.Now(), bytes)
 	delay := r.Delay()

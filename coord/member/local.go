@@ -24,7 +24,7 @@ const localSlotsTimeout = 2 * time.Second
 // SlotNone as Config.SlotFlag means that this process hosts no slot.
 const SlotNone = "none"
 
-// localSlot is a slot that this machine may host.
+// localSlot is an address at which this machine may host an etcd member.
 type localSlot struct {
 	Slot
 	listenAddr netip.Addr // the address that its member listens on
@@ -44,8 +44,8 @@ func (m localAddresses) hasAddr(a netip.Addr) bool {
 	return a.IsLoopback() || slices.Contains(m.ownAddrs, a)
 }
 
-// localSlots returns the elements of slots that are on the machine m. flag is the value of Config.SlotFlag. If it is
-// empty, they are the slots whose addresses m has. Otherwise flag names the only one, or is SlotNone.
+// localSlots returns the elements of slots that are on the machine m. If flag, the value of Config.SlotFlag, is empty,
+// they are those whose addresses m has. Otherwise flag names the only one, or is SlotNone.
 //
 // The member of a slot listens on the slot's address only. If flag names a slot whose address m does not have, the
 // network is assumed to translate it, and the member listens on all addresses.
@@ -146,8 +146,8 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 		return nil, err
 	}
 	for _, l := range local {
-		// A folder only counts as abandoned if its slot has an IP address that this machine has lost. A host name stays
-		// valid when the address changes.
+		// A folder may only be reused for a new address if it belongs to an IP address that this machine has lost. A
+		// host name stays valid when the address changes.
 		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.hasAddr(ip) }
 		from, err := claimFolder(ctx, c.Dir, l.Slot, ours)
 		if err != nil && !errors.Is(err, fs.ErrPermission) {

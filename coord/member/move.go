@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// This file handles machines whose addresses have changed.
+// This file finds the new peer addresses of members whose machines have changed their addresses.
 
 // unknownPeer is the peer address of a member whose new address is not known yet.
 // Its old address may belong to another machine now.
 const unknownPeer = "127.0.0.1:1"
 
-// movedPeers returns the current peer addresses of the members of the ensemble in the slot's record, or nil if none has
-// changed. It recognizes members by their ids. If it finds too few for a majority, the result missing says what to wait
-// for.
+// movedPeers returns the current peer addresses of the members of this slot's ensemble, or nil if none differs from the
+// membership file. It recognizes members by their ids. If it finds too few for a majority, the result missing says what
+// to wait for.
 func movedPeers(s situation) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
@@ -57,7 +57,8 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	return peers, ""
 }
 
-// currentPeers returns the current peer addresses of members of the ensemble in the slot's record, as far as known.
+// currentPeers returns the current peer addresses of the local member, and of the other members of its ensemble that
+// have answered.
 func (s situation) currentPeers() map[ID]string {
 	now := make(map[ID]string)
 	for _, address := range append(sortedKeys(s.answers), s.self) {
@@ -73,7 +74,7 @@ func (s situation) currentPeers() map[ID]string {
 	return now
 }
 
-// maxFormerAddresses is the largest number of former addresses in a record.
+// maxFormerAddresses is the largest number of addresses in Record.Former.
 const maxFormerAddresses = 100
 
 // updateRecord returns r with the state of the ensemble that m reports. It returns r unchanged if that state may be

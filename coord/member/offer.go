@@ -12,17 +12,17 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file offers this machine's slot to the ensemble, and finds others that
-// are offered.
+// This file lets this machine volunteer to run an etcd member, which is called an offer, and finds the other machines
+// that do.
 
 // defaultReplaceAfter is the default of Config.ReplaceAfter. It is longer than a reboot takes.
 const defaultReplaceAfter = 10 * time.Minute
 
-// offerRetryPause is the time between a failed offer and the next.
+// offerRetryPause is the pause after a failed attempt to register this machine as a candidate for an etcd member.
 const offerRetryPause = time.Second
 
-// Use gives the host a client of its ensemble, with which it makes and reads offers. The client must stay open until
-// Stop is called.
+// Use gives the host a client of its ensemble, with which it registers this machine as a candidate for a member, and
+// reads the other candidates. The client must stay open until Stop is called.
 func (h *Host) Use(client *etcd.Client) {
 	h.client.Store(client)
 	if !h.offersSlot {
@@ -37,11 +37,11 @@ func (h *Host) Use(client *etcd.Client) {
 	})
 }
 
-// keepOffering tells the ensemble that slot is available for a member, and repeats that offer in each new session of c.
+// keepOffering registers the address slot as a candidate for an etcd member, and repeats that in each new session of c.
 func (h *Host) keepOffering(c *etcd.Client, slot string) {
 	changes := c.SessionChanges(h.ctx)
 
-	// offered is the id of the last session in which the slot was offered.
+	// offered is the id of the last session in which the address was registered.
 	offered := ""
 	var retry <-chan time.Time
 	for {
@@ -68,8 +68,8 @@ func (h *Host) keepOffering(c *etcd.Client, slot string) {
 	}
 }
 
-// addPlacementInputs adds to s what is needed to choose members: the slots that have been down too long, the slots that
-// machines offer, and the number of voters.
+// addPlacementInputs adds to s what is needed to choose members: the addresses whose members have been down too long,
+// those at which machines volunteer to run one, and the desired number of voters.
 func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
@@ -107,8 +107,8 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// downSince returns, for each slot of e without a running member, since when it has been down. The map before is the
-// result of the previous call.
+// downSince returns, for each address that should have a member of e but has no running one, since when that has been
+// so. The map before is the result of the previous call.
 func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.memberSlots() {

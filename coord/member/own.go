@@ -21,11 +21,10 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file connects the process of a slot to the member that it has started.
-// Over this connection, it founds, heals and changes the ensemble. The member
-// therefore accepts calls that it refuses otherwise: writes before the ensemble
-// is open, changes of members, and calls to a learner. The connection begins
-// with a secret that only the two processes have.
+// This file connects a process to the etcd member that it has started. Over this connection, it founds, repairs and
+// changes the ensemble. The member therefore accepts calls that it refuses otherwise: writes while the ensemble is
+// still forming, changes of members, and calls to a learner. The connection begins with a secret that only the two
+// processes have.
 
 // newSecret returns a random secret, which a client sends first on a connection to a member's client port to get
 // privileged access. Its first byte distinguishes such a connection from HTTP and TLS.
@@ -45,8 +44,8 @@ func matchSecret(secret string) cmux.Matcher {
 	}
 }
 
-// A secretListener accepts connections that are known to begin with the member's secret, and discards that secret,
-// which has length bytes.
+// A secretListener accepts connections that are known to begin with the secret that grants privileged access to the
+// member. It discards that secret, which has secretLength bytes.
 type secretListener struct {
 	net.Listener
 	secretLength int
@@ -70,7 +69,7 @@ func newPrivilegedServer(server *etcdserver.EtcdServer) *grpc.Server {
 	return s
 }
 
-// connectToOwnMember connects to the slot's own member.
+// connectToOwnMember returns a client with privileged access to the etcd member that this process has started.
 func (h *slotHost) connectToOwnMember() (*ensembleClient, error) {
 	host := h.listenAddr
 	if host.IsUnspecified() {

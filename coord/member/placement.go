@@ -7,25 +7,24 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file decides which machines have members, if the ensemble chooses them
-// itself, of those that offer a slot.
+// This file decides which machines have members, if the ensemble chooses them itself from the machines that volunteer.
 //
-// The number of voters is odd: one until three machines are available, since
-// two would stop if either was lost. With two machines, the second one has a
-// learner, which only copies the data. A slot that is down for long is replaced
-// if another machine is available, and otherwise stays wanted. A slot that
-// returns after that is like any other machine, so it changes nothing.
+// The number of voters is odd: one until three machines are available, since two would stop if either was lost. With
+// two machines, the second one has a learner, which only copies the data. A member that is down for long is replaced if
+// another machine is available, and otherwise keeps its place. A replaced machine that returns is a candidate like any
+// other.
 
 // votersKey stores how many voters there should be. Only an ensemble that chooses its members has this key.
 const votersKey = etcd.EnsembleKeys + "voters"
 
-// Numbers of voters.
+// These are the default and the largest number of voters of an ensemble that chooses its members itself.
 const (
 	defaultVoters = 3
 	maxVoters     = maxSlots - 2 // leaves room in a list of slots for all members and one more machine
 )
 
-// A placement says which slots of an ensemble should have members. Its fields hold the values of the ensemble's keys.
+// A placement is the desired membership of an ensemble: the addresses that should have voters or a learner. Its fields
+// have the form in which they are stored in etcd.
 type placement struct {
 	// targetVoters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
 	targetVoters int
@@ -41,19 +40,19 @@ func (e *Ensemble) placement() placement {
 	return placement{e.Voters, joinAddresses(e.Wanted), e.Learner}
 }
 
-// addedSlots returns the slots of p that are not yet wanted in e.
+// addedSlots returns the addresses in p that are not in e.Wanted.
 func (p placement) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
 	return slices.DeleteFunc(slots, e.wantsVoterAt)
 }
 
-// nextPlacement returns the placement of e after the next change, or the current placement if there is nothing to
-// change. A change replaces one slot, removes one, or adds up to two so that their number is odd. The next change waits
-// until the members match the placement.
+// nextPlacement returns the desired membership of e after the next change, or the current one if there is nothing to
+// change. A change replaces one voter, removes one, or adds up to two so that their number is odd. The next change
+// waits until the actual members match the desired ones.
 func (s situation) nextPlacement(e *Ensemble) placement {
 	now := e.placement()
 	if e.Voters == 0 {
-		// This machine offers its slot, so the ensemble begins to choose its members itself.
+		// This machine volunteers to run a member, so the ensemble begins to choose its members itself.
 		if s.targetVoters > 0 {
 			now.targetVoters = max(s.targetVoters, roundDownToOdd(len(e.Wanted)))
 		}
@@ -69,13 +68,14 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 		case slices.Contains(s.lostSlots, w):
 			lost = append(lost, w)
 		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
-			// The slot runs a voter. A learner counts too while the ensemble has only one voter, because no learner is
-			// then promoted until all wanted slots have a member.
+			// A voter runs at this address. A learner counts too while the ensemble has only one voter, because no
+			// learner is then promoted until all intended voters have joined.
 			steady++
 		}
 	}
 	if steady+len(lost) < len(e.Wanted) {
-		// A wanted slot is still joining, or has been down only briefly. Wait until it runs a voter or counts as lost.
+		// An intended voter is still joining, or has been down only briefly. Wait until it votes, or has been down long
+		// enough to be replaced.
 		return now
 	}
 	wanted, available := slices.Clone(e.Wanted), s.availableSlots(e)
@@ -99,8 +99,8 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	case size < len(wanted):
 		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offeredSlots, w) })
 		if i < 0 {
-			// There is no slot to remove: only slots that their machines offer are removed automatically, and there is
-			// none besides this host's own.
+			// There is no voter to remove: only those on machines that have volunteered are removed automatically, and
+			// never the local one.
 			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)
@@ -115,16 +115,16 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 	return now
 }
 
-// needsLearner reports whether e should get a new learner, because it has none or its learner is not worth waiting for.
-// The latter holds if the learner's slot does not answer and has no member, and so has no data, like the old slot of a
-// machine that has a new address. It also holds if that slot is in s.lostSlots.
+// needsLearner reports whether e should get a new learner. That is so if it has none, or if its learner has been down
+// long enough to be replaced. It is also so if the learner's address does not answer and has no member, and therefore
+// no data, as after its machine has changed its address.
 func (s situation) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)
 }
 
-// availableSlots returns the slots that could get a voter: the learner's slot, and offered slots that answer and belong
-// to no other ensemble.
+// availableSlots returns the addresses that could get a voter: that of the running learner, and those of volunteering
+// machines that answer and belong to no other ensemble.
 func (s situation) availableSlots(e *Ensemble) (slots []string) {
 	if slices.ContainsFunc(e.membersAt(e.Learner), s.isRunning) {
 		slots = append(slots, e.Learner)

@@ -29,7 +29,7 @@ const processName = "jubatus-member"
 
 // Files that the process inherits, besides stdin, stdout and stderr.
 const (
-	lockFD     = 3 // keeps the slot locked while the process runs
+	lockFD     = 3 // keeps the member's directory locked while the process runs
 	listenerFD = 4 // the listening socket of the client port
 )
 
@@ -45,7 +45,8 @@ const (
 	leaderTransferTimeout = 500 * time.Millisecond
 )
 
-// A launchSpec describes the member to run. The member's process reads it from the first line of its standard input.
+// A launchSpec has the settings of the etcd member that a child process is to run. That process reads it from the first
+// line of its standard input.
 type launchSpec struct {
 	Slot Slot `json:"slot"`
 
@@ -54,16 +55,18 @@ type launchSpec struct {
 	Folder folder   `json:"folder"`
 	List   []string `json:"list"`
 
-	// Process is the hosting process, which has started the member's.
+	// Process identifies the parent process, which has started the member.
 	Process Process `json:"process"`
 
-	// Secret opens a privileged connection to the member; see own.go.
+	// Secret is what the parent process sends first on a connection, so that the member accepts calls that it refuses
+	// from other clients.
 	Secret string `json:"secret"`
 
 	// TLS is the directory of the certificates, or is empty.
 	TLS string `json:"tls"`
 
-	// Quota and Calm are the values of Config.Quota and Config.defragmentAfter.
+	// Quota is the maximum size of the data in bytes. Calm is how long disk space must be unused before the member
+	// defragments its database.
 	Quota int64         `json:"quota"`
 	Calm  time.Duration `json:"calm"`
 

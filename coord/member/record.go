@@ -30,13 +30,12 @@ func (id *ID) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Record is the file in a slot's folder that identifies the ensemble to which
-// the slot belongs. It is written before the member first starts, and replaced
-// atomically.
+// Record is the membership file in an etcd member's directory: it says which ensemble the slot (the member's address)
+// has joined. It is written before the member first starts, and replaced atomically.
 type Record struct {
-	// Permanent is set once the slot has joined the ensemble for good, which precedes the ensemble's first write. A
-	// permanent record is never deleted, so the slot never again takes part in founding another ensemble. Until it is
-	// set, the ensemble is still forming, and its slots may abandon it.
+	// Permanent is set once the slot has joined the ensemble for good, which precedes the ensemble's first write. The
+	// file is then never deleted, so the slot never again takes part in founding another ensemble. Until Permanent is
+	// set, the ensemble is still forming, and may be discarded.
 	Permanent bool `json:"permanent"`
 
 	// Encrypted is set once the members accept connections with TLS only.
@@ -57,7 +56,8 @@ type Record struct {
 	// Wanted lists the addresses of the slots that should have a voter.
 	Wanted []string `json:"wanted,omitempty"`
 
-	// Former lists the addresses that were once in Wanted, so that an outdated list of slots can be recognized.
+	// Former lists the addresses that were once in Wanted, so that this ensemble is recognized when a process is
+	// started with an outdated cluster list.
 	Former []string `json:"former,omitempty"`
 
 	// Members lists the members, as this slot's member last reported them.
@@ -81,9 +81,9 @@ type Member struct {
 
 const recordFile = "record"
 
-// readRecord returns the record in dir, or nil if there is none. If the file is unreadable, readRecord returns both the
-// error and a record with Permanent set: the file's existence shows that the slot has joined an ensemble, so it must
-// not found another.
+// readRecord returns the membership file in dir, or nil if there is none. If the file is unreadable, readRecord returns
+// both the error and a Record with Permanent set: the file's existence shows that the slot has joined an ensemble, so
+// it must not found another.
 func readRecord(dir string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(dir, recordFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -99,7 +99,7 @@ func readRecord(dir string) (*Record, error) {
 	return r, nil
 }
 
-// writeRecord replaces the record in a folder.
+// writeRecord atomically replaces the membership file in dir with r.
 func writeRecord(dir string, r Record) error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err == nil {

@@ -46,8 +46,8 @@ func downloadDatabase(ctx context.Context, certs *cert.Folder, slot Slot, path s
 	return nil
 }
 
-// AdvanceIDs makes all id generators continue with ids that are larger than any in a model of another
-// ensemble.
+// AdvanceIDs makes all id generators skip ahead, so that new ids cannot collide with those in a model that was trained
+// under another ensemble.
 func (s *Survey) AdvanceIDs(ctx context.Context) error {
 	if s.Ensemble == nil {
 		return errNoMajority
@@ -108,7 +108,7 @@ func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
 	return resp.Count > 0, nil
 }
 
-// knownEnsembles returns the ids of all ensembles that the Answers and the record in f mention.
+// knownEnsembles returns the ids of all ensembles that s.Answers and the membership file in f mention.
 func (s *Survey) knownEnsembles(f folder) (ids []ID) {
 	records := []*Record{}
 	if r, _ := readRecord(string(f)); r != nil {
@@ -155,8 +155,8 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	}
 	wanted := slices.DeleteFunc(slices.Clone(best.record.Wanted), func(w string) bool { return slices.Contains(sortedAddresses(destroyed), w) })
 
-	// A slot that only had a learner is not among the wanted ones. Add it, because it gets the new ensemble's first
-	// voter.
+	// If the surviving member was only a learner, its address is not in the list of voters. Add it, because it gets the
+	// new ensemble's first voter.
 	if address := best.slot.String(); !slices.Contains(wanted, address) {
 		wanted = sortAddresses(append(wanted, address))
 	}
@@ -167,7 +167,7 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	return best.slot.String(), nil
 }
 
-// remainingData describes the data that a slot still has.
+// remainingData is what a recovery knows about the etcd data that are left at one address.
 type remainingData struct {
 	slot Slot
 
@@ -182,8 +182,8 @@ type remainingData struct {
 	members []Member
 }
 
-// collectRemainingData returns the data that slots still have, by address. For the slots in local, it reads their
-// folders in dir directly, since no process may be hosting them.
+// collectRemainingData returns the etcd data that are left at each address. For the slots in local, it reads their
+// folders in dir directly, because there may be no running process to ask.
 func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
 	left := make(map[string]remainingData)
 	for address, a := range s.Answers {
@@ -263,7 +263,8 @@ func (s *Survey) chooseSurvivor(bySlot map[string]remainingData, destroyed []str
 		}
 	}
 
-	// A silent slot may hold acknowledged writes that all others lack. Recovering without it would lose them.
+	// A slot that does not answer may hold acknowledged writes that all others lack. Recovering without it would lose
+	// them.
 	if len(silent) > 0 {
 		return best, fmt.Errorf("no answer from %s; start a process there, or, if the disk is lost for good: --destroyed %s",
 			joinAddresses(silent), shell.Quote(joinAddresses(slices.Concat(destroyed, silent))))

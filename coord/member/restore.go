@@ -35,8 +35,8 @@ import (
 // exceeds the number of changes that can have been made after a backup.
 const restoreRevisionBump = 1 << 20
 
-// replacementDir is the directory of new data that the process with the slot's
-// lock will install.
+// replacementDir is the subdirectory in which a restore or recovery leaves new etcd data. The process that runs the
+// member then installs them.
 const replacementDir = "replacement"
 
 // oldData is what a new ensemble is built from: either a member's directory and id, or a database file.
@@ -46,8 +46,9 @@ type oldData struct {
 	database  string
 }
 
-// rebuildEnsemble prepares in f the first member of a new ensemble, with the etcd keys that source contains. The host
-// of slot installs it later. ancestors lists the ensembles that the new one replaces.
+// rebuildEnsemble prepares in f the data for the first member of a new ensemble, with the etcd keys that source
+// contains. The process that hosts slot installs them later. wanted lists the addresses that should have voters, and
+// ancestors the ensembles that the new one replaces.
 func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
 	defer func() {
 		if err != nil {
@@ -105,7 +106,8 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, w
 		return err
 	}
 
-	// The host watches for replacementDir, so the data only gets that name once it is complete.
+	// The process that runs the member installs replacementDir as soon as it exists, so the data only get that name
+	// once they are complete.
 	if err := os.Rename(fresh, f.path(replacementDir)); err != nil {
 		return err
 	}
@@ -130,7 +132,7 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	})
 }
 
-// newFoundingRecord returns the record of a new ensemble whose only member is in slot.
+// newFoundingRecord returns the membership file for a new ensemble whose only member is in slot.
 func newFoundingRecord(slot Slot, wanted []string, encrypted bool) (Record, error) {
 	var random [16]byte
 	_, _ = crand.Read(random[:]) // never fails
@@ -154,7 +156,7 @@ func (r *Record) initialCluster(slot Slot) string {
 	return slot.String() + "=" + peerURL(slot.peerAddr(), r.Encrypted)
 }
 
-// restoreDatabase makes a member's directory from a database.
+// restoreDatabase creates in dir the data directory of a member at slot, from the etcd snapshot file database.
 func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
 		// Skip the hash check, because a copied database has no hash. Its pages are checked instead.
@@ -203,8 +205,8 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// forgetFloors clears the floor (low-water mark) of every cluster, so that servers may begin with any model. A floor in
-// the backup could require changes that only lost servers had.
+// forgetFloors clears every model's low-water mark: the updates that a server's copy of the model must contain before
+// the server may start with it. A mark in the backup could require updates that only lost servers had.
 func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
@@ -221,8 +223,9 @@ func forgetFloors(ctx context.Context, c *clientv3.Client) error {
 	return nil
 }
 
-// resetEnsembleKeys replaces the old ensemble's description of itself with r. It also ends all sessions, which deletes
-// the nodes of processes that have ended since the backup. Running processes open new sessions and register again.
+// resetEnsembleKeys replaces the etcd keys with the old ensemble's membership by those for the new ensemble in r. It
+// also ends all sessions, which deletes the nodes of processes that have ended since the backup. Running processes open
+// new sessions and register again.
 func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error {
 	sessions, err := c.Leases(ctx)
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// This file finds the slots that a process hosts. A name may resolve late, an interface may get its
-// address late, and a directory may be repaired, so a process without a slot keeps searching.
+// This file finds the addresses at which a process can host an etcd member. A host name may resolve only later, an
+// interface may get its address later, and a directory may be repaired, so a process that has found none keeps
+// searching.
 
 const (
 	// minSearchPause and maxSearchPause are the shortest and the longest pause between two attempts to find this
@@ -22,12 +23,12 @@ const (
 	minSearchPause = 500 * time.Millisecond
 	maxSearchPause = 10 * time.Second
 
-	// unhostedPath has a node for each process that has failed to host a slot of its machine, while no other process
-	// hosts that slot. The node's data is the reason.
+	// unhostedPath has a node for each process that has failed to host its machine's etcd member, while no other
+	// process hosts it. The node's data is the reason.
 	unhostedPath = "/.jubatus/unhosted"
 )
 
-// A hostingError says why this process cannot host a slot of its machine.
+// A hostingError says why this process cannot host an etcd member that belongs on its machine.
 type hostingError struct {
 	slot Slot
 	err  error
@@ -37,8 +38,8 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// contendForSlots finds the slots of this machine, and starts to wait for the lock of each that h is not already
-// waiting for or hosting. The error is a *hostingError if this process cannot write a slot's directory.
+// contendForSlots finds the addresses at which this machine should host etcd members, and starts to compete for each
+// one that is new to h. The error is a *hostingError if this process cannot write a member's directory.
 func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
@@ -57,7 +58,7 @@ func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	return err
 }
 
-// contendFor starts a goroutine that waits for the lock of l, and then hosts it.
+// contendFor starts a goroutine that waits for the lock on the directory of l, and then hosts the etcd member there.
 func (h *Host) contendFor(config Config, l localSlot) error {
 	s := &slotHost{
 		Slot: l.Slot, listenAddr: l.listenAddr, initialSlots: sortedAddresses(config.Slots),
@@ -125,8 +126,8 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}
 }
 
-// recordFailure handles err, the result of contendForSlots. It stores and returns the reason why a slot of this machine
-// has no host, or "" if there is no such slot. It is not a failure if another user's process hosts the slot.
+// recordFailure stores and returns the reason why an etcd member of this machine cannot be hosted, or "". err is the
+// result of contendForSlots. It is not a failure if another user's process hosts the member.
 func (h *Host) recordFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {
@@ -145,7 +146,7 @@ func (h *Host) recordFailure(config Config, err error) (reason string) {
 	return reason
 }
 
-// Unhosted returns the problems of running processes that cannot host the slots of their machines.
+// Unhosted returns a problem for each distinct reason why a running process cannot host the etcd member of its machine.
 func Unhosted(ctx context.Context, c coord.Coordinator) (problems []Problem, err error) {
 	nodes, err := c.List(ctx, unhostedPath, nil)
 	for _, n := range nodes {

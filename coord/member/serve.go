@@ -10,10 +10,11 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file carries out the tasks of a slot's process while its member runs.
+// This file carries out the maintenance that a process performs on the ensemble while its local etcd member runs.
 
-// maintainEnsemble does one piece of maintenance while the slot's member runs: it updates the slot's record, or else
-// carries out the task that nextTask returns. The result progress reports whether there may be more to do at once.
+// maintainEnsemble does one piece of maintenance while the local member runs: it updates the membership file, or else
+// makes the next change to the ensemble, such as promoting a learner. The result progress reports whether there may be
+// more to do at once.
 func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
@@ -25,10 +26,10 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress 
 	}
 	written := s.record
 
-	// If the slot's record is missing, unreadable or names another ensemble, rebuild it from what the member reports.
+	// If the membership file is missing, unreadable or names another ensemble, rebuild it from what the member reports.
 	if s.record == nil || s.record.Ensemble != m.Ensemble.ID {
-		// Record the address under which the ensemble knows the slot. If the slot has moved, a later task updates the
-		// address in both the record and the ensemble.
+		// Record the address under which the ensemble knows the member. If the machine has a new address, a later task
+		// updates it in both the membership file and the ensemble.
 		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self)
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}

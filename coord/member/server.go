@@ -49,8 +49,9 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	if !l.Found {
 		c.ClusterState = embed.ClusterStateFlagExisting
 	}
-	c.ListenClientUrls = nil // served by front
-	c.ListenPeerUrls = nil   // served by peerPort
+	// This package serves both ports itself, so etcd must not open them.
+	c.ListenClientUrls = nil
+	c.ListenPeerUrls = nil
 	c.PeerTLSInfo = peerTLS(certs)
 	scheme, peer, _ := strings.Cut(l.Initial[c.Name], "://")
 	c.AdvertiseClientUrls = []url.URL{{Scheme: scheme, Host: l.Slot.Addr()}}
@@ -69,8 +70,8 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	c.AutoCompactionMode = embed.CompactorModeRevision
 	c.AutoCompactionRetention = strconv.Itoa(keepRevisions)
 
-	// Disable etcd's quota, and let upkeep enforce one. etcd counts deleted data too, and its alarm stays in force until
-	// an operator ends it.
+	// Disable etcd's quota, because this package enforces one itself. etcd's quota counts deleted data too, and its
+	// alarm stays in force until an operator ends it.
 	c.QuotaBackendBytes = -1
 	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntriesPerSnapshot, logEntriesPerSnapshot
 	c.MaxWalFiles = keptSegments

@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	// minPause and maxPause are the shortest and the longest pause between two decisions on what to do with the slot.
-	// The pause grows while nothing changes.
+	// minPause and maxPause are the shortest and the longest pause between two decisions on what to do with the local
+	// etcd member. The pause grows while nothing changes.
 	minPause = 50 * time.Millisecond
 	maxPause = time.Second
 
-	// unwantedSlotPause is the shortest pause between two decisions on what to do with a slot in which the ensemble
-	// wants no member. It is long because there may be a thousand such slots. The members ask for a slot's state as
-	// soon as they want a member there, which ends the pause.
+	// unwantedSlotPause is the shortest pause between two polls of the ensemble by a machine that should have no
+	// member. It is long because there may be a thousand such machines. The members ask for a machine's state as soon
+	// as they want a member there, which ends the pause.
 	unwantedSlotPause = 30 * time.Second
 
 	// minFreeDiskBytes is the disk space that a member needs to be started.
@@ -41,13 +41,13 @@ const (
 	maxMemberFailures = 3
 )
 
-// slotHost hosts one slot: it holds the slot's lock, asks the other slots for their state, and carries out what
-// decideStep and nextTask return.
+// slotHost supervises the etcd member at one address of this machine. While it holds the lock on the member's
+// directory, it polls the other members, starts and stops the local one, and maintains the ensemble.
 type slotHost struct {
 	Slot
 	listenAddr netip.Addr
 
-	// initialSlots has the sorted addresses of the slots that this process was started with.
+	// initialSlots has the sorted addresses in the cluster list that this process was started with.
 	initialSlots []string
 	folder       folder
 	process      Process
@@ -99,17 +99,20 @@ type slotHost struct {
 	// replaceAfter is how long a slot must be down before it is replaced.
 	replaceAfter time.Duration
 
-	// ensembleClient points to the client that Host.Use sets.
+	// ensembleClient points to the client with which the leader's process reads which machines volunteer for a member.
+	// Host.Use sets it.
 	ensembleClient *atomic.Pointer[etcd.Client]
 
-	// downSince has the time since which each slot without a running member has been down.
+	// downSince maps each address that should have a member, but has no running one, to the time since which that has
+	// been so.
 	downSince map[string]time.Time
 
-	// seenSlots lists the slots of the last ensemble that this slot has found without being part of it.
+	// seenSlots lists the member addresses of the last ensemble that this process has discovered without being part of
+	// it. They are polled along with initialSlots.
 	seenSlots []string
 
-	// pausedUntil is the end of a pause in which the host makes no new decision about the slot, unless another slot
-	// asks for its state.
+	// pausedUntil is the time until which this process does not poll the ensemble, because it should have no member
+	// here. A request for its state ends the pause early.
 	pausedUntil time.Time
 
 	// memberRunning is set while the member runs.
@@ -127,8 +130,8 @@ type slotHost struct {
 	waitReason string
 }
 
-// run competes with this machine's other processes for the slot's lock, and hosts the slot while it has the lock, until
-// the context ends.
+// run competes with this machine's other processes for the lock on the member's directory, and supervises the member
+// while it has the lock, until the context ends.
 func (h *slotHost) run(ctx context.Context) {
 	retry, last := minPause, ""
 	for ctx.Err() == nil {
@@ -188,8 +191,8 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 		}
 		progress, err := h.installReplacement()
 
-		// Clear h.stateRequested only if takeStep is then called. Otherwise, another slot's request for this slot's
-		// state would fail to end the pause.
+		// A request for this slot's state sets h.stateRequested to end the pause. Clear that flag only if takeStep is
+		// then called, or the request would have no effect.
 		isIdle := !progress && err == nil
 		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
 			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
@@ -240,8 +243,8 @@ func (h *slotHost) startStatusServer() error {
 	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
 		h.stateRequested.Store(true)
 
-		// The error can be ignored. For an unreadable file, readRecord returns a permanent record, which claims that
-		// the slot has joined an ensemble for good. That keeps the other slots from founding a second one.
+		// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
+		// joined an ensemble for good. That keeps the other slots from founding a second one.
 		record, _ := readRecord(string(h.folder))
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -286,7 +289,8 @@ func (h *slotHost) isEncrypted() bool {
 	return r.Encrypted || err != nil
 }
 
-// installReplacement installs the data of a new ensemble if a command has prepared some.
+// installReplacement stops the member and installs new etcd data, if a restore or recovery has prepared some. It
+// reports whether it did.
 func (h *slotHost) installReplacement() (bool, error) {
 	if _, err := os.Stat(h.folder.path(replacementDir)); err != nil {
 		return false, nil
@@ -300,7 +304,8 @@ func (h *slotHost) installReplacement() (bool, error) {
 	return done, err
 }
 
-// observeSituation reads the slot's own state, and asks all other slots that it knows for theirs.
+// observeSituation reads the local membership file and data, and fetches the state of all other slots that this process
+// knows of.
 func (h *slotHost) observeSituation(ctx context.Context) situation {
 	s := situation{self: h.String(), initialSlots: h.initialSlots, hasData: h.child != nil || h.folder.hasData(), damageReason: h.damageReason}
 	var err error

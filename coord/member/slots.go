@@ -19,7 +19,7 @@ const (
 
 // Slot is a place for one etcd member of the ensemble, identified by its address.
 type Slot struct {
-	Host     string // a name or an IP address, as written in the list
+	Host     string // a name or an IP address, as written in the cluster list
 	Port     int    // for clients
 	PeerPort int    // for the other members
 }
@@ -37,7 +37,7 @@ func (s Slot) String() string {
 	return s.Addr() + "/" + strconv.Itoa(s.PeerPort)
 }
 
-// name returns the slot's name as an etcd member and as a folder.
+// name returns the name of the slot's directory.
 func (s Slot) name() string {
 	return strings.ReplaceAll(s.Host, ":", "-") + "_" + strconv.Itoa(s.Port)
 }

@@ -16,8 +16,8 @@ import (
 
 // This file starts and stops a slot's member.
 
-// checkCanStart returns an error if a member could not run here now. It is called
-// before anything is written.
+// checkCanStart returns an error if a member could not run here now, because its peer port is taken or the disk is
+// nearly full. It is called before anything is written.
 func (h *slotHost) checkCanStart(ctx context.Context) error {
 	peer, err := listen(ctx, h.listenAddr, h.PeerPort)
 	if err == nil {
@@ -51,11 +51,11 @@ func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
 var ErrInsecure = errors.New("a new cluster that other machines can reach needs certificates: start it with jubatus up. " +
 	"To let anyone who reaches it read and change everything: --insecure")
 
-// mayFoundEnsemble reports whether this process may create a new ensemble, which normally takes certificates; see
-// ErrInsecure.
+// mayFoundEnsemble reports whether this process may create a new ensemble. That takes certificates, Config.Insecure, or
+// a loopback address.
 func (h *slotHost) mayFoundEnsemble() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
 
-// reportInsecure reports that this process must not found an ensemble.
+// reportInsecure reports that this process must not found an ensemble, because it has no certificates.
 func (h *slotHost) reportInsecure() {
 	h.setWaitReason(ErrInsecure.Error())
 	select {
@@ -71,7 +71,8 @@ func (h *slotHost) foundEnsemble() error {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
 
-	// Write the record first. After a crash, the slot must not count as one that never joined an ensemble.
+	// Write the membership file before starting the member. After a crash, the slot must not count as one that never
+	// joined an ensemble.
 	if err := writeRecord(string(h.folder), r); err != nil {
 		return err
 	}
@@ -80,9 +81,9 @@ func (h *slotHost) foundEnsemble() error {
 	return h.startMember(launchSpec{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
 
-// warnOfOtherAddress logs the folders of fully formed ensembles with this slot's port and another host. The operator
-// may have meant to continue one of them. Their data are not taken over, because processes on one machine may also run
-// separate clusters.
+// warnOfOtherAddress logs a warning if this machine has the data of a fully formed ensemble for the same port, but
+// another host name or address. The operator may have meant to continue that ensemble. Its data are not taken over,
+// because processes on one machine may also run separate clusters.
 func (h *slotHost) warnOfOtherAddress() {
 	dir := filepath.Dir(string(h.folder))
 	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid

@@ -32,7 +32,7 @@ const (
 	defragmentLeaseTTL = time.Minute
 )
 
-// upkeep frees disk space while a member runs.
+// upkeep frees disk space while a member runs: it compacts and defragments the database, and keeps the Raft log small.
 type upkeep struct {
 	server *etcdserver.EtcdServer
 
