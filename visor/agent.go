@@ -40,19 +40,19 @@ type Agent struct {
 	// crashes counts the children's processes that have ended unexpectedly.
 	crashes atomic.Uint64
 
-	// overview reports the agent's activity to other processes.
+	// overview serves the activity of the agent and its servers to "jubatus top" and the web page.
 	overview  *overview.Node
 	createdAt time.Time
 
-	// resumedServersReady is set once the agent is connected, and the servers for which checkResumed waits have all
-	// been ready. Later failures of servers do not clear it.
+	// resumedServersReady is set once the agent is connected, and the servers that it has adopted or started again have
+	// all been ready. Later failures of servers do not clear it.
 	resumedServersReady atomic.Bool
 
 	// readyPorts has a key for the port of each server that has reported that it is ready.
 	readyPorts sync.Map
 
-	// Only Run's goroutine uses these fields. It also calls all unexported methods, unless their comment states
-	// otherwise.
+	// Only Run's goroutine uses the fields from plan to closing. That goroutine also calls all unexported methods,
+	// unless their comment states otherwise.
 	plan           plan
 	state          stateFile
 	processByChild map[*child]*process
@@ -60,7 +60,8 @@ type Agent struct {
 	// waiters has the channels of calls that wait for a child's process to end or to be restarted.
 	waiters map[*child][]chan struct{}
 
-	// dueWaiters has the waiters whose event has happened. They are closed once the state is saved.
+	// dueWaiters has the channels of the calls whose child has ended or was restarted. They are closed once the state
+	// file is saved.
 	dueWaiters []chan struct{}
 
 	// closing is set once Run's context is done.
@@ -69,7 +70,7 @@ type Agent struct {
 	// loopCalls passes functions from other goroutines to Run's goroutine, which executes them.
 	loopCalls chan func()
 
-	// loopEnded is closed when Run no longer receives from calls.
+	// loopEnded is closed when Run no longer receives from loopCalls.
 	loopEnded chan struct{}
 
 	// watchers counts the goroutines that watch processes and delete their nodes and files.
@@ -117,8 +118,8 @@ func New(o Options) *Agent {
 	return a
 }
 
-// checkConnected returns an error until the agent has connected to the coordination service. Before that, controllers
-// cannot find it.
+// checkConnected returns an error until the agent has connected to the coordination service. Before that, tools such as
+// jubactl cannot find it.
 func (a *Agent) checkConnected() error {
 	if a.coordinator.Load() == nil {
 		return errors.New("the agent is not connected to the coordination service yet")
@@ -201,7 +202,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	return err
 }
 
-// loop executes the plan until ctx is done and all children have ended.
+// loop is the agent's event loop: it starts, restarts and stops children when they are due, and executes the functions
+// from other goroutines. It returns once ctx is done and all children have ended or are left running, or if joined
+// delivers an error of the registration.
 func (a *Agent) loop(ctx context.Context, joined chan error) error {
 	done := ctx.Done()
 	var reachable <-chan struct{}
@@ -258,8 +261,8 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 	return false
 }
 
-// stopSignals has the signal for each action that stops a server. Servers of release e1f43a6 and of the original treat
-// both signals alike.
+// stopSignals has the signal for each action that stops a server. After SIGINT, a server stays a member of its cluster,
+// and after SIGTERM, it leaves. Servers of release e1f43a6 and of the original C++ Jubatus treat both signals alike.
 var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
 // executeActions executes actions, and returns how many processes could not be started or asked to stop.
@@ -305,7 +308,7 @@ func (a *Agent) markWaitersDue(c *child) {
 	delete(a.waiters, c)
 }
 
-// releaseWaiters wakes the calls in dueWaiters. The caller has saved the state.
+// releaseWaiters wakes the calls whose child has ended or was restarted. The caller has saved the state file.
 func (a *Agent) releaseWaiters() {
 	for _, w := range a.dueWaiters {
 		close(w)
@@ -322,11 +325,11 @@ func (a *Agent) spawn(c *child) error {
 	}
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
 
-	// Rebuild the command line only if the child uses the agent's coordination service. An adopted child may use
-	// another one, and keeps its command line so that it stays there.
+	// Rebuild the command line only if the child uses the agent's coordination service. A child of an earlier agent may
+	// use another service, and keeps its command line so that it stays there.
 	if a.usesCoordinationService(c.Cluster) {
 		if c.Options.BindInterface == "" {
-			// Use the agent's present address, because the machine may have a new one since the child was recorded.
+			// Use the agent's current address, because the machine's may have changed since the child was last started.
 			c.Host = a.Host
 		}
 		c.Cluster, c.Args = parseCoordinationAddress(a.Where), a.commandLine(&c.server)
@@ -372,7 +375,7 @@ func (a *Agent) outputMode() os.FileMode {
 	return files.Private
 }
 
-// watchProcess starts goroutines that log the output of p, and that update the plan for c when p has ended.
+// watchProcess starts goroutines that log the output of p, the process of c, and that call handleExit when p has ended.
 func (a *Agent) watchProcess(c *child, p *process) {
 	a.processByChild[c] = p
 	var output *outputFollower
@@ -424,7 +427,7 @@ func (a *Agent) watchProcess(c *child, p *process) {
 	})
 }
 
-// handleExit updates the plan after p, the process of c, has ended.
+// handleExit logs that p, the process of c, has ended, and then restarts or drops c as its state requires.
 func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 	p.release()
 	delete(a.processByChild, c)

@@ -105,7 +105,8 @@ func (a *Agent) newServer() *rpc.Server {
 
 var errAgentStopping = errors.New("the agent is being stopped")
 
-// handleStart handles the method start.
+// handleStart serves the RPC method start, which raises the number of a cluster's servers on this machine. Its result
+// is 0, or -1 after a failure.
 func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 	if n != 3 {
 		return 0, mpack.ErrLength
@@ -148,8 +149,8 @@ func (a *Agent) logRejected(err error) {
 // logged.
 var errStart = errors.New("not all processes could be started")
 
-// startTarget validates the arguments of the RPC method start, and then starts servers of target until the given number
-// of them runs.
+// startTarget validates the arguments of the RPC method start, and then starts servers for target, a program/name,
+// until the given number of them runs.
 func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
@@ -213,7 +214,8 @@ func (a *Agent) startServers(template server, n int, o *StartOptions) error {
 	return nil
 }
 
-// handleStop handles the method stop.
+// handleStop serves the RPC method stop, which stops all servers of a cluster on this machine and waits until they have
+// ended.
 func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 	if n != 2 {
 		return 0, mpack.ErrLength
@@ -223,7 +225,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 		return 0, err
 	}
 
-	// The number of processes is ignored, as in the original: all servers of the target are stopped.
+	// The number of processes is ignored, as in the original C++ Jubatus: all servers of the cluster are stopped.
 	if _, err := args.Uint32(); err != nil {
 		return 0, err
 	}
@@ -336,8 +338,8 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 
 	path := coord.SupervisorPath(a.identity())
 	// Replace the previous agent's registration only if its servers still run. If they were killed with that agent,
-	// their registrations are stale too. The old agent's registration is then left to expire with theirs, so that a
-	// script that waits for this agent also waits until the stale ones are gone.
+	// their registrations are stale too, and the agent's is left to expire with theirs. A script that waits for this
+	// agent to register then also waits until the stale servers are gone.
 	if adopted {
 		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)

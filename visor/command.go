@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// serverOptions are the options that a controller has chosen for a server. All others are the
-// agent's, and are added each time the server starts.
+// serverOptions are the options that the caller of the RPC method start has chosen for a server. All others come from
+// the agent, and are added each time the server starts.
 type serverOptions struct {
 	BindInterface       string `json:"listen_if"`
 	Threads             int    `json:"threads"`
@@ -78,8 +78,8 @@ func (o *Options) commandLine(s *server) []string {
 // hasJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state directory.
 func (s *server) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
-// isOutdated reports whether s, an adopted server of "jubatus up", runs with other options than it would get now, and
-// can be restarted without losing data.
+// isOutdated reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with other
+// options than it would get now, and can be restarted without losing data.
 func (o *Options) isOutdated(s *server) bool {
 	if o.Wanted == nil || !s.hasJournal() || !o.usesCoordinationService(s.Cluster) {
 		return false
@@ -151,8 +151,8 @@ func parseCoordinationAddress(where []string) coordinationAddress {
 }
 
 // usesCoordinationService reports whether the agent uses the coordination service at l. Two lists of hosts name the
-// same service if they have a host in common. With Resume, any embedded service matches, because the ensemble's
-// addresses may change, and the agent's state file is stored with the data of that very ensemble.
+// same service if they have a host in common. If o.Resume is set, any embedded etcd matches an agent that uses one:
+// etcd's addresses may change, and the agent's state file is stored with the data of that same etcd.
 func (o *Options) usesCoordinationService(l coordinationAddress) bool {
 	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })

@@ -17,8 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own.
-// A directory lasts from start to stop, so the next start begins with an empty model, as in the original.
+// This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own. A
+// directory lasts from a call of start to the call of stop, so the next start begins with an empty model, as in the
+// original C++ Jubatus.
 
 // assignedDirSuffix ends the name of a state directory that is still assigned to a child. Directories of release 1.7.0
 // have no suffix, and are never renamed or pruned.
@@ -94,7 +95,8 @@ func (a *Agent) deleteLater(remove func() error) {
 	})
 }
 
-// handleCheck handles supervised.MethodCheck. Any goroutine may call it.
+// handleCheck serves the RPC method supervised.MethodCheck. Its result says why servers could not use their state
+// directories, or is empty. Any goroutine may call it.
 func (a *Agent) handleCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
 	if err := a.checkDirectories(); err != nil {

@@ -45,7 +45,8 @@ func (a *Agent) usedPorts() []int {
 		used = append(used, c.Port)
 	}
 
-	// If the machine has no slot, slotPort is empty and no port is added.
+	// Add the client and peer ports of this machine's etcd member. If it has none, slotPort is empty and no port is
+	// added.
 	_, slotPort, _ := net.SplitHostPort(a.Wanted.Machine.Slot)
 	if port, err := strconv.Atoi(slotPort); err == nil {
 		used = append(used, port, port+1)

@@ -45,8 +45,8 @@ type Options struct {
 	// Where contains the command-line options that select the coordination service, and that precede the others on the
 	// command lines of servers.
 	Where []string
-	// DefaultBind is the address on which servers listen unless the controller
-	// specifies an interface; empty for all addresses.
+	// DefaultBind is the address on which servers listen unless the call of start specifies an interface. If it is
+	// empty, they listen on all addresses.
 	DefaultBind string
 	// Address returns the IPv4 address of a network interface.
 	Address func(name string) (string, error)
@@ -85,7 +85,7 @@ type Options struct {
 	// coordination service, until ctx is done.
 	Connected func(ctx context.Context, c coord.Coordinator)
 
-	// Registered, if not nil, is called each time the agent has registered.
+	// Registered, if not nil, is called once the agent has registered.
 	Registered func()
 
 	// Handle, if not nil, adds methods to the agent's server. Roles has the role that each of these methods requires.

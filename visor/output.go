@@ -18,7 +18,7 @@ import (
 const (
 	// outputPollPeriod is how often the output of children is read.
 	outputPollPeriod = 200 * time.Millisecond
-	// maxLineBytes is the length after which lines of children are broken.
+	// maxLineBytes is the length at which a longer line of a child's output is split.
 	maxLineBytes = 8 << 10
 	// maxOutputSize is the size above which a file of output is emptied, on systems that cannot discard its beginning.
 	maxOutputSize = 1 << 20
@@ -69,7 +69,7 @@ func openFollower(path string, line func(string)) (*outputFollower, error) {
 func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 	defer o.f.Close()
 	for {
-		// All followers read at the same instants, so that more children do not wake the agent more often.
+		// Read the output of all children at the same instants, so that more children do not wake the agent more often.
 		next := time.Now().Truncate(outputPollPeriod).Add(outputPollPeriod)
 		select {
 		case <-ctx.Done():

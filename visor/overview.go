@@ -11,10 +11,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// listTimeout is how long the overview and the readiness check wait for Run's goroutine to list the children.
+// listTimeout is how long "jubatus top" and the readiness check wait for Run's goroutine to list the children.
 const listTimeout = 300 * time.Millisecond
 
-// newOverview returns the node that reports the activity of the agent and of all clusters.
+// newOverview returns the component that serves the activity of the agent and of all clusters to "jubatus top" and the
+// web page.
 func (a *Agent) newOverview() *overview.Node {
 	return overview.New(a.server, overview.Options{
 		Settings: a.Overview,
@@ -44,7 +45,7 @@ func (a *Agent) newOverview() *overview.Node {
 	})
 }
 
-// children returns the children for the overview. Any goroutine may call it.
+// children returns the address and state of each child, for "jubatus top" and the web page. Any goroutine may call it.
 func (a *Agent) children(ctx context.Context) []activity.Child {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()

@@ -39,7 +39,7 @@ func (p *restartPacer) earliestRestart(due time.Time) time.Time {
 	return due
 }
 
-// recordRestart records a restart.
+// recordRestart counts a restart at the time now against the rate limit.
 func (p *restartPacer) recordRestart(now time.Time) {
 	if p.caughtUpAt.Before(now) {
 		p.caughtUpAt = now

@@ -21,8 +21,9 @@ const (
 	// minStableRunTime is how long the replacement of a failed server must run until it no longer counts as failed. A
 	// child that runs this long between its crashes stays within the limit of maxCrashes per crashWindow.
 	minStableRunTime = crashWindow / maxCrashes
-	// handoverGrace is how long a server of a wanted model may take to leave its cluster before it is killed. It is
-	// only a backstop: the server has a limit of its own, which depends on the size of its model.
+	// handoverGrace is how long a server that "jubatus model" manages may take to hand over its data and leave its
+	// cluster before it is killed. It is only a backstop: the server has a limit of its own, which depends on the size
+	// of its model.
 	handoverGrace = 6 * time.Hour
 )
 
@@ -33,7 +34,7 @@ var defaultBackoff = backoff{
 	100 * time.Millisecond, time.Second, 3 * time.Second, 6 * time.Second, 12 * time.Second,
 }
 
-// server describes a process to start.
+// server has the program, address and options with which the agent starts a server's process.
 type server struct {
 	Program string `json:"program"`
 	Type    string `json:"type"`
@@ -43,7 +44,7 @@ type server struct {
 	Host string `json:"host"`
 	Port int    `json:"port"`
 
-	// Wanted is set if the server belongs to a model that Options.Wanted manages.
+	// Wanted is set if "jubatus model" manages the server's model.
 	Wanted bool `json:"wanted,omitempty"`
 
 	Cluster coordinationAddress `json:"cluster"`
@@ -54,7 +55,7 @@ type server struct {
 	Args []string `json:"argv"`
 }
 
-// child is a server and its state.
+// child is a server that the agent supervises, with the state of its current or last process.
 type child struct {
 	server
 	State State `json:"state"`
@@ -102,13 +103,14 @@ type child struct {
 	// Adopted is set if the child comes from a previous agent and has not been restarted since.
 	Adopted bool `json:"-"`
 
-	// Retry is set if the child replaces a failed server of a wanted model. It is cleared when a process of the child
-	// ends after it has run for at least the duration minStableRunTime.
+	// Retry is set if the child replaces a server that crashed too often, and "jubatus model" manages its model. It is
+	// cleared when a process of the child ends after it has run for at least minStableRunTime.
 	Retry bool `json:"-"`
 }
 
-// reportedState returns the state of c for metrics. A failed server stays failed during retries, so that its alert does
-// not end each minute.
+// reportedState returns the state of c for metrics. A failed server that "jubatus model" manages is started again each
+// minute. It still counts as failed until it has run for minStableRunTime, so that its alert does not end with each
+// attempt.
 func (c *child) reportedState(now time.Time) State {
 	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < minStableRunTime
 	if c.Retry && unproven {
@@ -121,21 +123,21 @@ func (c *child) reportedState(now time.Time) State {
 type actionKind uint8
 
 const (
-	spawn        actionKind = iota // start its process, then call recordSpawn or recordStartFailure
-	terminate                      // request that the process stops, and stays in its cluster's roster
-	retire                         // request that the process leaves its cluster
-	kill                           // kill it
-	cleanNodes                     // delete the nodes of its process, then call recordCleanup
-	releaseFiles                   // dispose of its output file and state directory, because the plan has dropped it
+	spawn        actionKind = iota // start the child's process, then call recordSpawn or recordStartFailure
+	terminate                      // ask the process to stop, but to stay a member of its cluster
+	retire                         // ask the process to leave its cluster for good
+	kill                           // kill the process
+	cleanNodes                     // delete the ended process's coordination nodes, then call recordCleanup
+	releaseFiles                   // dispose of the output file and state directory of a dropped child
 )
 
-// An action is a step that the plan asks the agent to execute.
+// An action is something that the agent must do with a child, such as starting or signaling its process.
 type action struct {
 	kind  actionKind
 	child *child
 }
 
-// exitInfo describes how a process has ended.
+// exitInfo has the exit status and the last output of a process that has ended.
 type exitInfo struct {
 	exitedZero bool // the exit status was 0
 	text       string
@@ -143,8 +145,8 @@ type exitInfo struct {
 	output outputTail
 }
 
-// plan decides what to do with the children. Its methods are called when something
-// happens and return actions. They have no other effects and use no clock.
+// plan is the state machine that decides when children are started, restarted and stopped. Its methods take events and
+// return actions for the agent to execute. They do no I/O and use no clock.
 type plan struct {
 	ports portPool
 
@@ -160,8 +162,7 @@ type plan struct {
 	children []*child
 }
 
-// refusedError contains the reasons why start does nothing, as lines for the
-// log.
+// refusedError contains the reasons why a request to start servers is refused, as lines for the log.
 type refusedError struct{ lines []string }
 
 func (e *refusedError) Error() string { return fmt.Sprint(e.lines) }
@@ -236,8 +237,8 @@ func inheritDirectories(fresh, replaced []*child) {
 	}
 }
 
-// assignOtherPort gives another port to c, which has no process, because the gateway needs its present one. The server
-// still finds its state directory.
+// assignOtherPort gives another port to c, which has no process, because the machine's gateway needs its current port.
+// The server still finds its state directory.
 func (p *plan) assignOtherPort(c *child, usable func(port int) bool) error {
 	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
 	if !ok {
@@ -380,8 +381,8 @@ func (p *plan) nextTick() time.Time {
 	return first
 }
 
-// stop stops the children for which match reports true. They stay in their clusters' rosters, and are expected back
-// with their state directories. The plan drops each child when its process has ended.
+// stop stops the children for which match reports true. They stay members of their clusters, which expect them back
+// with their state directories. Each child is dropped from p.children when its process has ended.
 func (p *plan) stop(match func(*child) bool, now time.Time) []action {
 	var actions []action
 	preceding := 0
@@ -480,7 +481,7 @@ func (c *child) makeTimesMonotonic(now time.Time) {
 	}
 }
 
-// resume starts a child that ended with the previous agent.
+// resume schedules an immediate start of c, a child whose process ended with the previous agent.
 func (p *plan) resume(c *child, now time.Time) {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
@@ -488,7 +489,7 @@ func (p *plan) resume(c *child, now time.Time) {
 	p.scheduleFreshStart(c, now)
 }
 
-// dropChild removes a child.
+// dropChild removes c from p.children, and frees its port. It returns the action that disposes of the child's files.
 func (p *plan) dropChild(c *child) []action {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.put(c.Port)
@@ -496,7 +497,7 @@ func (p *plan) dropChild(c *child) []action {
 	return []action{{releaseFiles, c}}
 }
 
-// find returns the child with an identity, or nil.
+// find returns the child whose ip_port is id, or nil.
 func (p *plan) find(id string) *child {
 	for _, c := range p.children {
 		if c.id() == id {

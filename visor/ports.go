@@ -13,7 +13,8 @@ type portPool struct {
 	// capacity is the maximum number of children.
 	capacity int
 
-	// lastRegularPort is the highest port that is not spare.
+	// lastRegularPort is the highest port of the regular range. The ports above it are spare, and are used only if no
+	// regular one is usable.
 	lastRegularPort int
 
 	// free and spare are the queues of unassigned ports. Spare ports replace regular ones that other programs occupy.

@@ -27,7 +27,7 @@ func (a *Agent) checkReady() error {
 }
 
 // checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been active
-// once. The servers of challengers answer no clients, and do not count.
+// once. The servers of challenger models, which answer no clients, do not count.
 func (a *Agent) checkResumed() error {
 	if err := a.checkConnected(); err != nil || !a.Resume || a.resumedServersReady.Load() {
 		return err

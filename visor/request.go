@@ -68,7 +68,7 @@ func (o *StartOptions) check() error {
 }
 
 // arguments returns the command line of a server. The list where has the options for the coordination service, and the
-// list more has the options that the agent adds to the controller's.
+// list more has those that the agent adds to o.
 func (o *StartOptions) arguments(program, name string, port int, where, more []string) []string {
 	args := append([]string{program}, where...)
 	args = append(args,

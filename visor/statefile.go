@@ -91,8 +91,8 @@ func decodeState(text []byte) (r savedState, err error) {
 	return r, nil
 }
 
-// backUp makes a backup of the state file, which is needed if later saves will omit some of its children. It returns
-// the name of the backup.
+// backUp makes a backup of the state file, and returns the backup's name. That is needed if the file has children that
+// this agent will not take over, and would therefore omit when it saves the file.
 func (f *stateFile) backUp() (string, error) {
 	path := f.path + ".old"
 	text, err := os.ReadFile(f.path)

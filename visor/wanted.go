@@ -56,7 +56,7 @@ func (a reconciledAgent) Do(ctx context.Context, s wanted.Step) error {
 	return err
 }
 
-// errWantedModel returns the error for a controller that starts or stops the servers of a wanted model.
+// errWantedModel returns the error for a call of start or stop for a model that "jubatus model" manages.
 func errWantedModel(name string) error {
 	return fmt.Errorf("the servers of %s are started and stopped by \"jubatus model\"", name)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The methods of an agent. The original's agents only have start and stop, and
-// return "no method error" for the others.
+// The RPC methods of an agent. The original C++ agent only has start and stop, and
+// returns "no method error" for the others.
 //
 //	start(target, n, options) -> 0 or -1
 //	stop(target, n)           -> 0, or minus the number of processes that could not be signaled
@@ -20,7 +20,7 @@ import (
 //
 // A target is program/name, as in jubaclassifier/tutorial. stop and stop_server
 // return when the processes have ended, after sharing what they have learned.
-// After stop_server, the server has left its cluster; after the others, it stays in the roster.
+// After stop_server, the server has left its cluster; after the others, it stays a member.
 // restart_server returns when the old process has ended and the new one has
 // been started, but may not be ready yet.
 const (
@@ -43,7 +43,7 @@ type StartOptions struct {
 	ZooKeeperTimeout    int    // the server's option -Z, in seconds
 	InterconnectTimeout int    // the server's option -I, in seconds
 	Threads             int    // the server's option -c
-	ProgramName         string // the type of the servers, as the original's controller sends it
+	ProgramName         string // the type of the servers, as the original C++ jubactl sends it
 	Type                string
 	ZooKeeper           string
 	Name                string // the target: program/name
@@ -57,9 +57,8 @@ type StartOptions struct {
 	Daemon              bool
 	ConfigTest          bool
 
-	// Intervals reports whether the user has set IntervalSec or IntervalCount,
-	// even if only to the default. It is only sent if it is true, because the
-	// original does not have it.
+	// Intervals is set if the user has set IntervalSec or IntervalCount, even if only to the default. It is only sent
+	// if it is true, because the original C++ Jubatus does not have it.
 	Intervals bool
 }
 
@@ -71,7 +70,8 @@ func DefaultStartOptions() StartOptions {
 	}
 }
 
-// numStartOptions is the number of StartOptions fields that the original has on the wire, which excludes Intervals.
+// numStartOptions is the number of StartOptions fields that the original C++ Jubatus has on the wire, which excludes
+// Intervals.
 const numStartOptions = 20
 
 // fieldPointers returns pointers to the options in wire order: *int, *string or *bool.
