@@ -63,8 +63,9 @@ func ReadConfig(ctx context.Context, c Coordinator, typ, name string) ([]byte, e
 	return node.Data, nil
 }
 
-// DeleteConfig deletes a cluster's config and its floor (see FloorPath), so that a new cluster with the same name can
-// begin with an empty model. It fails while a server of the cluster runs.
+// DeleteConfig deletes a cluster's config, and the node that says which updates a server's model must contain
+// (FloorPath). A new cluster with the same name can then begin with an empty model. It fails while a server of the
+// cluster runs.
 func DeleteConfig(ctx context.Context, c Coordinator, typ, name string) error {
 	return withConfigLock(ctx, c, typ, name, func() error {
 		path := ConfigPath(typ, name)
@@ -100,8 +101,8 @@ func ListConfigs(ctx context.Context, c Coordinator) ([]StoredConfig, error) {
 	return all, nil
 }
 
-// textError has exactly the text that scripts look for, and still wraps its
-// cause.
+// textError is an error with a fixed text, on which users' scripts depend. It wraps its cause without adding that
+// cause's text.
 type textError struct {
 	text  string
 	cause error

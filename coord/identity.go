@@ -21,9 +21,8 @@ func (i Identity) String() string { return i.Host + "_" + strconv.Itoa(i.Port) }
 // Addr returns ip:port.
 func (i Identity) Addr() string { return net.JoinHostPort(i.Host, strconv.Itoa(i.Port)) }
 
-// ParseIdentity parses ip_port. The host is the text before the first
-// underscore, the port the digits after it. Anything after the digits is
-// ignored, as the original does. A missing host, or a port that is not from 1 to
+// ParseIdentity parses ip_port. The host is the text before the first underscore, the port the digits after it.
+// Anything after the digits is ignored, as in the original C++ Jubatus. A missing host, or a port that is not from 1 to
 // 65535, is an error.
 func ParseIdentity(s string) (Identity, error) {
 	host, rest, found := strings.Cut(s, "_")

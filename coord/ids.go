@@ -7,7 +7,8 @@ import (
 	"fmt"
 )
 
-// idData is the data of the id generator's node. Only its version matters.
+// idData is what NextID writes to the id generator's node. The content is irrelevant, because the node's version is the
+// id.
 var idData = []byte("dummy\x00")
 
 // ID returns a random text that identifies a cluster, and creates it on the first call. It differs even between

@@ -51,11 +51,12 @@ func NodePath(typ, name string, id Identity) string {
 // isServerNode reports whether path, the path of an ephemeral node, is a NodePath.
 func isServerNode(path string) bool { return strings.HasSuffix(parent(path), "/nodes") }
 
-// ActivesPath returns the directory of the servers whose model is current.
+// ActivesPath returns the directory of a cluster's active servers: those whose model is up to date, so that they may
+// get calls.
 func ActivesPath(typ, name string) string { return ClusterPath(typ, name) + "/actives" }
 
-// ActivePath returns the path of the ephemeral node that a server has while its
-// model is current.
+// ActivePath returns the path of the ephemeral node that a server has while its model is up to date, so that it may get
+// calls.
 func ActivePath(typ, name string, id Identity) string {
 	return ActivesPath(typ, name) + "/" + id.String()
 }
@@ -63,8 +64,8 @@ func ActivePath(typ, name string, id Identity) string {
 // RingPath returns the directory of a cluster's consistent hash ring.
 func RingPath(typ, name string) string { return ClusterPath(typ, name) + "/cht" }
 
-// MasterLockPath returns the directory of the lock that the master of a MIX
-// holds.
+// MasterLockPath returns the directory of the lock that a server holds while it leads a MIX, a round in which a
+// cluster's servers merge their models.
 func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "/master_lock" }
 
 // FloorPath returns the path of the node with a cluster's floor, or low-water mark: the changes that a model must
@@ -74,7 +75,7 @@ func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floo
 // IsFloor reports whether a path is the FloorPath of any cluster.
 func IsFloor(path string) bool { return isClusterChild(path, "/floor") }
 
-// IDPath returns the path of the node with the cluster's id, see ID.
+// IDPath returns the path of the node with the random id that distinguishes a cluster from others with the same name.
 func IDPath(typ, name string) string { return ClusterPath(typ, name) + "/id" }
 
 // ConfigLockPath returns the directory of the lock on a cluster's config.

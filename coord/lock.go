@@ -26,7 +26,7 @@ const lockNodeDeleteTimeout = time.Second
 // Lock is a distributed lock on a directory of the tree, for one writer or many readers. Each process that wants the
 // lock creates one sequential node, and holds the lock when no node with a smaller number excludes it. Until then it
 // watches the nearest node that does, so waiting writes nothing, and the lock is granted in the order of arrival. The
-// nodes have the names that the original uses, so that both implementations exclude each other.
+// nodes have the names that the original C++ Jubatus uses, so that both implementations exclude each other.
 //
 // A process must not have two Locks for one directory and coordinator: after a failure, a Lock deletes all nodes of its
 // session in the directory. Methods may be called concurrently, but all except Held wait for each other.
@@ -210,7 +210,7 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	return true, nil
 }
 
-// errLockNodeDeleted ends an attempt whose node was deleted by another process.
+// errLockNodeDeleted ends an attempt to get a lock, because another process has deleted the attempt's node.
 var errLockNodeDeleted = errors.New("the node of this attempt was deleted")
 
 // awaitTurn waits until no other node excludes the node named own, which was created in session. It reports false after

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// lostServerRetention is how long a lost server is remembered.
+// lostServerRetention is how long Losses remembers a server whose session has ended while it was active.
 const lostServerRetention = 10 * time.Minute
 
 // Losses remembers the servers of a cluster that were lost: their sessions ended

@@ -19,17 +19,17 @@ type missingCache struct {
 	clearCount int
 }
 
-// has reports whether dir is known to be missing. The result changes, which counts how often the cache has been
-// cleared, must be passed to a later call of add.
+// has reports whether dir is known to be missing. It also returns how often the cache has been cleared so far, which
+// the caller passes to add after it has read dir.
 func (m *missingCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.dirs[dir], m.clearCount
 }
 
-// add records that dir is missing. The parameter changes is the count that missingCache.has returned before dir was
-// read: if the cache has been cleared since, dir may have been created, and nothing is recorded. add reports whether
-// the caller must begin to watch the parent of dir, and call invalidate at every change.
+// add records that dir is missing. changes is the count that missingCache.has returned before dir was read. If the
+// cache has been cleared since, dir may exist now, and nothing is recorded. If add returns true, the caller must begin
+// to watch the parent of dir, and call invalidate at every change.
 func (m *missingCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

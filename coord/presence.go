@@ -15,7 +15,7 @@ import (
 const (
 	// attemptTimeout bounds one attempt to read or update the tree.
 	attemptTimeout = 5 * time.Second
-	// retryPause is the time between a failed attempt and the next.
+	// retryPause is the time between a failed request to the coordination service and its next attempt.
 	retryPause = 200 * time.Millisecond
 	// defaultSessionTimeout is the timeout that is assumed for a session that reports none.
 	defaultSessionTimeout = 10 * time.Second
@@ -53,7 +53,7 @@ type Presence struct {
 type ownNode struct {
 	path string
 
-	// Guarded by Presence.mu.
+	// data is the content with which the node is created. Presence.mu guards it and the next three fields.
 	data []byte
 
 	// shouldExist is true if the node should exist, and false if it should be deleted.
@@ -69,7 +69,8 @@ type ownNode struct {
 	// three fields.
 	createdInSession string
 
-	// createAttemptSession is the session in which the node may have been created, or is empty.
+	// createAttemptSession is the session in which a request to create the node was last sent, so that the node may
+	// exist even if that request failed. It is empty if there is no such session.
 	createAttemptSession string
 
 	// occupiedSince is when another process's node was first found at the path.
@@ -242,5 +243,5 @@ func (p *Presence) awaitSettled(ctx context.Context, settled <-chan struct{}, fa
 	}
 }
 
-// notify makes run update the tree.
+// notify wakes the goroutine that creates and deletes the nodes of p.
 func (p *Presence) notify() { wait.Wake(p.wake) }

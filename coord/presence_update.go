@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// run updates the tree whenever the session, a node, or the list of wanted nodes
+// run creates and deletes nodes so that the tree matches p.nodes. It does so whenever the session, a node or that list
 // changes, and retries after a failure.
 func (p *Presence) run() {
 	sessions := p.c.SessionChanges(p.ctx)

@@ -77,8 +77,8 @@ type View struct {
 
 	sessionMu sync.Mutex
 
-	// session is the state of the session at the last call of updateGrace. A difference at the next call reveals an
-	// outage.
+	// session is the state of this process's session when it was last checked. A difference at the next check reveals
+	// an outage.
 	session Session
 
 	// graceUntil is the time until which nodes stay in the view although they have left the tree.
@@ -91,7 +91,8 @@ type entry struct {
 	isRing bool
 	state  atomic.Pointer[snapshot]
 
-	// readWhileEmpty is set if the entry was read while empty since the last call of isObsolete.
+	// readWhileEmpty is set if a caller has read the directory while it was empty, since the last check whether its
+	// cache can be dropped.
 	readWhileEmpty atomic.Bool
 }
 
@@ -123,8 +124,8 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 		emptySnapshot: &snapshot{ring: NewRing(nil)},
 		session:       c.Session(),
 	}
-	// Follow the session, so that an outage starts the grace period (see updateGrace) even if no directory is read
-	// meanwhile.
+	// Follow the session, so that an outage is noticed even if no directory is read meanwhile. The view then keeps
+	// vanished nodes for a while.
 	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateGrace(c.Session()) }) })
 	return v
 }
@@ -182,7 +183,8 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 		return v.emptySnapshot, nil
 	}
 
-	// Set a timeout if the caller has none. It may have expected a cached entry, but that can have been dropped.
+	// Set a timeout if the caller has none. The caller may have expected the directory to be cached, but it can have
+	// been dropped from the cache.
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
@@ -249,7 +251,8 @@ func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot)
 	return s, nil
 }
 
-// followEntry keeps an entry up to date, and drops it when it is obsolete.
+// followEntry watches the directory of e and keeps e up to date. It drops e from the cache once the directory's parent
+// is gone and no caller reads it.
 func (v *View) followEntry(e *entry) {
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
