@@ -34,7 +34,7 @@ func TestSavesAreClaimedOnceForEachModel(t *testing.T) {
 		{Model{ID: "b"}, nil, 1}, // a restore has brought it back
 	} {
 		*saves = countedClaims{err: step.err}
-		k.claimSaves(Record{Models: map[string]Model{"m": step.model}})
+		k.assignSaveDirs(Record{Models: map[string]Model{"m": step.model}})
 		if saves.n != step.claims {
 			t.Errorf("step %d: %d claims, want %d", i, saves.n, step.claims)
 		}

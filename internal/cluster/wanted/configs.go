@@ -110,7 +110,7 @@ func (r Record) Encode(recordVersion int64) (text []byte, nodes map[string][]byt
 	// If the record is still too large without its configurations, drop the oldest entries from the models' lists of
 	// past loads and rollbacks (Model.Lineage) until it fits.
 	for text = r.Text(); len(text) > maxRecordBytes; text = r.Text() {
-		if !r.shortenLineages() {
+		if !r.dropOldestLineageEntries() {
 			return nil, nil, fmt.Errorf("the record of %d models is %w", len(r.Models), errTooLarge)
 		}
 	}
@@ -143,9 +143,9 @@ func (r Record) externalizeConfigs(recordVersion int64) (map[string][]byte, erro
 	return nodes, nil
 }
 
-// shortenLineages drops the oldest entry from the longest Model.Lineage in r, and from all others of the same length.
-// It returns false if no model has more than one entry.
-func (r Record) shortenLineages() bool {
+// dropOldestLineageEntries drops the oldest entry from the longest Model.Lineage in r, and from all others of the same
+// length. It returns false if no model has more than one entry.
+func (r Record) dropOldestLineageEntries() bool {
 	longest := 0
 	for _, m := range r.Models {
 		longest = max(longest, len(m.Lineage))
@@ -181,7 +181,7 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	if len(nodes) == 0 {
 		return nil
 	}
-	if usableByOldReleases(stored) {
+	if isUsableByOldReleases(stored) {
 		machines, err := Machines(ctx, c)
 		if err != nil {
 			return err
@@ -212,12 +212,12 @@ func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]
 	return nil
 }
 
-// usableByOldReleases reports whether releases before 1.8.0 can still read and change the Record whose text is stored.
-// If so, its configurations must not move to separate nodes until all machines are upgraded.
+// isUsableByOldReleases reports whether releases before 1.8.0 can still read and change the Record whose text is
+// stored. If so, its configurations must not move to separate nodes until all machines are upgraded.
 //
 // The result is false for a Record that is too large to change, which a restore by such a release can leave behind.
 // Moving its configurations is then the only way to make the cluster usable again.
-func usableByOldReleases(stored []byte) bool {
+func isUsableByOldReleases(stored []byte) bool {
 	// The caller has already parsed stored, so this cannot fail.
 	r, _ := Parse(stored)
 	return len(stored) <= maxRecordBytes && r.Version < configRefsFormatVersion
@@ -256,7 +256,7 @@ func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err er
 	if err != nil || len(names) == 0 {
 		return false, err
 	}
-	node, err := readNode(ctx, c)
+	node, err := readRecordNode(ctx, c)
 	if err != nil {
 		return false, err
 	}

@@ -122,7 +122,7 @@ func TestRefusedConfigurations(t *testing.T) {
 func TestUsableBefore180(t *testing.T) {
 	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxRecordBytes), configsPath + "/0-a"}} {
 		for _, config := range configs {
-			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); usableByOldReleases(r.Text()) != want {
+			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); isUsableByOldReleases(r.Text()) != want {
 				t.Errorf("with the configuration %.40q, want %v", config, want)
 			}
 		}
@@ -144,7 +144,7 @@ func TestSweepConfigs(t *testing.T) {
 	sweep("with two references", 2)
 
 	// This command is slow, or has crashed before it has written the record.
-	node, err := readNode(ctx, c)
+	node, err := readRecordNode(ctx, c)
 	succeed(t, err)
 	_, nodes, err := Record{Models: map[string]Model{"m": {NextConfig: next}, "other": {NextConfig: next}}}.Encode(node.Version)
 	succeed(t, errors.Join(err, createConfigs(ctx, c, nodes, node.Data)))

@@ -54,35 +54,35 @@ func TestStepsBesideOtherServers(t *testing.T) {
 // A machine keeps its place in a model until others have taken over, and new servers avoid degraded machines.
 func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 	away := map[string]time.Duration{"id": 0}
-	absent := fleet{serverCount: counts{"a": 1}, absentFor: map[string]time.Duration{"c": absentForever}}
+	absent := machineOverview{serverCount: counts{"a": 1}, absentFor: map[string]time.Duration{"c": absentForever}}
 	gone := absent
-	gone.givenUp = map[string]bool{"c": true}
+	gone.permanentlyLost = map[string]bool{"c": true}
 	besideUnrelated := gone
 	besideUnrelated.absentFor = map[string]time.Duration{"c": absentForever, "d": 0}
 	replaced := Model{Servers: 1, Machines: placedOn("ac")}
 
 	for name, test := range map[string]struct {
 		model   Model
-		fleet   fleet
-		servers census
+		fleet   machineOverview
+		servers serverCounts
 		want    string
 	}{
-		"its member is not forgotten":    {replaced, absent, census{1, 1, away}, "ac"},
-		"its successor is not active":    {replaced, absent, census{1, 0, nil}, "ac"},
-		"it is gone and replaced":        {replaced, gone, census{1, 1, away}, "a"},
-		"an unrelated machine is absent": {replaced, besideUnrelated, census{1, 0, away}, "ac"},
-		"a load needs all servers":       {withSource(Model{Servers: 1, Machines: placedOn("ab")}), fleet{serverCount: placedOn("ab")}, census{2, 2, nil}, "ab"},
-		"one of two servers leaves":      {Model{Servers: 1, Machines: placedOn("aa")}, fleet{serverCount: placedOn("aa")}, census{2, 2, nil}, "a"},
-		"the emptiest one is degraded":   {Model{Servers: 1}, fleet{serverCount: counts{"a": 0, "b": 5}, degraded: map[string]bool{"a": true}}, census{}, "b"},
+		"its member is not forgotten":    {replaced, absent, serverCounts{1, 1, away}, "ac"},
+		"its successor is not active":    {replaced, absent, serverCounts{1, 0, nil}, "ac"},
+		"it is gone and replaced":        {replaced, gone, serverCounts{1, 1, away}, "a"},
+		"an unrelated machine is absent": {replaced, besideUnrelated, serverCounts{1, 0, away}, "ac"},
+		"a load needs all servers":       {withSource(Model{Servers: 1, Machines: placedOn("ab")}), machineOverview{serverCount: placedOn("ab")}, serverCounts{2, 2, nil}, "ab"},
+		"one of two servers leaves":      {Model{Servers: 1, Machines: placedOn("aa")}, machineOverview{serverCount: placedOn("aa")}, serverCounts{2, 2, nil}, "a"},
+		"the emptiest one is degraded":   {Model{Servers: 1}, machineOverview{serverCount: counts{"a": 0, "b": 5}, degraded: map[string]bool{"a": true}}, serverCounts{}, "b"},
 		"an absent one has a server": {
 			Model{Servers: 2, Machines: placedOn("aac")},
-			fleet{serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
-			census{2, 2, nil}, "aac",
+			machineOverview{serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": 0}, replaceAfter: time.Hour},
+			serverCounts{2, 2, nil}, "aac",
 		},
 		"a withdrawn one does not stay": {
 			Model{Servers: 2, Machines: placedOn("abcd")},
-			fleet{serverCount: placedOn("abcd"), leaving: map[string]bool{"c": true, "d": true}, excused: counts{"b": 1}},
-			census{3, 3, nil}, "abcd",
+			machineOverview{serverCount: placedOn("abcd"), leaving: map[string]bool{"c": true, "d": true}, faultyServers: counts{"b": 1}},
+			serverCounts{3, 3, nil}, "abcd",
 		},
 	} {
 		if got := placeServers(test.model, test.fleet, test.servers); !maps.Equal(got, placedOn(test.want)) {
@@ -147,17 +147,17 @@ func TestWhichServersAreGivenUp(t *testing.T) {
 	for name, test := range map[string]struct {
 		ring    bool
 		members string
-		census  census
+		census  serverCounts
 		want    bool
 	}{
-		"a server hands over its rows": {true, "abc", census{2, 2, away}, true},
-		"the servers have no rows":     {false, "abc", census{2, 2, away}, false},
-		"a server is joining":          {true, "abc", census{2, 1, away}, false},
-		"no member is away":            {true, "ab", census{2, 2, nil}, false},
+		"a server hands over its rows": {true, "abc", serverCounts{2, 2, away}, true},
+		"the servers have no rows":     {false, "abc", serverCounts{2, 2, away}, false},
+		"a server is joining":          {true, "abc", serverCounts{2, 1, away}, false},
+		"no member is away":            {true, "ab", serverCounts{2, 2, nil}, false},
 	} {
 		h := holdings(2, test.members, "ab")
-		f := fleet{serverCount: placedOn("ab"), modelOwnsRows: test.ring, absentFor: away}
-		if got := shouldForgetAbsent(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
+		f := machineOverview{serverCount: placedOn("ab"), modelOwnsRows: test.ring, absentFor: away}
+		if got := shouldRemoveAbsentMembers(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: an absent machine is given up: %t", name, got)
 		}
 
@@ -202,7 +202,7 @@ func TestClientsStayAwayFromALeavingMachine(t *testing.T) {
 // A reconciler remembers a model's last change for as long as the model or one of its servers exists, and deletes only
 // the leftovers of wanted models.
 func TestForgetDeletedKeepsWhatExists(t *testing.T) {
-	r := &reconcileLoop{c: openFake(t), generations: map[string]generation{"wanted": {}, "running": {}}, deletedModels: map[activity.Cluster]bool{}}
+	r := &reconcileLoop{c: openFake(t), generations: map[string]modelGeneration{"wanted": {}, "running": {}}, deletedModels: map[activity.Cluster]bool{}}
 	record := Record{Models: map[string]Model{"wanted": {}, "m": {Type: "stat"}}}
 	own := []Server{{Type: "stat", Name: "running"}, {Type: "stat", Name: "m", Wanted: true}}
 	succeed(t, r.cleanUpDeletedModels(t.Context(), record, own))
@@ -215,7 +215,7 @@ func TestForgetDeletedKeepsWhatExists(t *testing.T) {
 // Within one session, a reconciler follows the configurations of new models and of restored snapshots without stopping servers.
 func TestGenerationsWithinASession(t *testing.T) {
 	onSite(t, "one model", "a", situation{}, func(x *site) {
-		r := &reconcileLoop{c: x.c, generations: map[string]generation{}, lastReadSession: x.c.Session().ID}
+		r := &reconcileLoop{c: x.c, generations: map[string]modelGeneration{}, lastReadSession: x.c.Session().ID}
 		record := x.record()
 		record.Models["unconfigured"] = Model{ID: "new", Type: "classifier"}
 		expect := func(version int64, config string) {

@@ -87,9 +87,9 @@ func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (id
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
-// forgettableMembers returns the ids of the unregistered servers of the departing machine that the roster of m can
+// removableMembers returns the ids of the unregistered servers of the departing machine that the roster of m can
 // drop. It returns none if they are the whole roster, because the model would then start again empty.
-func (d Departure) forgettableMembers(m manifest.Manifest, registered manifest.Servers) []string {
+func (d Departure) removableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
 	}
@@ -137,9 +137,9 @@ func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Ma
 		case len(r.Staying(machines)) == 0:
 			// No connected machine could take over from the departing one, so the removal waits.
 		case d.Drained || d.Gone:
-			failed = p.advanceRemoval(ctx, r, name, machines)
+			failed = p.advanceMachineRemoval(ctx, r, name, machines)
 		case slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name && m.Stalled }):
-			failed = p.drainStalled(ctx, r, name, machines)
+			failed = p.markDrainedIfDiskHangs(ctx, r, name, machines)
 		}
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("the machine %s: %w", name, failed))
@@ -148,13 +148,13 @@ func (p *planner) advanceDepartures(ctx context.Context, r Record, machines []Ma
 	return err
 }
 
-// drainStalled marks the departing machine name, whose disk hangs, as drained once no model depends on it. A healthy
-// machine marks itself, in reportDrained.
-func (p *planner) drainStalled(ctx context.Context, r Record, name string, machines []Machine) error {
+// markDrainedIfDiskHangs marks the departing machine name, whose disk hangs, as drained once no model depends on it. A
+// healthy machine marks itself, in reportDrained.
+func (p *planner) markDrainedIfDiskHangs(ctx context.Context, r Record, name string, machines []Machine) error {
 	if len(r.Uses(name)) > 0 {
 		return nil
 	}
-	if done, err := p.rostersHaveForgotten(ctx, r, r.Leaving[name], r.Staying(machines)); !done {
+	if done, err := p.areServersRemovedFromManifests(ctx, r, r.Leaving[name], r.Staying(machines)); !done {
 		return err
 	}
 	return Update(ctx, p.c, func(now *Record) error {
@@ -175,10 +175,10 @@ func (r Record) markDrained(machine string) bool {
 	return true
 }
 
-// rostersHaveForgotten reports whether no model's manifest lists a server of the departing machine d as a member any
-// more. Members that are still registered count too, because a server's session can outlast its machine's. They are
-// ignored only if a machine in staying has taken over the address of d.
-func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
+// areServersRemovedFromManifests reports whether no model's manifest lists a server of the departing machine d as a
+// member any more. Members that are still registered count too, because a server's session can outlast its machine's.
+// They are ignored only if a machine in staying has taken over the address of d.
+func (p *planner) areServersRemovedFromManifests(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
 	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isOnHost(m.Agent) })
 	for name, m := range r.Models {
 		store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
@@ -194,9 +194,9 @@ func (p *planner) rostersHaveForgotten(ctx context.Context, r Record, d Departur
 	return true, nil
 }
 
-// advanceRemoval takes the next step to remove the machine name, which has no data left or is gone for good. The steps
-// are to move its etcd member to another machine, revoke its certificate, and delete its Departure.
-func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, machines []Machine) error {
+// advanceMachineRemoval takes the next step to remove the machine name, which has no data left or is gone for good. The
+// steps are to move its etcd member to another machine, revoke its certificate, and delete its Departure.
+func (p *planner) advanceMachineRemoval(ctx context.Context, r Record, name string, machines []Machine) error {
 	d, staying := r.Leaving[name], r.Staying(machines)
 	if d.Gone && !p.Removed(name) {
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
@@ -213,7 +213,7 @@ func (p *planner) advanceRemoval(ctx context.Context, r Record, name string, mac
 	// machine can then still read that the etcd member has moved.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
-		if done, err = p.rostersHaveForgotten(ctx, r, d, staying); err != nil {
+		if done, err = p.areServersRemovedFromManifests(ctx, r, d, staying); err != nil {
 			return err
 		}
 	}

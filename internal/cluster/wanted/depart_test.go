@@ -29,8 +29,8 @@ func TestGoneMachineWaitsForItsSessions(t *testing.T) {
 	p, r := &planner{Reconciler: &Reconciler{Log: slog.New(slog.DiscardHandler)}, c: c}, Record{Models: map[string]Model{"m": {Type: "stat"}}}
 	expect := func(when, agent string, want bool) {
 		t.Helper()
-		err := p.forgetMembers(ctx, store, d.forgettableMembers)
-		if got, failed := p.rostersHaveForgotten(ctx, r, d, []Machine{{Agent: agent}}); got != want || errors.Join(err, failed) != nil {
+		err := p.removeMembers(ctx, store, d.removableMembers)
+		if got, failed := p.areServersRemovedFromManifests(ctx, r, d, []Machine{{Agent: agent}}); got != want || errors.Join(err, failed) != nil {
 			t.Errorf("%s: %t, %v, %v", when, got, err, failed)
 		}
 	}

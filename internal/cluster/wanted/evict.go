@@ -30,18 +30,18 @@ type Holdings struct {
 	Reports health.Reports
 }
 
-// offlineServersOn returns the ids of the servers in the roster that are on machine and have no session.
-func (h Holdings) offlineServersOn(machine Machine) []string {
+// offlineMembersOn returns the ids of the servers in the roster that are on machine and have no session.
+func (h Holdings) offlineMembersOn(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countWithdrawnMembers counts the servers in the roster that have no session and are on a degraded machine in
+// countFaultyOfflineMembers counts the servers in the roster that have no session and are on a degraded machine in
 // machines.
-func (h Holdings) countWithdrawnMembers(machines []Machine) (n int) {
+func (h Holdings) countFaultyOfflineMembers(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
-			n += len(h.offlineServersOn(machine))
+			n += len(h.offlineMembersOn(machine))
 		}
 	}
 	return n
@@ -54,7 +54,7 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		return h.Manifest.Covered(h.Registered.Has)
 	}
 
-	unknown := h.offlineServersOn(machine)
+	unknown := h.offlineMembersOn(machine)
 	for _, r := range h.Reports.Withdrawn() {
 		switch {
 		case !machine.Sent(r):
@@ -72,7 +72,7 @@ func (h Holdings) Dispensable(machine Machine) bool {
 // Immovable reports whether m may have data that exist only on machine, which is degraded, and cannot be moved from it.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
 	placed := m.Machines[machine.Name]
-	if placed == 0 && len(h.offlineServersOn(machine)) == 0 {
+	if placed == 0 && len(h.offlineMembersOn(machine)) == 0 {
 		return false
 	}
 
@@ -88,14 +88,14 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 // That is only necessary if the machine is leaving, or if a surplus server cannot leave because it would have to hand
 // rows to the faulty servers. Otherwise, the faulty servers stay until the fault has ended, because only their health
 // reports keep new servers off the machine.
-func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bool) {
+func machineToEvict(m Model, f machineOverview, c serverCounts, h Holdings) (_ Machine, found bool) {
 	if !f.hasEnoughServers(m, c) {
 		return Machine{}, false
 	}
 
 	for _, machine := range f.connected {
 		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.mustMoveRows(m))
-		hasServers := f.excused[machine.Name] > 0 || len(h.offlineServersOn(machine)) > 0
+		hasServers := f.faultyServers[machine.Name] > 0 || len(h.offlineMembersOn(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
 		}
@@ -103,10 +103,10 @@ func machineToEvict(m Model, f fleet, c census, h Holdings) (_ Machine, found bo
 	return Machine{}, false
 }
 
-// shouldForgetAbsent reports whether the servers of m on disconnected machines should be dropped from the model's
-// manifest now. That is necessary if another server has to leave, because it cannot hand its rows to them. The dropped
-// servers stay in m.Machines, and rejoin if their machines return.
-func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
+// shouldRemoveAbsentMembers reports whether the servers of m on disconnected machines should be dropped from the
+// model's manifest now. That is necessary if another server has to leave, because it cannot hand its rows to them. The
+// dropped servers stay in m.Machines, and rejoin if their machines return.
+func shouldRemoveAbsentMembers(m Model, f machineOverview, c serverCounts, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
 		if duration >= reconnectGrace {
@@ -118,22 +118,22 @@ func shouldForgetAbsent(m Model, f fleet, c census, h Holdings) bool {
 }
 
 // mustMoveRows reports whether m has a surplus server that must hand its rows to the others.
-func (f fleet) mustMoveRows(m Model) bool {
-	working, _ := f.countWorking(m)
+func (f machineOverview) mustMoveRows(m Model) bool {
+	working, _ := f.countWorkingServers(m)
 	return f.modelOwnsRows && working > m.Servers
 }
 
 // advanceEviction takes the next step to drop the servers of m on degraded or absent machines, if they block a change
 // and other servers have their data. If the result done is true, the planner must make no other change to m in this
 // round.
-func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f fleet, c census, now time.Time) (done bool, err error) {
+func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f machineOverview, c serverCounts, now time.Time) (done bool, err error) {
 	known := p.rosters.byModelID[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}
 	since := p.evictionBeganAt[m.ID]
 	delete(p.evictionBeganAt, m.ID)
 
-	if shouldForgetAbsent(*m, f, c, h) {
-		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+	if shouldRemoveAbsentMembers(*m, f, c, h) {
+		return true, p.removeMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			// Check again with the latest manifest that every row is on a registered server, because another server may
 			// have failed since the cached manifest was read.
 			if latest.Covered(registered.Has) {
@@ -147,10 +147,10 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 	if !found {
 		return false, nil
 	}
-	if len(h.offlineServersOn(machine)) > 0 {
-		return true, p.forgetMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
+	if len(h.offlineMembersOn(machine)) > 0 {
+		return true, p.removeMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			if h := (Holdings{latest, registered, h.Reports}); h.Dispensable(machine) {
-				return h.offlineServersOn(machine)
+				return h.offlineMembersOn(machine)
 			}
 			return nil
 		})
@@ -166,7 +166,7 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 
 	p.Log.Info(fmt.Sprintf("the model %s gives up its servers on the machine %s, whose data the others have", store.Name, machine.Name))
 	m.Machines = maps.Clone(m.Machines)
-	m.Machines[machine.Name] -= f.excused[machine.Name]
+	m.Machines[machine.Name] -= f.faultyServers[machine.Name]
 	if m.Machines[machine.Name] == 0 {
 		delete(m.Machines, machine.Name)
 	}

@@ -63,9 +63,9 @@ func TestOutwaited(t *testing.T) {
 		"it may have the only copy":  {1, reconnectGrace, ring.Begin(manifest.Epoch{Marker: 1}, true, servers, time.Now()), false},
 	} {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
-		f := fleet{serverCount: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, modelOwnsRows: true}
-		c := census{2, 2, map[string]time.Duration{"C": test.absent}}
-		if got := shouldForgetAbsent(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
+		f := machineOverview{serverCount: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, modelOwnsRows: true}
+		c := serverCounts{2, 2, map[string]time.Duration{"C": test.absent}}
+		if got := shouldRemoveAbsentMembers(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
@@ -93,13 +93,13 @@ func TestSpared(t *testing.T) {
 		"it has the only copy":         {wanted: 2, copies: 1, leaving: true},
 	} {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
-		f := fleet{
+		f := machineOverview{
 			connected:   []Machine{{Name: "a"}, {Name: "b"}, {Name: "c", Degraded: !test.healthy}},
-			serverCount: m.Machines, leaving: map[string]bool{"c": test.leaving}, excused: counts{"c": 1}, modelOwnsRows: true,
+			serverCount: m.Machines, leaving: map[string]bool{"c": test.leaving}, faultyServers: counts{"c": 1}, modelOwnsRows: true,
 		}
 		h := Holdings{Manifest: members.Found(test.copies), Registered: servers[:2]}
 
-		machine, found := machineToEvict(m, f, census{registered: 2, active: 2}, h)
+		machine, found := machineToEvict(m, f, serverCounts{registered: 2, active: 2}, h)
 		if found != test.want || (machine.Name == "c") != test.want {
 			t.Errorf("%s: got %q and %t, want %t", name, machine.Name, found, test.want)
 		}

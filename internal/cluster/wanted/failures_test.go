@@ -135,7 +135,7 @@ func TestUnreadRosterDrainsNoMachine(t *testing.T) {
 
 	atEachRequest(t, "a", s, func(x *site, c *flakyCoordinator) {
 		successor := Machine{Name: "a", Agent: "b:9198"}
-		forgotten, err := x.planner.rostersHaveForgotten(x.Context(), x.record(), s.leaving["b"], []Machine{successor})
+		forgotten, err := x.planner.areServersRemovedFromManifests(x.Context(), x.record(), s.leaving["b"], []Machine{successor})
 		x.expectFailure(c, err)
 
 		if forgotten {
@@ -148,7 +148,7 @@ func TestUnreadRosterDrainsNoMachine(t *testing.T) {
 func TestUnreadRecordLeavesNoLeftovers(t *testing.T) {
 	atEachRequest(t, "a", situation{}, func(x *site, c *flakyCoordinator) {
 		x.must(coord.DeleteConfig(x.Context(), x.c, "classifier", "m"))
-		x.expectFailure(c, deleteLeftovers(x.Context(), c, "classifier", "m"))
+		x.expectFailure(c, deleteUnusedClusterNodes(x.Context(), c, "classifier", "m"))
 
 		if !slices.Contains(x.service.Tree(), coord.NodesPath("classifier", "m")) {
 			x.Error("the nodes are deleted")
@@ -164,7 +164,7 @@ func TestFailedExportIsRepeated(t *testing.T) {
 		x.reconciler.Files = Files(x.TempDir())
 		store := x.store
 		store.Coordinator = c
-		x.expectFailure(c, x.reconciler.advanceSource(x.Context(), store, x.model()))
+		x.expectFailure(c, x.reconciler.advanceFileLoad(x.Context(), store, x.model()))
 
 		exported := !x.model().Source.Export
 		releasedTooEarly := exported && x.manifest().Hold != "F"
@@ -180,8 +180,8 @@ func TestFailedReplacementLeavesNoHold(t *testing.T) {
 		x.equip(nil)
 		store := x.store
 		store.Coordinator = c
-		if err := x.reconciler.advanceSource(x.Context(), store, x.model()); err != nil {
-			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+		if err := x.reconciler.advanceFileLoad(x.Context(), store, x.model()); err != nil {
+			x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 		}
 
 		m, now := x.model(), x.manifest()
@@ -203,7 +203,7 @@ func (silentTransfer) Hold(context.Context, string, string) (string, error) { re
 func TestSilentServerConfirmsNoHold(t *testing.T) {
 	onSite(t, "one server", "b", situation{active: "b"}, func(x *site) {
 		x.reconciler.Transfer = silentTransfer{}
-		if err := x.reconciler.awaitHold(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
+		if err := x.reconciler.awaitServersConfirmHold(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
 			x.Errorf("got %v", err)
 		}
 	})

@@ -130,7 +130,7 @@ func TestLoadKeepsTheReplacedModel(t *testing.T) {
 		onSite(t, name, "b", s, func(x *site) {
 			x.effects.failing = test.failing
 			x.equip(nil)
-			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -178,7 +178,7 @@ func TestLoadContinuesAfterARestart(t *testing.T) {
 			x.equip(nil)
 			x.hold(test.hold)
 			x.changeManifest(func(m *manifest.Manifest) { m.Epoch.Number = test.epoch })
-			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -204,7 +204,7 @@ func TestSourceRestartsAModel(t *testing.T) {
 	} {
 		onSite(t, name, "b", loading(test.source), func(x *site) {
 			x.equip(nil)
-			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			m := x.model()
@@ -232,7 +232,7 @@ func TestSourceIsImportedFirst(t *testing.T) {
 		onSite(t, name, "b", loading(Source{Replace: true, Import: true}), func(x *site) {
 			x.equip(nil)
 			test.change(x)
-			x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+			x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 			x.expectEffects("steps", test.want...)
 
 			if s := x.model().Source; s == nil || s.Import || s.Version != test.version {
@@ -257,7 +257,7 @@ func TestInterruptedReplacement(t *testing.T) {
 	} {
 		onSite(t, name, "b", loading(Source{Replace: true}), func(x *site) {
 			x.equip(func() error { return test.staged(x) })
-			err := x.reconciler.advanceSource(x.Context(), x.store, x.model())
+			err := x.reconciler.advanceFileLoad(x.Context(), x.store, x.model())
 			if (err != nil) != test.pending {
 				x.Errorf("got %v", err)
 			}
@@ -278,7 +278,7 @@ func TestLoadWithoutAHistory(t *testing.T) {
 	onSite(t, "a replacement", "b", loading(Source{Replace: true}), func(x *site) {
 		x.equip(nil)
 		x.reconciler.History = nil
-		x.must(x.reconciler.advanceSource(x.Context(), x.store, x.model()))
+		x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, x.model()))
 
 		if got := x.model().Loaded; got == nil || got.NoUndo == "" {
 			x.Errorf("the result is %+v", got)
@@ -293,7 +293,7 @@ func TestOutdatedSourceIsNotLoaded(t *testing.T) {
 		cached := x.model()
 		x.changeModel(func(m *Model) { m.Source = &Source{File: "G", Machine: "a", Replace: true} })
 
-		x.must(x.reconciler.advanceSource(x.Context(), x.store, cached))
+		x.must(x.reconciler.advanceFileLoad(x.Context(), x.store, cached))
 		x.expectEffects("steps")
 	})
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// generation identifies the model that currently has a given name, together with its configuration. A machine can miss
-// that a model was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to find
-// the servers that it must restart.
-type generation struct {
+// modelGeneration identifies the model that currently has a given name, together with its configuration. A machine can
+// miss that a model was deleted, restored or reconfigured, for example while its disk hangs. It compares generations to
+// find the servers that it must restart.
+type modelGeneration struct {
 	// id changes when the model is deleted and created again under the same name, or is restored from a backup.
 	id string
 
@@ -28,8 +28,8 @@ type generation struct {
 
 // withModel returns g updated for m, the model's latest desired state. It sets changedAt to now if the model has been
 // replaced or reconfigured since g, unless g is zero.
-func (g generation) withModel(m Model, now time.Time) generation {
-	next := generation{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
+func (g modelGeneration) withModel(m Model, now time.Time) modelGeneration {
+	next := modelGeneration{id: m.ID + m.Restored, hasFallback: m.Fallback != nil, config: g.config, changedAt: g.changedAt}
 
 	// A change of the configuration sets m.Fallback to the previous one. That field stays set until all servers run
 	// with the new configuration, so a second change in that time shows only in m.NextConfig.
@@ -42,7 +42,7 @@ func (g generation) withModel(m Model, now time.Time) generation {
 
 // withConfig returns g updated for config, the model's stored configuration. It sets changedAt to now if g has a
 // different configuration.
-func (g generation) withConfig(config string, now time.Time) generation {
+func (g modelGeneration) withConfig(config string, now time.Time) modelGeneration {
 	if g.config != "" && g.config != config {
 		g.changedAt = now
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestChangesThatOutdateServers(t *testing.T) {
 	fallback := &Fallback{Config: "{}"}
-	var g generation
+	var g modelGeneration
 	for i, step := range []struct {
 		name     string
 		model    Model
@@ -36,7 +36,7 @@ func TestChangesThatOutdateServers(t *testing.T) {
 func TestAMissedUpdateOutdatesServers(t *testing.T) {
 	c := coordtest.NewFake().Open()
 	defer c.Close()
-	r := &reconcileLoop{c: c, generations: map[string]generation{}}
+	r := &reconcileLoop{c: c, generations: map[string]modelGeneration{}}
 	record := Record{Models: map[string]Model{"mail": {ID: "a", Type: "classifier"}}}
 
 	for _, step := range []struct {

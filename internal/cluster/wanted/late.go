@@ -17,11 +17,11 @@ const (
 	suspectStartDelay = 15 * time.Second
 )
 
-// suspects maps each recently degraded machine to the time at which it was last seen degraded.
-type suspects map[string]time.Time
+// recentlyDegraded maps each recently degraded machine to the time at which it was last seen degraded.
+type recentlyDegraded map[string]time.Time
 
 // observe records which of machines are degraded now, and forgets those whose suspicionPeriod has ended.
-func (s suspects) observe(machines []Machine, now time.Time) {
+func (s recentlyDegraded) observe(machines []Machine, now time.Time) {
 	maps.DeleteFunc(s, func(_ string, degraded time.Time) bool { return now.Sub(degraded) >= suspicionPeriod })
 	for _, m := range machines {
 		if m.Degraded {
@@ -31,7 +31,7 @@ func (s suspects) observe(machines []Machine, now time.Time) {
 }
 
 // names returns the set of the machines that were degraded recently.
-func (s suspects) names() map[string]bool {
+func (s recentlyDegraded) names() map[string]bool {
 	names := map[string]bool{}
 	for name := range s {
 		names[name] = true
@@ -39,16 +39,16 @@ func (s suspects) names() map[string]bool {
 	return names
 }
 
-// lateStarts maps the id of a model to the time since which this machine, which was degraded recently, has put off
+// delayedStarts maps the id of a model to the time since which this machine, which was degraded recently, has put off
 // starting its servers of that model.
 //
 // The first server of an empty model becomes its only member, so all later servers wait for that server, even if they
 // cannot reach it. The first server should therefore not run on an unreliable machine.
-type lateStarts map[string]time.Time
+type delayedStarts map[string]time.Time
 
 // shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the
 // model's active servers on all machines.
-func (l lateStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
+func (l delayedStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
 	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {
 		l[m.ID] = cmp.Or(l[m.ID], now)

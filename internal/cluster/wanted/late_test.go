@@ -19,12 +19,12 @@ func TestASuspectedMachineStartsLate(t *testing.T) {
 		"the fault has ended before": {suspicionPeriod, shared, 0, 0},
 	} {
 		began := time.Unix(1000, 0)
-		s := suspects{}
+		s := recentlyDegraded{}
 		s.observe([]Machine{{Name: "a", Degraded: true}}, began.Add(-test.repaired))
 		s.observe([]Machine{{Name: "a"}}, began)
 
 		var waited time.Duration
-		for l := (lateStarts{}); l.shouldDelay("a", s.names()["a"], test.model, test.active, began.Add(waited)); {
+		for l := (delayedStarts{}); l.shouldDelay("a", s.names()["a"], test.model, test.active, began.Add(waited)); {
 			waited += time.Second
 		}
 		if waited != test.want {

@@ -13,16 +13,16 @@ import (
 // cleanUpDeletedModels deletes the coordination nodes that this machine's servers of deleted models leave behind, once
 // those servers have exited. If the machine was absent during the deletion, its servers have started again and
 // recreated these nodes.
-func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record, own []Server) error {
+func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record, localServers []Server) error {
 	runs := func(name string) bool {
-		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
+		return slices.ContainsFunc(localServers, func(s Server) bool { return s.Name == name })
 	}
-	maps.DeleteFunc(r.generations, func(name string, _ generation) bool {
+	maps.DeleteFunc(r.generations, func(name string, _ modelGeneration) bool {
 		_, exists := record.Models[name]
 		return !exists && !runs(name)
 	})
 
-	for _, s := range own {
+	for _, s := range localServers {
 		if s.Wanted && !record.Has(s.Type, s.Name) {
 			r.deletedModels[activity.Cluster{Type: s.Type, Name: s.Name}] = true
 		}
@@ -31,7 +31,7 @@ func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record,
 		if runs(cluster.Name) {
 			continue
 		}
-		if err := deleteLeftovers(ctx, r.c, cluster.Type, cluster.Name); err != nil {
+		if err := deleteUnusedClusterNodes(ctx, r.c, cluster.Type, cluster.Name); err != nil {
 			return err
 		}
 		delete(r.deletedModels, cluster)
@@ -39,8 +39,8 @@ func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record,
 	return nil
 }
 
-// deleteLeftovers deletes the coordination nodes of the cluster typ/name, unless that name is in use again.
-func deleteLeftovers(ctx context.Context, c coord.Coordinator, typ, name string) error {
+// deleteUnusedClusterNodes deletes the coordination nodes of the cluster typ/name, unless that name is in use again.
+func deleteUnusedClusterNodes(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	// List the nodes before checking that the name is unused. In the other order, the list could include the manifest of
 	// a model that is created in between.
 	dir := coord.ClusterPath(typ, name)

@@ -25,7 +25,7 @@ func TestReturningMachineLeavesNoKeys(t *testing.T) {
 		must(coord.Prepare(ctx, c, "stat", name))
 		own = append(own, Server{Type: "stat", Name: name, Wanted: true})
 	}
-	r := &reconcileLoop{c: c, generations: map[string]generation{"deleted": {}}, deletedModels: map[activity.Cluster]bool{}}
+	r := &reconcileLoop{c: c, generations: map[string]modelGeneration{"deleted": {}}, deletedModels: map[activity.Cluster]bool{}}
 	must(r.cleanUpDeletedModels(ctx, Record{}, own))
 
 	must(coord.WriteConfig(ctx, c, "stat", "configured", []byte("{}")))

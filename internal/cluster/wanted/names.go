@@ -162,9 +162,9 @@ func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 // a challenger does not change it.
 func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
 
-// fillInFamilies sets Model.Family where release 1.4.0 has left it empty: a model in the cluster NAME@2 gets the
+// setMissingFamilyIDs sets Model.Family where release 1.4.0 has left it empty: a model in the cluster NAME@2 gets the
 // FamilyID of the model in the cluster NAME.
-func (r Record) fillInFamilies() {
+func (r Record) setMissingFamilyIDs() {
 	for cluster, m := range r.Models {
 		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {
 			m.Family = first.FamilyID()
@@ -216,7 +216,7 @@ func Resolve(ctx context.Context, c coord.Coordinator, typ, name string) (cluste
 // ReadNames reads the mapping between clusters and model names from the coordination service. If the stored Record is
 // damaged or has a later format, the mapping is empty rather than an error, so that tools can still repair the cluster.
 func ReadNames(ctx context.Context, c coord.Coordinator) (Names, error) {
-	node, err := readNode(ctx, c)
+	node, err := readRecordNode(ctx, c)
 	if err != nil {
 		return nil, err
 	}

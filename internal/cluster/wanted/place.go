@@ -17,8 +17,8 @@ const (
 	newMachineAge = time.Hour
 )
 
-// fleet is the planner's view of all machines. Its maps are keyed by the names of machines.
-type fleet struct {
+// machineOverview is the planner's view of all machines. Its maps are keyed by the names of machines.
+type machineOverview struct {
 	// connected lists the machines that have a session.
 	connected []Machine
 
@@ -37,41 +37,41 @@ type fleet struct {
 	// absentFor says for how long each machine that has servers has been without a session.
 	absentFor map[string]time.Duration
 
-	// givenUp is the set of the absent machines that the operator has declared permanently lost.
-	givenUp map[string]bool
+	// permanentlyLost is the set of the absent machines that the operator has declared permanently lost.
+	permanentlyLost map[string]bool
 
 	// replaceAfter is how long a machine may be absent before others take over its servers.
 	replaceAfter time.Duration
 
-	// The remaining fields describe the model that is being placed. excused counts, for each machine, that model's
-	// servers that cannot register because of a fault.
-	excused map[string]int
-	// withdrawnServers counts the model's members that have no session and are on degraded machines, even if
+	// The remaining fields describe the model that is being placed. faultyServers counts, for each machine, that
+	// model's servers that cannot register because of a fault.
+	faultyServers map[string]int
+	// faultyOfflineMembers counts the model's members that have no session and are on degraded machines, even if
 	// Model.Machines no longer assigns servers to those machines.
-	withdrawnServers int
+	faultyOfflineMembers int
 
 	// modelOwnsRows is set if the model's rows are partitioned among its servers. A server that leaves must then hand
 	// its rows to all other members.
 	modelOwnsRows bool
 }
 
-// census counts the servers of one model.
-type census struct {
+// serverCounts counts the servers of one model.
+type serverCounts struct {
 	registered, active int
 
 	// awayFor maps the id of each member of the roster that has no session to how long that has been so.
 	awayFor map[string]time.Duration
 }
 
-// isSteady reports whether the model has exactly n servers, all of them active, and every server in its roster has a
+// isAllActive reports whether the model has exactly n servers, all of them active, and every server in its roster has a
 // session.
-func (c census) isSteady(n int) bool {
+func (c serverCounts) isAllActive(n int) bool {
 	return c.registered == n && c.active == n && len(c.awayFor) == 0
 }
 
-// countPlaced returns how many servers of m are placed on connected machines, and how many of these are on machines
-// that are not leaving.
-func (f fleet) countPlaced(m Model) (connected, staying int) {
+// countAssignedServers returns how many servers of m are placed on connected machines, and how many of these are on
+// machines that are not leaving.
+func (f machineOverview) countAssignedServers(m Model) (connected, staying int) {
 	for name := range f.serverCount {
 		connected += m.Machines[name]
 		if !f.leaving[name] {
@@ -81,11 +81,11 @@ func (f fleet) countPlaced(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// countWorking returns how many servers of m on connected machines are not kept from registering by a fault, and how
-// many of these are on machines that are not leaving.
-func (f fleet) countWorking(m Model) (connected, staying int) {
-	connected, staying = f.countPlaced(m)
-	for name, n := range f.excused {
+// countWorkingServers returns how many servers of m on connected machines are not kept from registering by a fault, and
+// how many of these are on machines that are not leaving.
+func (f machineOverview) countWorkingServers(m Model) (connected, staying int) {
+	connected, staying = f.countAssignedServers(m)
+	for name, n := range f.faultyServers {
 		connected -= n
 		if !f.leaving[name] {
 			staying -= n
@@ -96,17 +96,17 @@ func (f fleet) countWorking(m Model) (connected, staying int) {
 
 // hasEnoughServers reports whether m could do without its surplus servers: all servers that no fault keeps from
 // registering are active, and at least m.Servers of them are on machines that are not leaving.
-func (f fleet) hasEnoughServers(m Model, c census) bool {
-	working, staying := f.countWorking(m)
+func (f machineOverview) hasEnoughServers(m Model, c serverCounts) bool {
+	working, staying := f.countWorkingServers(m)
 	movable := !m.Fixed() && m.Source == nil
 	return movable && staying >= m.Servers && c.registered == working && c.active == working
 }
 
-// mayShrink reports whether a server of m could hand over its data and leave now. expected is the number of servers on
-// absent machines that may still return. If the model's rows are partitioned, the handover needs all members.
-// Otherwise, it waits neither for the expected servers nor for those on degraded machines.
-func (f fleet) mayShrink(m Model, c census, expected int) bool {
-	tolerated := expected + max(totalServers(f.excused), f.withdrawnServers)
+// canRemoveServer reports whether a server of m could hand over its data and leave now. expected is the number of
+// servers on absent machines that may still return. If the model's rows are partitioned, the handover needs all
+// members. Otherwise, it waits neither for the expected servers nor for those on degraded machines.
+func (f machineOverview) canRemoveServer(m Model, c serverCounts, expected int) bool {
+	tolerated := expected + max(totalServers(f.faultyServers), f.faultyOfflineMembers)
 	if f.modelOwnsRows {
 		tolerated = 0
 	}
@@ -115,11 +115,11 @@ func (f fleet) mayShrink(m Model, c census, expected int) bool {
 
 // machineToShrink returns the machine that should stop a server of m next. It prefers one that is leaving, then a
 // degraded one, and then the fullest. ranked lists the machines that stay, from the emptiest to the fullest.
-func (f fleet) machineToShrink(m Model, ranked []string) string {
+func (f machineOverview) machineToShrink(m Model, ranked []string) string {
 	var leaving, degraded, fullest string
 	for _, name := range slices.Concat(ranked, slices.Sorted(maps.Keys(f.leaving))) {
 		switch {
-		case m.Machines[name] <= f.excused[name]:
+		case m.Machines[name] <= f.faultyServers[name]:
 		case f.leaving[name]:
 			leaving = name
 		case f.degraded[name]:
@@ -131,12 +131,12 @@ func (f fleet) machineToShrink(m Model, ranked []string) string {
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// chooseExporter returns the machine that should export m to a file, so that its surplus servers can stop. That is only
-// necessary if they cannot hand over their data; see Model.Fixed. Surplus servers are on machines that are leaving, or
-// remain from a canceled removal. The result is "" if there is no surplus, or until all servers are active.
-func chooseExporter(m Model, f fleet, c census) (machine string) {
-	connected, staying := f.countPlaced(m)
-	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isSteady(connected) {
+// chooseMachineToExport returns the machine that should export m to a file, so that its surplus servers can stop. That
+// is only necessary if they cannot hand over their data; see Model.Fixed. Surplus servers are on machines that are
+// leaving, or remain from a canceled removal. The result is "" if there is no surplus, or until all servers are active.
+func chooseMachineToExport(m Model, f machineOverview, c serverCounts) (machine string) {
+	connected, staying := f.countAssignedServers(m)
+	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isAllActive(connected) {
 		return ""
 	}
 	for name := range f.serverCount {
@@ -147,9 +147,9 @@ func chooseExporter(m Model, f fleet, c census) (machine string) {
 	return machine
 }
 
-// dropSurplus removes the surplus servers from m.Machines after the model was exported to a file: those on the machines
-// in leaving, and then those on the fullest machines while m has too many.
-func (m *Model) dropSurplus(leaving map[string]Departure) {
+// removeSurplusServers removes the surplus servers from m.Machines after the model was exported to a file: those on the
+// machines in leaving, and then those on the fullest machines while m has too many.
+func (m *Model) removeSurplusServers(leaving map[string]Departure) {
 	maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { _, leaves := leaving[machine]; return leaves })
 	surplus := -m.Servers
 	for _, n := range m.Machines {
@@ -171,24 +171,24 @@ func (m *Model) dropSurplus(leaving map[string]Departure) {
 //
 // A machine that was replaced stays in the result until the roster has forgotten its servers. If it returns before
 // that, these servers may have the only copy of the model.
-func placeServers(m Model, f fleet, c census) map[string]int {
+func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
 		next = map[string]int{}
 	}
-	connected, staying := f.countPlaced(m)
+	connected, staying := f.countAssignedServers(m)
 	expected := 0
 	for name, n := range next {
 		switch absent, is := f.absentFor[name]; {
 		case !is:
-		case !f.shouldReplace(m, c, absent):
+		case !f.shouldReplaceMachine(m, c, absent):
 			expected += n
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
-		case f.givenUp[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
+		case f.permanentlyLost[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
 			// The operator has declared this machine permanently lost, so drop it even while servers on other machines
 			// are away. The machine's removal from the cluster still waits until no manifest lists its servers; see
-			// planner.rostersHaveForgotten.
+			// planner.areServersRemovedFromManifests.
 			delete(next, name)
 		}
 	}
@@ -217,12 +217,12 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 			next[name]++
 		}
 	}
-	if !f.mayShrink(m, c, expected) {
+	if !f.canRemoveServer(m, c, expected) {
 		return next
 	}
 
 	all := ranked()
-	if working, _ := f.countWorking(m); working > m.Servers {
+	if working, _ := f.countWorkingServers(m); working > m.Servers {
 		name := f.machineToShrink(m, all)
 		if next[name]--; next[name] == 0 {
 			delete(next, name)
@@ -230,7 +230,7 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 		return next
 	}
 
-	complete := expected == 0 && c.isSteady(connected)
+	complete := expected == 0 && c.isAllActive(connected)
 
 	// Rebalance by adding a server to the emptiest machine. A later round removes the surplus from the fullest.
 	if name, ok := emptiest(); ok && complete && next[all[len(all)-1]] > next[name]+1 {
@@ -241,22 +241,22 @@ func placeServers(m Model, f fleet, c census) map[string]int {
 
 // awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not declared permanently
 // lost.
-func (f fleet) awaitsAbsentMachine(m Model) bool {
+func (f machineOverview) awaitsAbsentMachine(m Model) bool {
 	for name := range f.absentFor {
-		if m.Machines[name] > 0 && !f.givenUp[name] {
+		if m.Machines[name] > 0 && !f.permanentlyLost[name] {
 			return true
 		}
 	}
 	return false
 }
 
-// absentForever is the value in fleet.absentFor for a machine that will never return.
+// absentForever is the value in machineOverview.absentFor for a machine that will never return.
 const absentForever = time.Duration(1<<63 - 1)
 
-// shouldReplace reports whether the servers of m should start elsewhere, given that their machine has been away for
-// absentFor. That happens before f.replaceAfter if a newly joined machine has no server of m, because it is probably
-// the absent machine's replacement.
-func (f fleet) shouldReplace(m Model, c census, absentFor time.Duration) bool {
+// shouldReplaceMachine reports whether the servers of m should start elsewhere, given that their machine has been away
+// for absentFor. That happens before f.replaceAfter if a newly joined machine has no server of m, because it is
+// probably the absent machine's replacement.
+func (f machineOverview) shouldReplaceMachine(m Model, c serverCounts, absentFor time.Duration) bool {
 	switch {
 	case m.Fixed():
 		// The servers of this model cannot hand over their data, so a new server would start empty. Wait for the absent
@@ -275,10 +275,10 @@ func (f fleet) shouldReplace(m Model, c census, absentFor time.Duration) bool {
 	return false
 }
 
-// replacedMembers returns the ids of the servers that the roster of m should drop, because they have been away for at
+// replacedMemberIDs returns the ids of the servers that the roster of m should drop, because they have been away for at
 // least minAway and other servers have taken their place. It returns none if the flag uncovered is set, which means
 // that the running servers may lack some of the model's data.
-func replacedMembers(m Model, c census, uncovered bool, minAway time.Duration) (ids []string) {
+func replacedMemberIDs(m Model, c serverCounts, uncovered bool, minAway time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil
 	}

@@ -22,44 +22,44 @@ func TestPlace(t *testing.T) {
 		absent  time.Duration // of the machine c, if it has no load
 		novice  string
 		leaving string
-		servers census
+		servers serverCounts
 		want    counts
 	}{
 		{name: "spread", model: Model{Servers: 4}, load: counts{"a": 5, "b": 0, "c": 1}, want: counts{"a": 1, "b": 2, "c": 1}},
 		{name: "emptiest machine", model: Model{Servers: 1}, load: counts{"a": 2, "b": 1}, want: counts{"b": 1}},
 		{name: "full machines", model: Model{Servers: 3}, load: counts{"a": DefaultMaxServers, "b": DefaultMaxServers - 1}, want: counts{"b": 1}},
 		{name: "no machine", model: Model{Servers: 1}, want: counts{}},
-		{name: "shrinks by one", model: Model{Servers: 1, Machines: three}, load: counts{"a": 1, "b": 3, "c": 1}, servers: census{3, 3, nil},
+		{name: "shrinks by one", model: Model{Servers: 1, Machines: three}, load: counts{"a": 1, "b": 3, "c": 1}, servers: serverCounts{3, 3, nil},
 			want: counts{"a": 1, "c": 1}},
-		{name: "not while one joins", model: Model{Servers: 1, Machines: three}, load: three, servers: census{3, 2, nil}, want: three},
-		{name: "not while one leaves", model: Model{Servers: 1, Machines: three}, load: three, servers: census{4, 3, nil}, want: three},
-		{name: "not while one is away", model: Model{Servers: 1, Machines: three}, load: three, servers: census{3, 3, away}, want: three},
-		{name: "moves by adding first", model: Model{Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0}, servers: census{2, 2, nil},
+		{name: "not while one joins", model: Model{Servers: 1, Machines: three}, load: three, servers: serverCounts{3, 2, nil}, want: three},
+		{name: "not while one leaves", model: Model{Servers: 1, Machines: three}, load: three, servers: serverCounts{4, 3, nil}, want: three},
+		{name: "not while one is away", model: Model{Servers: 1, Machines: three}, load: three, servers: serverCounts{3, 3, away}, want: three},
+		{name: "moves by adding first", model: Model{Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0}, servers: serverCounts{2, 2, nil},
 			want: counts{"a": 2, "b": 1}},
 		{name: "stat does not move", model: Model{Type: "stat", Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0},
-			servers: census{2, 2, nil}, want: counts{"a": 2}},
-		{name: "leaves by adding first", model: Model{Servers: 3, Machines: three}, load: three, leaving: "a", servers: census{3, 3, nil},
+			servers: serverCounts{2, 2, nil}, want: counts{"a": 2}},
+		{name: "leaves by adding first", model: Model{Servers: 3, Machines: three}, load: three, leaving: "a", servers: serverCounts{3, 3, nil},
 			want: counts{"a": 1, "b": 2, "c": 1}},
 		{name: "leaves before others", model: Model{Servers: 3, Machines: counts{"a": 1, "b": 3}}, load: counts{"a": 1, "b": 3}, leaving: "a",
-			servers: census{4, 4, nil}, want: counts{"b": 3}},
-		{name: "nowhere to go", model: Model{Servers: 1, Machines: counts{"a": 1}}, load: counts{"a": 1}, leaving: "a", servers: census{1, 1, nil},
+			servers: serverCounts{4, 4, nil}, want: counts{"b": 3}},
+		{name: "nowhere to go", model: Model{Servers: 1, Machines: counts{"a": 1}}, load: counts{"a": 1}, leaving: "a", servers: serverCounts{1, 1, nil},
 			want: counts{"a": 1}},
 		{name: "waits for a restart", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute,
-			servers: census{2, 2, away}, want: three},
+			servers: serverCounts{2, 2, away}, want: three},
 		{name: "a new machine replaces", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute, novice: "d",
-			servers: census{2, 2, away}, want: counts{"a": 1, "b": 1, "c": 1, "d": 1}},
+			servers: serverCounts{2, 2, away}, want: counts{"a": 1, "b": 1, "c": 1, "d": 1}},
 		{name: "not without a model to copy", model: Model{Servers: 1, Machines: counts{"c": 1}}, load: counts{"d": 0}, absent: time.Minute, novice: "d",
-			servers: census{0, 0, away}, want: counts{"c": 1}},
+			servers: serverCounts{0, 0, away}, want: counts{"c": 1}},
 		{name: "gone for good", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1}, absent: time.Hour,
-			servers: census{2, 2, away}, want: counts{"a": 2, "b": 1, "c": 1}},
+			servers: serverCounts{2, 2, away}, want: counts{"a": 2, "b": 1, "c": 1}},
 		{name: "kept while it has the only copy", model: Model{Servers: 1, Machines: counts{"a": 1, "c": 1}}, load: counts{"a": 1}, absent: time.Hour,
-			servers: census{1, 0, away}, want: counts{"a": 1, "c": 1}},
+			servers: serverCounts{1, 0, away}, want: counts{"a": 1, "c": 1}},
 		{name: "dropped when forgotten", model: Model{Servers: 1, Machines: counts{"a": 1, "c": 1}}, load: counts{"a": 1}, absent: time.Hour,
-			servers: census{1, 1, nil}, want: counts{"a": 1}},
+			servers: serverCounts{1, 1, nil}, want: counts{"a": 1}},
 		{name: "stat waits for its machine", model: Model{Type: "stat", Servers: 1, Machines: counts{"c": 1}}, load: counts{"a": 0}, absent: time.Hour,
-			servers: census{0, 0, away}, want: counts{"c": 1}},
+			servers: serverCounts{0, 0, away}, want: counts{"c": 1}},
 	} {
-		f := fleet{serverCount: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
+		f := machineOverview{serverCount: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
 		if test.absent > 0 {
 			f.absentFor = map[string]time.Duration{"c": test.absent}
 		}
@@ -75,18 +75,18 @@ func TestPlace(t *testing.T) {
 
 func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
 	m := Model{Servers: 3, Machines: counts{"a": 1, "b": 1, "c": 1}}
-	f := fleet{
-		serverCount:  counts{"a": 1, "d": 0},
-		absentFor:    map[string]time.Duration{"b": absentForever, "c": time.Minute},
-		givenUp:      map[string]bool{"b": true},
-		replaceAfter: defaultReplaceAfter,
+	f := machineOverview{
+		serverCount:     counts{"a": 1, "d": 0},
+		absentFor:       map[string]time.Duration{"b": absentForever, "c": time.Minute},
+		permanentlyLost: map[string]bool{"b": true},
+		replaceAfter:    defaultReplaceAfter,
 	}
-	servers := census{registered: 1, active: 1, awayFor: map[string]time.Duration{"on c": time.Minute}}
+	servers := serverCounts{registered: 1, active: 1, awayFor: map[string]time.Duration{"on c": time.Minute}}
 	if got, want := placeServers(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 
-	f.givenUp["c"] = true
+	f.permanentlyLost["c"] = true
 	f.absentFor["c"] = absentForever
 	if got := placeServers(m, f, servers); got["b"] == 0 {
 		t.Errorf("the removal does not wait for the new servers: %v", got)
@@ -102,7 +102,7 @@ func TestPlacementsConverge(t *testing.T) {
 		for range 30 {
 			running := total(m.Machines)
 			load := counts{"a": m.Machines["a"] + 5, "b": m.Machines["b"], "c": m.Machines["c"] + 1}
-			if m.Machines = placeServers(m, fleet{serverCount: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
+			if m.Machines = placeServers(m, machineOverview{serverCount: load}, serverCounts{running, running, nil}); total(m.Machines) < max(least, running-1) {
 				t.Fatalf("case %d: %d servers become %v", n, running, m.Machines)
 			}
 		}
@@ -129,7 +129,7 @@ func TestForgettable(t *testing.T) {
 		"perhaps both owners":    {"recommender", 2, two, true, nil},
 		"the only owner (stat)":  {"stat", 2, one, true, nil},
 	} {
-		got := replacedMembers(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.uncovered, time.Minute)
+		got := replacedMemberIDs(Model{Type: test.typ, Servers: 2}, serverCounts{test.active, test.active, test.away}, test.uncovered, time.Minute)
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
@@ -184,19 +184,19 @@ func TestSteps(t *testing.T) {
 // A server of stat stays until its values are in a file, and that is written when its successor is active.
 func TestFixedModelsMoveByExport(t *testing.T) {
 	m := Model{Type: "stat", Servers: 1, Machines: counts{"a": 1}}
-	f := fleet{serverCount: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
-	if m.Machines = placeServers(m, f, census{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
+	f := machineOverview{serverCount: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
+	if m.Machines = placeServers(m, f, serverCounts{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
 		t.Fatal(m.Machines)
 	}
-	if early, then := chooseExporter(m, f, census{2, 1, nil}), chooseExporter(m, f, census{2, 2, nil}); early != "" || then != "b" {
+	if early, then := chooseMachineToExport(m, f, serverCounts{2, 1, nil}), chooseMachineToExport(m, f, serverCounts{2, 2, nil}); early != "" || then != "b" {
 		t.Errorf("the exporters are %q and %q", early, then)
 	}
 	cancelled := Model{Type: "stat", Servers: 2, Machines: counts{"a": 1, "b": 2}}
-	if machine := chooseExporter(cancelled, fleet{serverCount: f.serverCount}, census{3, 3, nil}); machine != "b" {
+	if machine := chooseMachineToExport(cancelled, machineOverview{serverCount: f.serverCount}, serverCounts{3, 3, nil}); machine != "b" {
 		t.Errorf("after a cancelled removal, the exporter is %q", machine)
 	}
-	cancelled.dropSurplus(nil)
-	m.dropSurplus(map[string]Departure{"a": {}})
+	cancelled.removeSurplusServers(nil)
+	m.removeSurplusServers(map[string]Departure{"a": {}})
 	if !maps.Equal(cancelled.Machines, counts{"a": 1, "b": 1}) || !maps.Equal(m.Machines, counts{"b": 1}) {
 		t.Errorf("the servers are on %v and %v", cancelled.Machines, m.Machines)
 	}
@@ -224,7 +224,7 @@ func TestReason(t *testing.T) {
 func TestEachMachineHasItsOwnCapacity(t *testing.T) {
 	machines := []Machine{{Name: "a"}, {Name: "b", MaxServers: 40}, {Name: "c", MaxServers: 2}}
 	p := &planner{Reconciler: &Reconciler{}}
-	got := placeServers(Model{Servers: 100}, p.observeFleet(Record{}, machines, time.Now()), census{})
+	got := placeServers(Model{Servers: 100}, p.observeMachines(Record{}, machines, time.Now()), serverCounts{})
 	if want := (counts{"a": 16, "b": 40, "c": 2}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -240,22 +240,22 @@ func TestShrinkingBesideAFault(t *testing.T) {
 		servers int
 		fault   string // of the machine a
 		ring    bool
-		census  census
+		census  serverCounts
 		want    counts
 	}{
-		"the faulty one is the surplus": {2, "withdrawn", false, census{2, 2, oneAway}, three},
-		"a healthy one leaves":          {1, "withdrawn", false, census{2, 2, oneAway}, counts{"a": 1, "b": 1}},
-		"also beside an absent machine": {1, "absent", false, census{2, 2, oneAway}, counts{"a": 1, "b": 1}},
-		"not with rows":                 {1, "withdrawn", true, census{2, 2, oneAway}, three},
-		"unless it is no member":        {1, "withdrawn", true, census{2, 2, nil}, counts{"a": 1, "b": 1}},
-		"not while another one is away": {1, "withdrawn", false, census{2, 2, twoAway}, three},
-		"not while another one joins":   {1, "withdrawn", false, census{2, 1, oneAway}, three},
-		"a degraded machine goes first": {2, "degraded", false, census{3, 3, nil}, counts{"b": 1, "c": 1}},
+		"the faulty one is the surplus": {2, "withdrawn", false, serverCounts{2, 2, oneAway}, three},
+		"a healthy one leaves":          {1, "withdrawn", false, serverCounts{2, 2, oneAway}, counts{"a": 1, "b": 1}},
+		"also beside an absent machine": {1, "absent", false, serverCounts{2, 2, oneAway}, counts{"a": 1, "b": 1}},
+		"not with rows":                 {1, "withdrawn", true, serverCounts{2, 2, oneAway}, three},
+		"unless it is no member":        {1, "withdrawn", true, serverCounts{2, 2, nil}, counts{"a": 1, "b": 1}},
+		"not while another one is away": {1, "withdrawn", false, serverCounts{2, 2, twoAway}, three},
+		"not while another one joins":   {1, "withdrawn", false, serverCounts{2, 1, oneAway}, three},
+		"a degraded machine goes first": {2, "degraded", false, serverCounts{3, 3, nil}, counts{"b": 1, "c": 1}},
 	} {
-		f := fleet{serverCount: maps.Clone(three), degraded: map[string]bool{"a": true}, modelOwnsRows: test.ring, replaceAfter: defaultReplaceAfter}
+		f := machineOverview{serverCount: maps.Clone(three), degraded: map[string]bool{"a": true}, modelOwnsRows: test.ring, replaceAfter: defaultReplaceAfter}
 		switch test.fault {
 		case "withdrawn":
-			f.excused = counts{"a": 1}
+			f.faultyServers = counts{"a": 1}
 		case "absent":
 			delete(f.serverCount, "a")
 			f.absentFor = map[string]time.Duration{"a": time.Minute}
@@ -273,10 +273,10 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 	healthy := Machine{Name: "b", Agent: "10.0.0.2:9198"}
 	for address, want := range map[string]counts{"10.0.0.1:9199": {"b": 1}, "10.0.0.2:9199": {"b": 1, "c": 1}} {
 		h := Holdings{Manifest: manifest.Manifest{Roster: map[string]manifest.Member{"x": {Address: address, Disk: true}}}}
-		f := fleet{serverCount: counts{"a": 0, "b": 1, "c": 1}, withdrawnServers: h.countWithdrawnMembers([]Machine{degraded, healthy})}
+		f := machineOverview{serverCount: counts{"a": 0, "b": 1, "c": 1}, faultyOfflineMembers: h.countFaultyOfflineMembers([]Machine{degraded, healthy})}
 
 		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
-		if got := placeServers(m, f, census{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
+		if got := placeServers(m, f, serverCounts{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
 			t.Errorf("while the member at %s is away: got %v, want %v", address, got, want)
 		}
 	}
@@ -285,10 +285,10 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 // A model is rebalanced only while all its servers run.
 func TestNoRebalancingBesideAFault(t *testing.T) {
 	m := Model{Servers: 2, Machines: counts{"a": 2, "c": 1}}
-	servers := census{2, 2, map[string]time.Duration{"on c": 0}}
-	for name, f := range map[string]fleet{
+	servers := serverCounts{2, 2, map[string]time.Duration{"on c": 0}}
+	for name, f := range map[string]machineOverview{
 		"absent":    {serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
-		"withdrawn": {serverCount: counts{"a": 2, "b": 0, "c": 1}, excused: counts{"c": 1}},
+		"withdrawn": {serverCount: counts{"a": 2, "b": 0, "c": 1}, faultyServers: counts{"c": 1}},
 	} {
 		if got := placeServers(m, f, servers); !maps.Equal(got, m.Machines) {
 			t.Errorf("while a server is %s, the model moves to %v", name, got)

@@ -34,7 +34,7 @@ func (x *site) planFrom(r Record, machines string) error {
 	}
 
 	x.planner.reports = reports
-	x.planner.suspects.observe(connected, time.Now())
+	x.planner.recentlyDegraded.observe(connected, time.Now())
 	return x.planner.plan(x.Context(), r, connected, time.Now())
 }
 
@@ -146,7 +146,7 @@ func TestPlannerPlacesARestoredModel(t *testing.T) {
 			leaving: map[string]Departure{"b": {}},
 		}
 		onSite(t, want, "a", s, func(x *site) {
-			x.planner.suspects["c"] = time.Now()
+			x.planner.recentlyDegraded["c"] = time.Now()
 			x.plan("abc")
 			x.expectPlaced("afterwards", want)
 		})
@@ -157,7 +157,7 @@ func TestPlannerPlacesARestoredModel(t *testing.T) {
 func TestLoadAvoidsASuspectedMachine(t *testing.T) {
 	for want, m := range map[string]Model{"b": withSource(Model{Servers: 1}), "a": {Servers: 1}} {
 		onSite(t, want, "a", situation{model: m}, func(x *site) {
-			x.planner.suspects["a"] = time.Now()
+			x.planner.recentlyDegraded["a"] = time.Now()
 			x.plan("ab")
 			x.expectPlaced("afterwards", want)
 		})
@@ -302,7 +302,7 @@ func TestPlannerForgetsReplacedMembers(t *testing.T) {
 func TestReturnedMemberIsNotForgotten(t *testing.T) {
 	onSite(t, "one of two", "a", situation{members: "abc", active: "ab"}, func(x *site) {
 		decided := func(manifest.Manifest, manifest.Servers) []string { return letters("bc") }
-		x.must(x.planner.forgetMembers(x.Context(), x.store, decided))
+		x.must(x.planner.removeMembers(x.Context(), x.store, decided))
 		x.expectMembers("afterwards", "ab")
 	})
 }
@@ -331,7 +331,7 @@ func TestRostersFollowChanges(t *testing.T) {
 	onSite(t, "two members", "a", situation{members: "a", joining: "ab"}, func(x *site) {
 		expectAway := func(when string, want int) {
 			synctest.Wait()
-			c, err := x.planner.rosters.takeCensus(x.Context(), "m", x.model(), time.Now())
+			c, err := x.planner.rosters.countServers(x.Context(), "m", x.model(), time.Now())
 			if err != nil || len(c.awayFor) != want {
 				x.Errorf("%s, %v are away: %v", when, c.awayFor, err)
 			}
@@ -501,7 +501,7 @@ func TestPlannerSparesInTwoSteps(t *testing.T) {
 	})
 
 	onSite(t, "it has just become the only owner of some", "a", s, func(x *site) {
-		_, err := x.planner.rosters.takeCensus(x.Context(), "m", x.model(), time.Now())
+		_, err := x.planner.rosters.countServers(x.Context(), "m", x.model(), time.Now())
 		x.must(err)
 		x.changeManifest(func(m *manifest.Manifest) { m.Ring.Copies = 1 })
 

@@ -33,8 +33,8 @@ type planner struct {
 	c    coord.Coordinator
 	view *coord.View
 
-	rosters  *rosterCache
-	suspects suspects
+	rosters          *rosterCache
+	recentlyDegraded recentlyDegraded
 
 	// reports are the health reports that were read together with the cached Record.
 	reports health.Reports
@@ -53,7 +53,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	// A removed machine can still have a session after its certificate was revoked. That machine must neither get
 	// servers nor be expected to plan.
 	machines = slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return p.Removed(m.Name) })
-	f := p.observeFleet(r, machines, now)
+	f := p.observeMachines(r, machines, now)
 	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 
 // reserveCapacity adds to f.serverCount the servers that next, the planned state of m, has in addition to those of m.
 // Servers that next removes still count, because the change may not be stored.
-func (f fleet) reserveCapacity(m Model, next *Model) {
+func (f machineOverview) reserveCapacity(m Model, next *Model) {
 	if next == nil {
 		return
 	}
@@ -108,18 +108,18 @@ func (m Model) equal(other Model) bool {
 	return same && reflect.DeepEqual(m, other)
 }
 
-// observeFleet returns the planner's view of the machines, and updates p.absentSince.
-func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) fleet {
-	f := fleet{
-		connected:    machines,
-		serverCount:  map[string]int{},
-		maxServers:   map[string]int{},
-		leaving:      map[string]bool{},
-		degraded:     map[string]bool{},
-		newlyJoined:  map[string]bool{},
-		absentFor:    map[string]time.Duration{},
-		givenUp:      map[string]bool{},
-		replaceAfter: cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
+// observeMachines returns the planner's view of the machines, and updates p.absentSince.
+func (p *planner) observeMachines(r Record, machines []Machine, now time.Time) machineOverview {
+	f := machineOverview{
+		connected:       machines,
+		serverCount:     map[string]int{},
+		maxServers:      map[string]int{},
+		leaving:         map[string]bool{},
+		degraded:        map[string]bool{},
+		newlyJoined:     map[string]bool{},
+		absentFor:       map[string]time.Duration{},
+		permanentlyLost: map[string]bool{},
+		replaceAfter:    cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
 	}
 	for _, m := range machines {
 		f.serverCount[m.Name] = 0
@@ -141,10 +141,10 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 				f.serverCount[name] += n
 				continue
 			}
-			f.givenUp[name] = r.Leaving[name].Gone
+			f.permanentlyLost[name] = r.Leaving[name].Gone
 			absent[name] = cmp.Or(p.absentSince[name], now)
 			f.absentFor[name] = now.Sub(absent[name])
-			if r.Authority != p.Authority || p.Removed(name) || f.givenUp[name] {
+			if r.Authority != p.Authority || p.Removed(name) || f.permanentlyLost[name] {
 				f.absentFor[name] = absentForever
 			}
 		}
@@ -155,7 +155,7 @@ func (p *planner) observeFleet(r Record, machines []Machine, now time.Time) flee
 
 // nextModelState takes the next step toward the desired state of the model name, and returns its new entry for
 // r.Models. It returns nil once the model's deletion is complete.
-func (p *planner) nextModelState(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
+func (p *planner) nextModelState(ctx context.Context, r Record, name string, f machineOverview, now time.Time) (*Model, error) {
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 	if m.Paused() {
@@ -167,7 +167,7 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 	// The model is about to be loaded from a file, which needs all its servers. So keep new servers off the machines
 	// that were degraded recently, too.
 	if m.Source != nil {
-		f.degraded = p.suspects.names()
+		f.degraded = p.recentlyDegraded.names()
 	}
 
 	connected := func(machine string) bool { _, absent := f.absentFor[machine]; return !absent }
@@ -192,44 +192,44 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 		}
 		return &m, err
 	case m.Source != nil && p.Removed(m.Source.Machine):
-		if undone, err := abandonSource(ctx, store, m.Source); undone || err != nil {
-			m.endSource(errors.New("the machine with the file has been removed"))
+		if undone, err := cancelFileLoad(ctx, store, m.Source); undone || err != nil {
+			m.recordLoadResult(errors.New("the machine with the file has been removed"))
 			return &m, err
 		}
 	}
-	c, err := p.rosters.takeCensus(ctx, name, m, now)
+	c, err := p.rosters.countServers(ctx, name, m, now)
 	if err != nil {
 		return nil, err
 	}
 	known, reports := p.rosters.byModelID[m.ID], p.reports.Of(m.Type, name)
-	f.excused = m.Excused(f.connected, known.servers, reports)
-	f.withdrawnServers = Holdings{Manifest: known.manifest, Registered: known.servers}.countWithdrawnMembers(f.connected)
+	f.faultyServers = m.Excused(f.connected, known.servers, reports)
+	f.faultyOfflineMembers = Holdings{Manifest: known.manifest, Registered: known.servers}.countFaultyOfflineMembers(f.connected)
 	f.modelOwnsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
-	if ids := replacedMembers(m, c, divided && !known.awayRowsAreCovered(), f.replaceAfter); len(ids) > 0 {
-		return &m, p.forgetMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
+	if ids := replacedMemberIDs(m, c, divided && !known.hasCopiesOfOfflineRows(), f.replaceAfter); len(ids) > 0 {
+		return &m, p.removeMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {
 		if d.Gone && len(c.awayFor) > 0 {
-			err = errors.Join(err, p.forgetMembers(ctx, store, d.forgettableMembers))
+			err = errors.Join(err, p.removeMembers(ctx, store, d.removableMembers))
 		}
 	}
 
 	// Once all servers run with the new configuration, there is no reason left to revert it.
-	if placed, _ := f.countPlaced(m); c.active > 0 && c.active >= placed {
+	if placed, _ := f.countAssignedServers(m); c.active > 0 && c.active >= placed {
 		m.Fallback = nil
 	}
-	if working, _ := f.countWorking(m); c.active > 0 && c.active >= working {
+	if working, _ := f.countWorkingServers(m); c.active > 0 && c.active >= working {
 		if m.Challenger && m.Source == nil && !m.Trial.Noted {
-			err = errors.Join(err, p.beginTrial(ctx, r, name, &m))
+			err = errors.Join(err, p.beginChallengerTrial(ctx, r, name, &m))
 		}
 	}
 	if done, failed := p.advanceEviction(ctx, store, &m, f, c, now); done {
 		return &m, errors.Join(err, failed)
 	}
-	if machine := chooseExporter(m, f, c); machine != "" {
+	if machine := chooseMachineToExport(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}
 	}
 	m.Machines = placeServers(m, f, c)
@@ -240,7 +240,7 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f f
 //
 // An agent whose disk hangs cannot stop its servers, and an idle server does not notice the hung disk. So once only
 // such servers are left, ensureStopped deletes their coordination nodes, which makes them exit.
-func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f fleet) (bool, error) {
+func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f machineOverview) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
 	if err != nil || len(nodes) == 0 || len(stalled) == 0 {
@@ -264,9 +264,9 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 	return err == nil, err
 }
 
-// beginTrial starts the comparison of the challenger m with the current model: it lets m receive copies of updates, and
-// notes the epoch of each model in m.Trial.
-func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Model) error {
+// beginChallengerTrial starts the comparison of the challenger m with the current model: it lets m receive copies of
+// updates, and notes the epoch of each model in m.Trial.
+func (p *planner) beginChallengerTrial(ctx context.Context, r Record, name string, m *Model) error {
 	if current := r.Models[Rival(name)]; current.Paused() || current.Source != nil && current.Source.File == current.Restored {
 		// The current model is paused or still being restored, so its epoch is not final. A later round begins the trial.
 		return nil
@@ -305,9 +305,9 @@ func (p *planner) doIfUnchanged(ctx context.Context, name string, m Model, do fu
 	return do()
 }
 
-// forgetMembers removes from the roster in store the servers that the function ids returns, except for those that have
+// removeMembers removes from the roster in store the servers that the function ids returns, except for those that have
 // registered again.
-func (p *planner) forgetMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
+func (p *planner) removeMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		for _, id := range ids(m, registered) {
 			if m.Has(id) && !registered.Has(id) {

@@ -172,7 +172,7 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 	defer loading.Wait()
 	loading.Go(func() { rec.runConfigSweeps(ctx, c) })
 	reread := make(chan struct{}, 1)
-	loading.Go(func() { rec.runSources(ctx, c, view, reread) })
+	loading.Go(func() { rec.runFileLoads(ctx, c, view, reread) })
 	probes := cmp.Or(rec.Probes, make(DiskProbes))
 	loading.Go(func() { rec.watchDisk(ctx, presence, probes) })
 	if rec.History != nil {
@@ -181,9 +181,9 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 
 	r := &reconcileLoop{
 		Reconciler: rec, c: c, view: view, agent: agent, recordReread: reread,
-		generations: map[string]generation{}, lateStarts: lateStarts{}, deletedModels: map[activity.Cluster]bool{},
+		generations: map[string]modelGeneration{}, delayedStarts: delayedStarts{}, deletedModels: map[activity.Cluster]bool{},
 	}
-	r.planner = &planner{Reconciler: rec, c: c, view: view, rosters: &rosterCache{c: c, view: view}, suspects: suspects{}, evictionBeganAt: map[string]time.Time{}}
+	r.planner = &planner{Reconciler: rec, c: c, view: view, rosters: &rosterCache{c: c, view: view}, recentlyDegraded: recentlyDegraded{}, evictionBeganAt: map[string]time.Time{}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	reports := c.Watch(ctx, health.Path)
 	tick := time.NewTicker(reconcilePeriod)
@@ -225,7 +225,7 @@ type reconcileLoop struct {
 	agent   Agent
 	planner *planner
 
-	// recordReread wakes runSources, which loads model files, after the Record has been read again.
+	// recordReread wakes runFileLoads, which loads model files, after the Record has been read again.
 	recordReread chan<- struct{}
 
 	// drainedAt is when this machine was last known to be drained: leaving the cluster, with no servers or data left to
@@ -238,15 +238,15 @@ type reconcileLoop struct {
 
 	// generations maps a cluster's name to the identity and configuration of its model, by which outdated servers are
 	// found.
-	generations map[string]generation
+	generations map[string]modelGeneration
 
 	// lastReadSession and lastRecordVersion are the coordination session and the version of the record's node at the
 	// last read.
 	lastReadSession   string
 	lastRecordVersion int64
 
-	// lateStarts tracks the models that this machine lets other machines start first.
-	lateStarts lateStarts
+	// delayedStarts tracks the models that this machine lets other machines start first.
+	delayedStarts delayedStarts
 
 	// deletedModels is the set of the deleted models whose servers this machine has still run after the deletion. These
 	// servers may have recreated coordination nodes.
@@ -267,7 +267,7 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
 	if !r.cacheIsFresh || r.lastReadSession != r.c.Session().ID {
-		node, err := readNode(ctx, r.c)
+		node, err := readRecordNode(ctx, r.c)
 		if err != nil {
 			return err
 		}
@@ -287,37 +287,37 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 		r.machines.Store(&machines)
 		r.record.Store(&record)
 		wait.Wake(r.recordReread)
-		r.claimSaves(record)
+		r.assignSaveDirs(record)
 		r.planner.rosters.retainModels(record)
 	}
 	record, machines := r.cachedState()
 	r.updateGateway(*record)
-	r.planner.suspects.observe(machines, time.Now())
+	r.planner.recentlyDegraded.observe(machines, time.Now())
 	return errors.Join(r.reconcileServers(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
-// claimSaves assigns each directory of saved model files to the model that now has its name, so that no model loads the
-// files of an earlier one with the same name.
-func (rec *Reconciler) claimSaves(record Record) {
+// assignSaveDirs assigns each directory of saved model files to the model that now has its name, so that no model loads
+// the files of an earlier one with the same name.
+func (rec *Reconciler) assignSaveDirs(record Record) {
 	claimed := map[string]string{}
 	for name, m := range record.Models {
 		if m.Deleted {
 			continue
 		}
 
-		// For a cluster NAME@2, call claimModelSaves even if the directory already belongs to the model. Servers of
+		// For a cluster NAME@2, call assignSaveDir even if the directory already belongs to the model. Servers of
 		// release 1.4.0 write that cluster's saves to another directory, in which new files may have appeared.
 		done := rec.claimedFamilies[name] == m.FamilyID() && Side(name) == 0
-		if done || rec.claimModelSaves(name, m) {
+		if done || rec.assignSaveDir(name, m) {
 			claimed[name] = m.FamilyID()
 		}
 	}
 	rec.claimedFamilies = claimed
 }
 
-// claimModelSaves assigns the directory for the saves of the cluster name to m, and reports whether that succeeded. It
+// assignSaveDir assigns the directory for the saves of the cluster name to m, and reports whether that succeeded. It
 // only logs a failure, so that a model can still be deleted when the disk is full.
-func (rec *Reconciler) claimModelSaves(name string, m Model) bool {
+func (rec *Reconciler) assignSaveDir(name string, m Model) bool {
 	if rec.Saves == nil {
 		return true
 	}
@@ -333,24 +333,24 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	if r.Reachable != nil && !wait.Closed(r.Reachable) {
 		return nil
 	}
-	own, err := r.agent.Servers(ctx)
+	localServers, err := r.agent.Servers(ctx)
 	if err != nil {
 		return err
 	}
-	for i := range own {
-		if err := r.addClusterState(ctx, &own[i]); err != nil {
+	for i := range localServers {
+		if err := r.addClusterState(ctx, &localServers[i]); err != nil {
 			return err
 		}
 	}
-	stranded, err := r.findStrandedModels(ctx, record, own)
-	for i, s := range own {
-		own[i].Forgotten = r.isDroppedFromRoster(s, record.Models[s.Name])
+	unfinishedHandovers, err := r.findModelsWithUnfinishedHandover(ctx, record, localServers)
+	for i, s := range localServers {
+		localServers[i].Forgotten = r.isDroppedFromRoster(s, record.Models[s.Name])
 	}
-	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, own))
-	if len(own) == 0 {
+	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, localServers))
+	if len(localServers) == 0 {
 		err = errors.Join(err, r.reportDrained(ctx, record))
 	}
-	for _, step := range planSteps(record, r.Machine.Name, own, stranded) {
+	for _, step := range planSteps(record, r.Machine.Name, localServers, unfinishedHandovers) {
 		var failed error
 		switch step.Verb {
 		case Erase:
@@ -358,7 +358,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 		case Start:
 			failed = r.startServers(ctx, step, record.Models[step.Name])
 		case Revert:
-			failed = r.revertConfig(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
+			failed = r.revertConfig(ctx, record.Models[step.Name], localServers[slices.IndexFunc(localServers, func(s Server) bool { return s.ID == step.ID })])
 		default:
 			failed = r.agent.Do(ctx, step)
 		}
@@ -382,8 +382,8 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	if err != nil {
 		return err
 	}
-	_, suspected := r.planner.suspects[r.Machine.Name]
-	if r.lateStarts.shouldDelay(r.Machine.Name, suspected, m, len(active), time.Now()) {
+	_, suspected := r.planner.recentlyDegraded[r.Machine.Name]
+	if r.delayedStarts.shouldDelay(r.Machine.Name, suspected, m, len(active), time.Now()) {
 		return nil
 	}
 	return r.agent.Do(ctx, s)
@@ -414,9 +414,9 @@ func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) erro
 func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) error {
 	m := record.Models[s.Name]
 
-	// A machine that was absent may still have the saved files of an earlier model with this name. claimModelSaves
+	// A machine that was absent may still have the saved files of an earlier model with this name. assignSaveDir
 	// moves them away, so that they are not erased with this model's.
-	r.claimModelSaves(s.Name, m)
+	r.assignSaveDir(s.Name, m)
 	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
 			return err
@@ -468,19 +468,20 @@ func (r *reconcileLoop) isDroppedFromRoster(s Server, m Model) bool {
 	})
 }
 
-// findStrandedModels returns the models with a member that has no session, although its state directory is on this
-// machine. Such a server has exited before it had handed over its data. own lists the servers that run on this machine.
-func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, own []Server) (names map[string]bool, err error) {
+// findModelsWithUnfinishedHandover returns the models with a member that has no session, although its state directory
+// is on this machine. Such a server has exited before it had handed over its data. localServers lists the servers that
+// run on this machine.
+func (r *reconcileLoop) findModelsWithUnfinishedHandover(ctx context.Context, record Record, localServers []Server) (names map[string]bool, err error) {
 	names = map[string]bool{}
 	for name, m := range record.Models {
-		c, failed := r.planner.rosters.takeCensus(ctx, name, m, time.Now())
+		c, failed := r.planner.rosters.countServers(ctx, name, m, time.Now())
 		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 		starting := func(s Server) bool { return s.Name == name && !s.Registered }
 
 		// A server that is still starting has no session yet, so it could be mistaken for one that has stopped.
-		if len(c.awayFor) == 0 || slices.ContainsFunc(own, starting) {
+		if len(c.awayFor) == 0 || slices.ContainsFunc(localServers, starting) {
 			continue
 		}
 		disks := r.Disks(m.Type, name)
@@ -488,7 +489,7 @@ func (r *reconcileLoop) findStrandedModels(ctx context.Context, record Record, o
 
 		// The cached roster may be old, so confirm that the stored roster still lists the server.
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) {
-			away, failed := readStoppedMembers(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
+			away, failed := readStoppedMembers(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, localServers)
 			names[name] = slices.ContainsFunc(away, here)
 			err = errors.Join(err, failed)
 		}

@@ -339,7 +339,7 @@ func TestSavesOfASecondClusterAreClaimedAgain(t *testing.T) {
 	saves := new(countedClaims)
 	k := &Reconciler{Saves: saves}
 	for range 2 {
-		k.claimSaves(Record{Models: map[string]Model{"m@2": {ID: "a"}}})
+		k.assignSaveDirs(Record{Models: map[string]Model{"m@2": {ID: "a"}}})
 	}
 
 	if saves.n != 2 {

@@ -292,15 +292,15 @@ func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 
 // Read reads the record from the coordination service. It is empty if none is stored.
 func Read(ctx context.Context, c coord.Coordinator) (Record, error) {
-	node, err := readNode(ctx, c)
+	node, err := readRecordNode(ctx, c)
 	if err != nil {
 		return Record{}, err
 	}
 	return Parse(node.Data)
 }
 
-// readNode returns the coordination node that stores the Record, or an empty node if it does not exist.
-func readNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
+// readRecordNode returns the coordination node that stores the Record, or an empty node if it does not exist.
+func readRecordNode(ctx context.Context, c coord.Coordinator) (coord.Node, error) {
 	node, err := c.Get(ctx, Path)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {
 		return node, fmt.Errorf("read the wanted models: %w", err)
@@ -349,7 +349,7 @@ func decodeRecord(text []byte) (Record, error) {
 	if r.Leaving == nil {
 		r.Leaving = map[string]Departure{}
 	}
-	r.fillInFamilies()
+	r.setMissingFamilyIDs()
 	return r, nil
 }
 

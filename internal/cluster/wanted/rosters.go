@@ -27,11 +27,11 @@ type rosterCache struct {
 	view *coord.View
 
 	// byModelID has the roster that was last read for each model.
-	byModelID map[string]roster
+	byModelID map[string]cachedRoster
 }
 
-// roster is what was last read about the members of a model.
-type roster struct {
+// cachedRoster is what was last read about the members of a model.
+type cachedRoster struct {
 	// readAt is when the roster was read. registered and active are the model's servers that were registered and active
 	// then, according to the cached coord.View.
 	readAt             time.Time
@@ -52,7 +52,7 @@ func (rs *rosterCache) retainModels(r Record) {
 	for _, m := range r.Models {
 		exists[m.ID] = true
 	}
-	maps.DeleteFunc(rs.byModelID, func(id string, _ roster) bool { return !exists[id] })
+	maps.DeleteFunc(rs.byModelID, func(id string, _ cachedRoster) bool { return !exists[id] })
 }
 
 // maxAge returns how long a cached roster stays valid while a server in it has no session.
@@ -60,15 +60,15 @@ func (rs *rosterCache) maxAge() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
-// takeCensus counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
-func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now time.Time) (census, error) {
+// countServers counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
+func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, now time.Time) (serverCounts, error) {
 	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
 	if err != nil {
-		return census{}, err
+		return serverCounts{}, err
 	}
 	active, err := rs.view.Nodes(ctx, coord.ActivesPath(m.Type, name))
 	if err != nil {
-		return census{}, err
+		return serverCounts{}, err
 	}
 	r, known := rs.byModelID[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
@@ -76,27 +76,29 @@ func (rs *rosterCache) takeCensus(ctx context.Context, name string, m Model, now
 	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
-			return census{}, err
+			return serverCounts{}, err
 		}
-		next := roster{now, registered, active, map[string]time.Time{}, servers, record}
+		next := cachedRoster{now, registered, active, map[string]time.Time{}, servers, record}
 		for _, id := range record.Away(servers) {
 			next.awaySince[id] = cmp.Or(r.awaySince[id], now)
 		}
 		r = next
 		if rs.byModelID == nil {
-			rs.byModelID = map[string]roster{}
+			rs.byModelID = map[string]cachedRoster{}
 		}
 		rs.byModelID[m.ID] = r
 	}
-	c := census{len(registered), len(active), map[string]time.Duration{}}
+	c := serverCounts{len(registered), len(active), map[string]time.Duration{}}
 	for id, since := range r.awaySince {
 		c.awayFor[id] = now.Sub(since)
 	}
 	return c, nil
 }
 
-// awayRowsAreCovered reports whether the running servers have copies of all rows of the members that are away.
-func (r roster) awayRowsAreCovered() bool { return r.manifest.Dispensable(r.manifest.Away(r.servers)) }
+// hasCopiesOfOfflineRows reports whether the running servers have copies of all rows of the members that are away.
+func (r cachedRoster) hasCopiesOfOfflineRows() bool {
+	return r.manifest.Dispensable(r.manifest.Away(r.servers))
+}
 
 // readRoster returns the registered servers and the manifest.
 func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manifest.Manifest, error) {
@@ -113,14 +115,14 @@ func readRoster(ctx context.Context, s manifest.Store) (manifest.Servers, manife
 // readStoppedMembers returns the ids of the members of the model in s that have no session. It bypasses the cached
 // view, which may not show yet that a server has unregistered.
 //
-// own lists the servers that run on this machine. If one of them belongs to the model and has no session, the result is
-// empty, because that running server could be mistaken for a stopped one.
-func readStoppedMembers(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
+// localServers lists the servers that run on this machine. If one of them belongs to the model and has no session, the
+// result is empty, because that running server could be mistaken for a stopped one.
+func readStoppedMembers(ctx context.Context, s manifest.Store, localServers []Server) ([]string, error) {
 	registered, err := s.Registered(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, server := range own {
+	for _, server := range localServers {
 		ofModel := server.Type == s.Type && server.Name == s.Name
 		hasSession := slices.ContainsFunc(registered, func(r manifest.Server) bool { return r.Identity.String() == server.ID })
 		if ofModel && !hasSession {

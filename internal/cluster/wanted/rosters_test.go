@@ -28,7 +28,7 @@ func TestAbsentMembersCostFewRequests(t *testing.T) {
 			requests := func(rounds int) int {
 				before := x.service.Calls()
 				for range rounds {
-					_, err := r.findStrandedModels(x.Context(), record, nil)
+					_, err := r.findModelsWithUnfinishedHandover(x.Context(), record, nil)
 					x.must(err)
 					time.Sleep(reconcilePeriod)
 				}
@@ -49,13 +49,13 @@ func TestAStartingServerIsNotStranded(t *testing.T) {
 		x.reconciler.Disks = func(_, _ string) []string { return []string{"a"} }
 		r := &reconcileLoop{Reconciler: x.reconciler, c: x.c, view: x.view, planner: x.planner}
 		record := x.record()
-		if names, err := r.findStrandedModels(x.Context(), record, nil); err != nil || !names["m"] {
+		if names, err := r.findModelsWithUnfinishedHandover(x.Context(), record, nil); err != nil || !names["m"] {
 			x.Errorf("without a server: %v, %v", names, err)
 		}
 
 		synctest.Wait()
 		before := x.service.Calls()
-		names, err := r.findStrandedModels(x.Context(), record, []Server{{Type: "classifier", Name: "m"}})
+		names, err := r.findModelsWithUnfinishedHandover(x.Context(), record, []Server{{Type: "classifier", Name: "m"}})
 		if requests := x.service.Calls() - before; err != nil || names["m"] || requests > 0 {
 			x.Errorf("with a server: %v, %v, after %d requests", names, err, requests)
 		}

@@ -66,7 +66,7 @@ func onSite(t *testing.T, name, machine string, s situation, test func(*site)) {
 			}
 			x.planner = &planner{
 				Reconciler: x.reconciler, c: x.c, view: x.view, rosters: &rosterCache{c: x.c, view: x.view},
-				suspects: suspects{}, evictionBeganAt: map[string]time.Time{},
+				recentlyDegraded: recentlyDegraded{}, evictionBeganAt: map[string]time.Time{},
 			}
 
 			x.arrange(s)

@@ -51,11 +51,11 @@ type Importer interface {
 }
 
 const (
-	// sourcePollPeriod is how often runSources checks the cached Record while this machine has a file to load into a
+	// sourcePollPeriod is how often runFileLoads checks the cached Record while this machine has a file to load into a
 	// model.
 	sourcePollPeriod = 100 * time.Millisecond
 
-	// sourceRetryDelay is how long runSources waits after a failed attempt to load a file into a model.
+	// sourceRetryDelay is how long runFileLoads waits after a failed attempt to load a file into a model.
 	sourceRetryDelay = 5 * time.Second
 
 	// holdConfirmTimeout is how long servers have to confirm that they have suspended or resumed client calls. It is
@@ -63,9 +63,9 @@ const (
 	holdConfirmTimeout = 15 * time.Second
 )
 
-// runSources loads the source files that are on this machine into their models' servers, until ctx is done. While there
-// are none, it sleeps until reread signals a new record.
-func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
+// runFileLoads loads the source files that are on this machine into their models' servers, until ctx is done. While
+// there are none, it sleeps until reread signals a new record.
+func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
 
 	// failed has the time of each model's last failed load. waiting has the models whose load waits for servers to
@@ -92,12 +92,12 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 			}
 
 			store := manifest.Store{Coordinator: c, Type: m.Type, Name: name}
-			if waiting[m.ID].equal(m) && rec.sourceAwaitsServers(ctx, view, store, m) {
+			if waiting[m.ID].equal(m) && rec.isLoadWaitingForServers(ctx, view, store, m) {
 				continue
 			}
 			delete(waiting, m.ID)
 
-			switch err := rec.advanceSource(ctx, store, m); {
+			switch err := rec.advanceFileLoad(ctx, store, m); {
 			case errors.Is(err, errUnregistered):
 				waiting[m.ID] = m
 			case err != nil && ctx.Err() == nil:
@@ -105,7 +105,7 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
 
 				// Store the error for the user's command. If that fails too, the log still has it.
-				_ = changeSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
+				_ = updateModelIfSameSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
 			}
 		}
 		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {
@@ -127,9 +127,9 @@ func (rec *Reconciler) runSources(ctx context.Context, c coord.Coordinator, view
 // registered.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// sourceAwaitsServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
+// isLoadWaitingForServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
 // registered. It uses the cached view, so that waiting for servers to start costs no requests.
-func (rec *Reconciler) sourceAwaitsServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
+func (rec *Reconciler) isLoadWaitingForServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
 	expected := 0
 	for _, machine := range machines {
@@ -141,13 +141,13 @@ func (rec *Reconciler) sourceAwaitsServers(ctx context.Context, view *coord.View
 		return true
 	}
 
-	complete, err := allServersRegistered(ctx, s, m)
+	complete, err := areAllServersRegistered(ctx, s, m)
 	return err == nil && !complete
 }
 
-// advanceSource takes the next step to load the file Model.Source into a model's servers, if they are ready. cached is
-// the model's entry in the cached Record.
-func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cached Model) error {
+// advanceFileLoad takes the next step to load the file Model.Source into a model's servers, if they are ready. cached
+// is the model's entry in the cached Record.
+func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, cached Model) error {
 	// The cache can lag behind this goroutine's own last write, and a step must not be taken twice.
 	r, err := Read(ctx, s.Coordinator)
 	m := r.Models[s.Name]
@@ -158,10 +158,10 @@ func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cach
 		return rec.exportModel(ctx, s, m)
 	}
 	if m.Source.Import {
-		return rec.importSource(ctx, s, m)
+		return rec.archiveSourceFile(ctx, s, m)
 	}
 	if m.Source.Broken {
-		return restartWithSource(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
+		return restartFromSourceFile(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
 	}
 	now, err := s.Read(ctx)
 	if err != nil {
@@ -169,31 +169,31 @@ func (rec *Reconciler) advanceSource(ctx context.Context, s manifest.Store, cach
 	}
 	begins := m.Source.Replace && !m.Source.Begun
 	if begins || now.Hold == m.Source.File {
-		if placed, err := allServersRegistered(ctx, s, m); !placed {
+		if placed, err := areAllServersRegistered(ctx, s, m); !placed {
 			return cmp.Or(err, errUnregistered)
 		}
 	}
 	if begins {
-		return rec.beginReplacement(ctx, s, m, now.Hold)
+		return rec.beginModelReplacement(ctx, s, m, now.Hold)
 	}
 	var failed error
 	switch {
 	case now.Hold == m.Source.File && m.Source.Config != "":
-		return restartWithSource(ctx, s, m, rec.archiveReplacedModel(ctx, s, m, versions.Request{Hold: now.Hold}))
+		return restartFromSourceFile(ctx, s, m, rec.archiveReplacedModel(ctx, s, m, versions.Request{Hold: now.Hold}))
 	case now.Hold == m.Source.File:
 		var pending bool
-		if pending, failed = rec.loadSource(ctx, s, m); pending {
+		if pending, failed = rec.loadSourceFile(ctx, s, m); pending {
 			return failed
 		}
 	case m.Source.Replace && now.Epoch.Number == m.Source.Epoch:
 		failed = errors.New("the load was given up; see the log of the machine " + rec.Machine.Name)
 	}
-	return rec.finishSource(ctx, s, m, failed)
+	return rec.finishFileLoad(ctx, s, m, failed)
 }
 
-// importSource archives the source file of m as a version before the servers load it. It only logs a failure, because a
-// full disk must not prevent the load.
-func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Model) error {
+// archiveSourceFile archives the source file of m as a version before the servers load it. It only logs a failure,
+// because a full disk must not prevent the load.
+func (rec *Reconciler) archiveSourceFile(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
 	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
 		var err error
@@ -203,29 +203,29 @@ func (rec *Reconciler) importSource(ctx context.Context, s manifest.Store, m Mod
 		}
 	}
 
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Import = false
 		m.Source.Version = imported.Number
 	})
 }
 
-// beginReplacement starts to replace the running model of m by its source file: it sends the file to the servers in
-// advance if it can, makes them suspend client calls, and continues with the load. hold is the present value of the
+// beginModelReplacement starts to replace the running model of m by its source file: it sends the file to the servers
+// in advance if it can, makes them suspend client calls, and continues with the load. hold is the present value of the
 // manifest's Hold.
-func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
+func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
 
 	// Check first that all servers answer. Otherwise, client calls would be suspended until a failed server's session
 	// expires.
-	if err := rec.awaitHold(ctx, s, hold); err != nil {
+	if err := rec.awaitServersConfirmHold(ctx, s, hold); err != nil {
 		return err
 	}
 	if stager, ok := rec.Transfer.(Stager); ok && m.Source.Config == "" {
 		if failed := stager.Stage(ctx, s, hold, rec.Files.Path(file)); failed != nil {
-			return rec.rejectSource(ctx, s, m, failed)
+			return rec.handleStagingFailure(ctx, s, m, failed)
 		}
 	}
-	if err := setHold(ctx, s, "", file, true); err != nil {
+	if err := swapManifestHold(ctx, s, "", file, true); err != nil {
 		return err
 	}
 	now, err := s.Read(ctx)
@@ -237,7 +237,7 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 		return err
 	}
 	var begun Model
-	err = changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	err = updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
 		if table, ok := service.Lookup(m.Type); ok && table.Divided && !now.Dispensable(now.Away(registered)) {
 			m.Source.NoUndo = "a server with a part of it is away. " + setAsideHint
@@ -251,51 +251,51 @@ func (rec *Reconciler) beginReplacement(ctx context.Context, s manifest.Store, m
 	// A restore has replaced the model's entry meanwhile, so the file is no longer to be loaded. Clear the manifest's
 	// Hold here, or client calls would stay suspended.
 	if begun.Source == nil {
-		return setHold(ctx, s, file, "", false)
+		return swapManifestHold(ctx, s, file, "", false)
 	}
-	return rec.advanceSource(ctx, s, begun)
+	return rec.advanceFileLoad(ctx, s, begun)
 }
 
-// rejectSource gives up the source file of m, because sending it to the servers in advance has failed with stageErr. If
-// the cause is a server that has stopped, it keeps the source for another attempt.
-func (rec *Reconciler) rejectSource(ctx context.Context, s manifest.Store, m Model, stageErr error) error {
+// handleStagingFailure gives up the source file of m, because sending it to the servers in advance has failed with
+// stageErr. If the cause is a server that has stopped, it keeps the source for another attempt.
+func (rec *Reconciler) handleStagingFailure(ctx context.Context, s manifest.Store, m Model, stageErr error) error {
 	if ctx.Err() != nil || errors.Is(stageErr, rpc.ErrConnect) || errors.Is(stageErr, rpc.ErrClosed) {
 		return stageErr
 	}
-	if _, err := abandonSource(ctx, s, m.Source); err != nil {
+	if _, err := cancelFileLoad(ctx, s, m.Source); err != nil {
 		return errors.Join(stageErr, err)
 	}
-	return rec.finishSource(ctx, s, m, stageErr)
+	return rec.finishFileLoad(ctx, s, m, stageErr)
 }
 
-// loadSource loads the source of m into its servers, which have suspended client calls, and then clears the manifest's
-// Hold, so that they resume. After a failure, pending reports whether Hold is still set.
-func (rec *Reconciler) loadSource(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
+// loadSourceFile loads the source of m into its servers, which have suspended client calls, and then clears the
+// manifest's Hold, so that they resume. After a failure, pending reports whether Hold is still set.
+func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
 	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. The
 	// wait also detects an unreachable server before the load assigns rows to it. With rows, that server could no
 	// longer unregister itself because of its fault.
-	if failed = rec.awaitHold(ctx, s, file); failed == nil {
+	if failed = rec.awaitServersConfirmHold(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
 	if failed == nil {
-		failed = setHold(ctx, s, file, "", false)
+		failed = swapManifestHold(ctx, s, file, "", false)
 		return failed != nil, failed
 	}
 	if !m.Source.Replace || ctx.Err() != nil {
 		return true, failed
 	}
-	undone, err := abandonSource(ctx, s, m.Source)
+	undone, err := cancelFileLoad(ctx, s, m.Source)
 	return !undone, errors.Join(failed, err)
 }
 
-// finishSource clears m.Source in the stored Record once the servers may resume client calls, and stores the load's
+// finishFileLoad clears m.Source in the stored Record once the servers may resume client calls, and stores the load's
 // result for the user's command. failed is why the load did not happen, or nil.
-func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Model, failed error) error {
+func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m Model, failed error) error {
 	// Wait until the servers have resumed client calls. A failure is harmless: a server that does not answer now reads
 	// the manifest before it serves again.
-	_ = rec.awaitHold(ctx, s, "")
+	_ = rec.awaitServersConfirmHold(ctx, s, "")
 	now, err := s.Read(ctx)
 	if err != nil {
 		return err
@@ -304,17 +304,17 @@ func (rec *Reconciler) finishSource(ctx context.Context, s manifest.Store, m Mod
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
 		undo = rec.archiveReplacedModel(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
 		m.Source.Epoch = now.Epoch.Number
-		m.endSource(failed)
+		m.recordLoadResult(failed)
 	})
 }
 
-// restartWithSource changes the stored Record so that the servers of m restart without data, with the configuration in
-// m.Source, and then load its file. undo is the archived version that contains the replaced model.
-func restartWithSource(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+// restartFromSourceFile changes the stored Record so that the servers of m restart without data, with the configuration
+// in m.Source, and then load its file. undo is the archived version that contains the replaced model.
+func restartFromSourceFile(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
+	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
 		m.Source = &Source{
@@ -338,7 +338,7 @@ func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Stor
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
-	err := rec.awaitHold(ctx, s, r.Hold)
+	err := rec.awaitServersConfirmHold(ctx, s, r.Hold)
 	if err == nil {
 		kept, err = rec.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
 	}
@@ -349,8 +349,8 @@ func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Stor
 	return versions.Undo{Version: kept}
 }
 
-// endSource clears m.Source, and records its result in m.Loaded. failed is why the load did not happen, or nil.
-func (m *Model) endSource(failed error) {
+// recordLoadResult clears m.Source, and records its result in m.Loaded. failed is why the load did not happen, or nil.
+func (m *Model) recordLoadResult(failed error) {
 	if s := m.Source; s.Replace || s.Restarted || s.Version != 0 {
 		m.Loaded = &Source{File: s.File, Version: s.Version, Rollback: s.Rollback, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
 		if failed != nil {
@@ -360,10 +360,10 @@ func (m *Model) endSource(failed error) {
 	m.Source = nil
 }
 
-// abandonSource cancels the load or export of source if the servers still have their whole old model, and reports
+// cancelFileLoad cancels the load or export of source if the servers still have their whole old model, and reports
 // whether it did. It clears the manifest's Hold then, so that they resume client calls. A load that has begun a new
 // epoch cannot be canceled, only completed.
-func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
+func cancelFileLoad(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
 		if undone && m.Hold == source.File {
@@ -374,10 +374,10 @@ func abandonSource(ctx context.Context, s manifest.Store, source *Source) (undon
 	return undone && err == nil, err
 }
 
-// allServersRegistered reports whether exactly the servers of m that are placed on connected machines have registered.
-// It does not wait for servers that a fault keeps from registering. They get the new model when they rejoin, like the
-// servers of an absent machine.
-func allServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
+// areAllServersRegistered reports whether exactly the servers of m that are placed on connected machines have
+// registered. It does not wait for servers that a fault keeps from registering. They get the new model when they
+// rejoin, like the servers of an absent machine.
+func areAllServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
 	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
 		return false, err
@@ -401,10 +401,10 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	file := m.Source.File
 	err := rec.Files.createDir()
 	if err == nil {
-		err = setHold(ctx, s, "", file, false)
+		err = swapManifestHold(ctx, s, "", file, false)
 	}
 	if err == nil {
-		err = rec.awaitHold(ctx, s, file)
+		err = rec.awaitServersConfirmHold(ctx, s, file)
 	}
 	if err == nil {
 		err = rec.Transfer.Save(ctx, s, file, rec.Files.Path(file))
@@ -412,17 +412,17 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 
 	// Clear the manifest's Hold, so that the model answers until the next attempt.
 	if err != nil {
-		return errors.Join(err, setHold(ctx, s, file, "", false))
+		return errors.Join(err, swapManifestHold(ctx, s, file, "", false))
 	}
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
+	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
-		m.dropSurplus(r.Leaving)
+		m.removeSurplusServers(r.Leaving)
 	})
 }
 
-// setHold changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does nothing if
-// Hold does not equal oldHold. Hold names the file for whose load or save the servers suspend client calls.
-func setHold(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
+// swapManifestHold changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does
+// nothing if Hold does not equal oldHold. Hold names the file for whose load or save the servers suspend client calls.
+func swapManifestHold(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == oldHold {
 			m.Hold, m.Replacing = newHold, replacing
@@ -432,9 +432,9 @@ func setHold(ctx context.Context, s manifest.Store, oldHold, newHold string, rep
 	return err
 }
 
-// awaitHold waits, for at most holdConfirmTimeout, until every registered server has suspended client calls for the
-// load or save of the file named hold. If hold is empty, it waits until they have all resumed.
-func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold string) error {
+// awaitServersConfirmHold waits, for at most holdConfirmTimeout, until every registered server has suspended client
+// calls for the load or save of the file named hold. If hold is empty, it waits until they have all resumed.
+func (rec *Reconciler) awaitServersConfirmHold(ctx context.Context, s manifest.Store, hold string) error {
 	ctx, cancel := context.WithTimeout(ctx, holdConfirmTimeout)
 	defer cancel()
 	registered, err := s.Registered(ctx)
@@ -449,9 +449,9 @@ func (rec *Reconciler) awaitHold(ctx context.Context, s manifest.Store, hold str
 	return err
 }
 
-// changeSource applies change to the model called name in the stored record. It changes nothing if that model's ID or
-// source differs from those in before, the entry that the caller has worked from.
-func changeSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
+// updateModelIfSameSource applies change to the model called name in the stored record. It changes nothing if that
+// model's ID or source differs from those in before, the entry that the caller has worked from.
+func updateModelIfSameSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
 	// If ctx has ended, the caller's work on the source may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {
 		return err

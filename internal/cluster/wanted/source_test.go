@@ -49,7 +49,7 @@ func TestSourceWaitsWithoutRequests(t *testing.T) {
 		k := &Reconciler{Machine: Machine{Name: "a"}, Transfer: transfer, Files: Files(t.TempDir()), Log: log}
 		k.machines.Store(&[]Machine{k.Machine})
 		k.record.Store(&Record{Models: map[string]Model{"m": m}})
-		defer wait.Go(ctx, func(ctx context.Context) { k.runSources(ctx, c, view, nil) })()
+		defer wait.Go(ctx, func(ctx context.Context) { k.runFileLoads(ctx, c, view, nil) })()
 
 		time.Sleep(time.Second)
 		before := fake.Calls()
@@ -145,7 +145,7 @@ func TestHoldOfASource(t *testing.T) {
 			transfer := &faultyTransfer{store: store, fault: test.fault}
 			k := &Reconciler{Transfer: transfer, Files: Files(t.TempDir()), Log: slog.New(slog.DiscardHandler)}
 
-			failed := k.advanceSource(t.Context(), store, m)
+			failed := k.advanceFileLoad(t.Context(), store, m)
 			r, err := Read(t.Context(), store.Coordinator)
 			succeed(t, err)
 			now, err := store.Read(t.Context())
@@ -172,7 +172,7 @@ func runOneServer(t *testing.T, m Model) manifest.Store {
 	succeed(t, Update(ctx, c, setModel(store.Name, m)))
 	succeed(t, storeNextConfig(ctx, store, m))
 	if m.Source.Replace || m.Source.Export {
-		succeed(t, setHold(ctx, store, m.Source.File, "", false))
+		succeed(t, swapManifestHold(ctx, store, m.Source.File, "", false))
 	}
 
 	server := coord.NodePath(store.Type, store.Name, coord.Identity{Host: "10.0.0.1", Port: 9199})
@@ -188,15 +188,15 @@ func TestEarlierSourceChangesNothing(t *testing.T) {
 	m := Model{ID: "id", Type: "stat", Source: &Source{File: "F"}}
 	store := runOneServer(t, m)
 
-	succeed(t, setHold(ctx, store, "earlier", "", false))
-	_, err := abandonSource(ctx, store, &Source{File: "earlier", Export: true})
+	succeed(t, swapManifestHold(ctx, store, "earlier", "", false))
+	_, err := cancelFileLoad(ctx, store, &Source{File: "earlier", Export: true})
 	succeed(t, err)
 	if now, err := store.Read(ctx); err != nil || now.Hold != "F" {
 		t.Errorf("the hold is %q: %v", now.Hold, err)
 	}
 
 	for _, earlier := range []Model{{ID: "earlier", Source: m.Source}, {ID: m.ID, Source: &Source{File: "earlier"}}} {
-		succeed(t, changeSource(ctx, store.Coordinator, store.Name, earlier, func(*Record, *Model) {
+		succeed(t, updateModelIfSameSource(ctx, store.Coordinator, store.Name, earlier, func(*Record, *Model) {
 			t.Errorf("the source %s of the model %s changes the record", earlier.Source.File, earlier.ID)
 		}))
 	}

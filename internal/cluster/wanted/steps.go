@@ -73,14 +73,14 @@ type Step struct {
 // delay after which a failed server is started again.
 const serverStartupTimeout = time.Minute
 
-// planSteps returns what machine must do next so that its servers, which are listed in own, match r.
+// planSteps returns what machine must do next so that its servers, which are listed in localServers, match r.
 //
-// stranded is the set of the models with a member that has no session although its state directory is on this machine.
-// Such a server has exited before it had handed over its data. It is started again, and then retired like any other
-// surplus server.
-func planSteps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
+// unfinishedHandovers is the set of the models with a member that has no session although its state directory is on
+// this machine. Such a server has exited before it had handed over its data. It is started again, and then retired like
+// any other surplus server.
+func planSteps(r Record, machine string, localServers []Server, unfinishedHandovers map[string]bool) (all []Step) {
 	byCluster := map[activity.Cluster][]Server{}
-	for _, s := range own {
+	for _, s := range localServers {
 		cluster := activity.Cluster{Type: s.Type, Name: s.Name}
 		byCluster[cluster] = append(byCluster[cluster], s)
 
@@ -103,7 +103,7 @@ func planSteps(r Record, machine string, own []Server, stranded map[string]bool)
 			// or if no other server runs with the new one. Otherwise, the model has already been emptied, and reverting would
 			// not restore it.
 			step.Verb, step.ID = Revert, servers[failed].ID
-		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
+		case unfinishedHandovers[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
 		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
 			// The servers of this model cannot hand over their data. So a surplus server must run until the model has
