@@ -14,9 +14,9 @@ import (
 // its method's aggregation.
 var errNoResult = errors.New("no result")
 
-// aggregate combines results as how says, and appends the encoded value to out. results has at least one encoded
+// aggregateResults combines results as how says, and appends the encoded value to out. results has at least one encoded
 // object, in the order of arrival.
-func aggregate(out []byte, how service.Aggregation, results [][]byte) ([]byte, error) {
+func aggregateResults(out []byte, how service.Aggregation, results [][]byte) ([]byte, error) {
 	switch how {
 	case service.AllAnd:
 		return foldBools(out, results, func(a, b bool) bool { return a && b })

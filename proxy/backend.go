@@ -13,17 +13,17 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// condition is the health of a server as the proxy sees it.
-type condition uint8
+// serverCondition is the health of a server as the proxy sees it.
+type serverCondition uint8
 
 const (
-	healthy     condition = iota
-	suspect               // a connection was lost or a call timed out
-	unreachable           // a connection failed or was refused
+	healthy     serverCondition = iota
+	suspect                     // a connection was lost or a call timed out
+	unreachable                 // a connection failed or was refused
 )
 
 // conditionAfterFailure returns the condition of a server that was in condition c when a call to it failed with err.
-func conditionAfterFailure(c condition, err error) condition {
+func conditionAfterFailure(c serverCondition, err error) serverCondition {
 	switch {
 	case errors.Is(err, rpc.ErrConnect):
 		return unreachable
@@ -39,9 +39,9 @@ func probePause(n int) time.Duration {
 	return min(50*time.Millisecond<<min(n, 10), 2*time.Second)
 }
 
-// timeoutPause returns how long a server is not probed after n consecutive timeouts. A server may answer probes
-// although it does not answer calls, so probing it at once would make it healthy again too early.
-func timeoutPause(n int) time.Duration {
+// probePauseAfterTimeouts returns how long a server is not probed after n consecutive timeouts. A server may answer
+// probes although it does not answer calls, so probing it at once would make it healthy again too early.
+func probePauseAfterTimeouts(n int) time.Duration {
 	return min(500*time.Millisecond<<min(n, 10), 30*time.Second)
 }
 
@@ -54,7 +54,7 @@ type backend struct {
 	id   coord.Identity
 	addr string
 
-	flight inFlight
+	flight inFlightCalls
 
 	// recoveredAt is when the server last became healthy, by the proxy's clock.
 	recoveredAt atomic.Int64
@@ -99,14 +99,14 @@ type backend struct {
 	noProbeBefore       time.Time
 }
 
-// state returns the server's condition for a call that may use it. If the server is not healthy, state also marks it as
-// still needed, so that it continues to be probed.
-func (b *backend) state() condition {
+// currentCondition returns the server's condition for a call that may use it. If the server is not healthy, it also
+// marks it as still needed, so that it continues to be probed.
+func (b *backend) currentCondition() serverCondition {
 	if b.withdrawn.Load() {
 		return unreachable
 	}
 
-	c := condition(b.condition.Load())
+	c := serverCondition(b.condition.Load())
 	if c != healthy {
 		b.lastNeeded.Store(monotonic.Now())
 	}
@@ -145,7 +145,7 @@ type backendSet struct {
 
 	// onHealthChange is called when a server fails or recovers.
 	onHealthChange func(b *backend, healthy bool)
-	clock          *clock
+	clock          *coarseClock
 
 	ctx  context.Context
 	stop context.CancelFunc
@@ -185,7 +185,7 @@ func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, b := range s.byID {
-		if !wanted(id) && !b.withdrawn.Load() && condition(b.condition.Load()) == healthy {
+		if !wanted(id) && !b.withdrawn.Load() && serverCondition(b.condition.Load()) == healthy {
 			delete(s.byID, id)
 		}
 	}
@@ -211,7 +211,7 @@ func (s *backendSet) countFailedHosts(own string) int {
 
 	hosts := map[string]bool{}
 	for id, b := range s.byID {
-		if id.Host != own && !b.withdrawn.Load() && b.state() != healthy {
+		if id.Host != own && !b.withdrawn.Load() && b.currentCondition() != healthy {
 			hosts[id.Host] = true
 		}
 	}
@@ -228,7 +228,7 @@ func (s *backendSet) len() int {
 func (s *backendSet) recordFailure(b *backend, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := conditionAfterFailure(condition(b.condition.Load()), err)
+	now := conditionAfterFailure(serverCondition(b.condition.Load()), err)
 	if now == healthy || s.ctx.Err() != nil {
 		return
 	}
@@ -236,7 +236,7 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 	// count no further one until that time has passed.
 	if errors.Is(err, rpc.ErrTimeout) && now != unreachable && time.Now().After(b.noProbeBefore) {
 		b.consecutiveTimeouts++
-		b.noProbeBefore = time.Now().Add(timeoutPause(b.consecutiveTimeouts))
+		b.noProbeBefore = time.Now().Add(probePauseAfterTimeouts(b.consecutiveTimeouts))
 	}
 	b.lastNeeded.Store(monotonic.Now())
 	s.markUnhealthy(b, now)
@@ -244,8 +244,8 @@ func (s *backendSet) recordFailure(b *backend, err error) {
 }
 
 // markUnhealthy sets the condition of b to c, which is not healthy. The caller holds b.mu.
-func (s *backendSet) markUnhealthy(b *backend, c condition) {
-	if condition(b.condition.Swap(uint32(c))) == healthy {
+func (s *backendSet) markUnhealthy(b *backend, c serverCondition) {
+	if serverCondition(b.condition.Swap(uint32(c))) == healthy {
 		s.onHealthChange(b, false)
 	}
 }
@@ -260,9 +260,9 @@ func (s *backendSet) startProbes(b *backend) {
 	}
 }
 
-// checkSilence probes b if it has answered none of its calls for a while, and marks it as suspect or unreachable if it
+// probeIfSilent probes b if it has answered none of its calls for a while, and marks it as suspect or unreachable if it
 // does not answer the probe either.
-func (s *backendSet) checkSilence(b *backend, now time.Duration) {
+func (s *backendSet) probeIfSilent(b *backend, now time.Duration) {
 	calls, probe := b.flight.silentFor(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
 		return
@@ -273,7 +273,7 @@ func (s *backendSet) checkSilence(b *backend, now time.Duration) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	old := condition(b.condition.Load())
+	old := serverCondition(b.condition.Load())
 	if c := conditionAfterSilence(old, probe, limit); c != old {
 		s.markUnhealthy(b, c)
 	}
@@ -298,13 +298,13 @@ func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
 	b := a.server
 	now := s.clock.now()
 	b.flight.end(c.class, now)
-	if err != nil && !isRemote(err) {
+	if err != nil && !isRemoteError(err) {
 		return
 	}
 	if err != nil && isJournalError(err) {
 		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyDuration)))
 	}
-	if err == nil && condition(b.condition.Load()) != healthy {
+	if err == nil && serverCondition(b.condition.Load()) != healthy {
 		s.markHealthy(b, true)
 	}
 	b.flight.recordAnswer(now)
@@ -324,7 +324,7 @@ func (s *backendSet) markHealthy(b *backend, resetTimeouts bool) {
 	if resetTimeouts {
 		b.consecutiveTimeouts, b.noProbeBefore = 0, time.Time{}
 	}
-	if condition(b.condition.Swap(uint32(healthy))) != healthy {
+	if serverCondition(b.condition.Swap(uint32(healthy))) != healthy {
 		b.recoveredAt.Store(int64(s.clock.now()))
 		s.onHealthChange(b, true)
 	}
@@ -364,7 +364,7 @@ func (s *backendSet) probeUntilHealthy(b *backend) {
 func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	c := condition(b.condition.Load())
+	c := serverCondition(b.condition.Load())
 	if c != healthy && time.Duration(monotonic.Now()-b.lastNeeded.Load()) > unneededProbeDuration {
 		b.condition.Store(uint32(healthy))
 		b.needsProbe, c = false, healthy
@@ -393,7 +393,7 @@ const pingMethod = "__ping__"
 func newPingProbe(p *rpc.Pool) func(ctx context.Context, addr string) error {
 	return func(ctx context.Context, addr string) error {
 		_, err := p.Call(ctx, addr, 0, pingMethod, nil)
-		if isRemote(err) {
+		if isRemoteError(err) {
 			return nil
 		}
 		return err

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// backlog tracks the unanswered calls of one workload.Class, such as queries or updates, on one server. Its times come
-// from backendSet.clock.
-type backlog struct {
+// callBacklog tracks the unanswered calls of one workload.Class, such as queries or updates, on one server. Its times
+// come from backendSet.clock.
+type callBacklog struct {
 	// sentCalls counts the calls that have been sent and have not ended.
 	sentCalls atomic.Int32
 
@@ -22,9 +22,9 @@ type backlog struct {
 	totalWait atomic.Int64
 }
 
-// begin counts a call that is sent at the time now. It updates lastProgress before sentCalls, so that the method age
-// never sees the new count with an old time.
-func (l *backlog) begin(now time.Duration) {
+// begin counts a call that is sent at the time now. It updates lastProgress before sentCalls, so that
+// timeWithoutProgress never sees the new count with an old time.
+func (l *callBacklog) begin(now time.Duration) {
 	if l.sentCalls.Load() == 0 {
 		l.lastProgress.Store(int64(now))
 	}
@@ -32,27 +32,27 @@ func (l *backlog) begin(now time.Duration) {
 }
 
 // end counts a call that has been answered or has failed at the time now.
-func (l *backlog) end(now time.Duration) {
+func (l *callBacklog) end(now time.Duration) {
 	l.lastProgress.Store(int64(now))
 	l.sentCalls.Add(-1)
 }
 
-// age returns for how long the server has had calls without finishing any. Unlike inFlight.silentFor, it ignores
-// probes, which a server answers even if its disk hangs.
-func (l *backlog) age(now time.Duration) time.Duration {
+// timeWithoutProgress returns for how long the server has had calls without finishing any. Unlike
+// inFlightCalls.silentFor, it ignores probes, which a server answers even if its disk hangs.
+func (l *callBacklog) timeWithoutProgress(now time.Duration) time.Duration {
 	if l.sentCalls.Load() == 0 {
 		return 0
 	}
 	return max(now-time.Duration(l.lastProgress.Load()), 0)
 }
 
-// addWait adds d to totalWait once for each call that is now sent or waiting in the proxy.
-func (l *backlog) addWait(d time.Duration) {
+// accumulateWaitTime adds d to totalWait once for each call that is now sent or waiting in the proxy.
+func (l *callBacklog) accumulateWaitTime(d time.Duration) {
 	// Cap the number of calls. Otherwise, a short burst of pipelined calls would add as much waiting time as a lasting
 	// overload.
 	calls := min(l.sentCalls.Load()+l.heldCalls.Load(), 2*overloadUnansweredCalls)
 	l.totalWait.Add(int64(d) * int64(calls))
 }
 
-// takeTotalWait returns the time that addWait has accumulated, and resets it.
-func (l *backlog) takeTotalWait() time.Duration { return time.Duration(l.totalWait.Swap(0)) }
+// takeTotalWait returns the time that accumulateWaitTime has accumulated, and resets it.
+func (l *callBacklog) takeTotalWait() time.Duration { return time.Duration(l.totalWait.Swap(0)) }

@@ -160,7 +160,7 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 		owner.withdrawn.Store(true)
 
 		for range 10 {
-			p.reportMissLater(owner)
+			p.reportMissedUpdateLater(owner)
 		}
 		time.Sleep(missedUpdatesReportTimeout / 2)
 		if n := servers[0].called(); n > 0 {
@@ -230,7 +230,7 @@ func TestReportToAnotherModel(t *testing.T) {
 		owner.missedUpdates.Add(1)
 		x.fail(manifest.MissedMethod+"0", 1, outcome.Misrouted)
 
-		if err := x.p.reportMissed(x.Context(), owner); err != nil || owner.hasUnreportedMisses() {
+		if err := x.p.reportMissedUpdates(x.Context(), owner); err != nil || owner.hasUnreportedMisses() {
 			x.Errorf("it is behind: %t: %v", owner.hasUnreportedMisses(), err)
 		}
 	})

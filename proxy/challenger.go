@@ -27,20 +27,20 @@ func isCopiedToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
-// forwardPair routes and sends a client's call for a model that has a challenger, or that runs in the cluster NAME@2.
-// key is the call's routing key.
-func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
-	r := outgoing{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
+// forwardToModelOrChallenger routes and sends a client's call for a model that has a challenger, or that runs in the
+// cluster NAME@2. key is the call's routing key.
+func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
+	r := outgoingCall{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
 	if pair.Trial == "" || !isCopiedToChallenger(m.Method) {
 		if pair.Current != pair.Name {
 			r.params = withClusterName(r.params, pair.Current)
 		}
-		p.start(ctx, req.Batch, r, p.clusterNamed(pair.Type, pair.Current), reply)
+		p.startCall(ctx, req.Batch, r, p.clusterNamed(pair.Type, pair.Current), reply)
 		return
 	}
-	o := &originalCall{client: reply, outgoing: r, contest: p.contests.getOrStart(pair), executingCluster: pair.Current, seed: rand.Uint64()}
+	o := &mirroredClientCall{client: reply, outgoingCall: r, comparison: p.comparisons.getOrStart(pair), executingCluster: pair.Current, seed: rand.Uint64()}
 	o.params, o.key = withClusterName(r.params, pair.Challenger), bytes.Clone(key)
-	if m.Routing == service.Issuer && !p.hasIssued(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasIssued(ctx, req.Batch, pair.Type, pair.Challenger, key) {
+	if m.Routing == service.Issuer && !p.hasMadePrediction(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasMadePrediction(ctx, req.Batch, pair.Type, pair.Challenger, key) {
 		// The prediction's id comes from the challenger, which was the current model at that time. So the challenger
 		// must execute the call.
 		o.executingCluster = pair.Challenger
@@ -48,20 +48,20 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 	o.start(ctx, req.Batch)
 }
 
-// hasIssued reports whether id comes from a prediction or choice that an active server of the cluster typ/name has
-// made.
-func (p *Proxy) hasIssued(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
+// hasMadePrediction reports whether id comes from a prediction or choice that an active server of the cluster typ/name
+// has made.
+func (p *Proxy) hasMadePrediction(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
 	c := p.clusterNamed(typ, name)
-	_, err := findIssuer(name, c.actives(ctx, b), c.roster.Load(), id)
+	_, err := findServerByPredictionID(name, c.activeBackends(ctx, b), c.roster.Load(), id)
 	return err == nil
 }
 
-// originalCall is a client's call for a model that has a challenger. One of the two models executes it, and if that
-// succeeds, the other gets a copy. Its params already name the challenger's cluster.
-type originalCall struct {
-	outgoing
-	client  replier
-	contest *contest
+// mirroredClientCall is a client's call for a model that has a challenger. One of the two models executes it, and if
+// that succeeds, the other gets a copy. Its params already name the challenger's cluster.
+type mirroredClientCall struct {
+	outgoingCall
+	client     replier
+	comparison *modelComparison
 
 	// executingCluster is the cluster that executes the call and answers the client.
 	executingCluster string
@@ -77,27 +77,27 @@ type originalCall struct {
 	labelRefusal error
 }
 
-// otherMirror returns the queue of copies for the model that does not execute the call.
-func (o *originalCall) otherMirror() *mirror {
-	return o.contest.mirrors[1-wanted.Side(o.executingCluster)]
+// mirrorOfOtherModel returns the queue of copies for the model that does not execute the call.
+func (o *mirroredClientCall) mirrorOfOtherModel() *trafficMirror {
+	return o.comparison.mirrors[1-wanted.Side(o.executingCluster)]
 }
 
-func (o *originalCall) start(ctx context.Context, b *rpc.Batch) {
-	r := o.outgoing
+func (o *mirroredClientCall) start(ctx context.Context, b *rpc.Batch) {
+	r := o.outgoingCall
 	r.params = withClusterName(o.params, o.executingCluster)
 	// Ask for a trial.Report only if it is needed: scoring the examples delays the client, and is useless if the other
 	// model will not score them too. A call of label always needs the report, which contains the datum for the other
 	// model.
-	o.wantsReport = o.m.Name == "label" || o.m.Name == "train" && !o.otherMirror().isStalled(time.Now())
+	o.wantsReport = o.m.Name == "label" || o.m.Name == "train" && !o.mirrorOfOtherModel().isStalled(time.Now())
 	if o.wantsReport {
 		r.params = trial.Request{Seed: o.seed, Limit: trial.MaxExamples}.AddTo(r.params)
 	}
-	p := o.contest.p
-	p.start(ctx, b, r, p.clusterNamed(o.m.table.Type, o.executingCluster), o)
+	p := o.comparison.p
+	p.startCall(ctx, b, r, p.clusterNamed(o.m.table.Type, o.executingCluster), o)
 }
 
 // Send implements replier. It queues a copy of the call for the other model, and passes result on to the client.
-func (o *originalCall) Send(b *rpc.Batch, result []byte) {
+func (o *mirroredClientCall) Send(b *rpc.Batch, result []byte) {
 	c := &copiedCall{m: o.m, params: o.params}
 	if o.m.Routing == service.Random && o.key != nil {
 		positions.Uncheck(o.params)
@@ -119,18 +119,18 @@ func (o *originalCall) Send(b *rpc.Batch, result []byte) {
 		c.params = trial.Request{ID: c.id}.AddTo(o.params)
 	case "label":
 		c.id = o.key
-		c.m, c.params = o.labelToTrain(c.originalReport.Datum)
+		c.m, c.params = o.convertLabelToTrain(c.originalReport.Datum)
 	}
 
 	// Queue the copy before replying, so that the copies of a client's successive calls keep their order.
-	o.otherMirror().enqueue(c)
+	o.mirrorOfOtherModel().enqueue(c)
 	o.client.Send(b, result)
 }
 
-// labelToTrain converts the client's call of label into a call of train with datum, because the other model may not
-// have the prediction that the label refers to. params is nil if datum is nil.
-func (o *originalCall) labelToTrain(datum []byte) (m forwardedMethod, params []byte) {
-	methods := o.contest.p.methods
+// convertLabelToTrain converts the client's call of label into a call of train with datum, because the other model may
+// not have the prediction that the label refers to. params is nil if datum is nil.
+func (o *mirroredClientCall) convertLabelToTrain(datum []byte) (m forwardedMethod, params []byte) {
+	methods := o.comparison.p.methods
 	m = methods[slices.IndexFunc(methods, func(m forwardedMethod) bool { return m.table == o.m.table && m.Name == "train" })]
 	if datum == nil {
 		return m, nil
@@ -140,19 +140,19 @@ func (o *originalCall) labelToTrain(datum []byte) (m forwardedMethod, params []b
 	d.Array()
 	d.Skip()
 	d.Skip()
-	params = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), o.otherMirror().cluster)
+	params = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), o.mirrorOfOtherModel().cluster)
 	params = slices.Concat(mpack.AppendArrayHeader(mpack.AppendArrayHeader(params, 1), 2), mpack.Read(d, (*mpack.Reader).Object), datum)
 	return m, trial.Request{Limit: 1, ID: o.key}.AddTo(params)
 }
 
 // Fail implements replier. If the call is a label for a prediction that the model does not know, Fail retries it on the
 // other model, which may have that prediction. Otherwise, it passes the error on to the client.
-func (o *originalCall) Fail(b *rpc.Batch, err error) {
-	p := o.contest.p
+func (o *mirroredClientCall) Fail(b *rpc.Batch, err error) {
+	p := o.comparison.p
 	switch {
 	case o.m.Routing != service.Issuer:
 	case o.labelRefusal == nil && isUnknownIDError(err):
-		o.labelRefusal, o.executingCluster = err, o.otherMirror().cluster
+		o.labelRefusal, o.executingCluster = err, o.mirrorOfOtherModel().cluster
 		if p.spawn(func() { o.start(p.ctx, nil) }) {
 			return
 		}

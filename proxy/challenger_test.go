@@ -26,11 +26,11 @@ func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
 		params = positions.Request{Epoch: 1, Ranges: []positions.Range{{Source: "clicks"}}}.Append(params)
 		want := bytes.Clone(positions.Affinity(params))
 
-		c := &contest{p: &Proxy{}}
-		challenger := &mirror{contest: c, queue: make(chan *copiedCall, 1)}
+		c := &modelComparison{p: &Proxy{}}
+		challenger := &trafficMirror{comparison: c, queue: make(chan *copiedCall, 1)}
 		c.mirrors[1] = challenger
-		call := outgoing{m: forwardedMethod{Method: train}, params: params, key: want}
-		o := originalCall{outgoing: call, client: discardedReply{}, contest: c, executingCluster: "ads", wantsReport: true}
+		call := outgoingCall{m: forwardedMethod{Method: train}, params: params, key: want}
+		o := mirroredClientCall{outgoingCall: call, client: discardedReply{}, comparison: c, executingCluster: "ads", wantsReport: true}
 		o.Send(nil, mpack.AppendNil(trial.Report{Scores: make([]trial.Score, scores)}.Begin(nil)))
 
 		if got, err := (<-challenger.queue).key(); err != nil || !bytes.Equal(got, want) {

@@ -21,19 +21,20 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// contest is this proxy's part in comparing a model with its challenger: it copies clients' calls to the model that did
-// not execute them, and adds up the scores of both. It continues after a promotion has swapped the models' roles.
-type contest struct {
+// modelComparison is this proxy's part in comparing a model with its challenger: it copies clients' calls to the model
+// that did not execute them, and adds up the scores of both. It continues after a promotion has swapped the models'
+// roles.
+type modelComparison struct {
 	p    *Proxy
 	name string
 
 	// mirrors has the queues of copied calls for the clusters NAME and NAME@2, indexed by wanted.Side.
-	mirrors [2]*mirror
+	mirrors [2]*trafficMirror
 	stop    context.CancelFunc
 
-	// tallyWriteMu is held while the scores and counts in tally are written to the coordination service, so that older
+	// scoresWriteMu is held while the scores and counts in tally are written to the coordination service, so that older
 	// ones cannot overwrite newer ones.
-	tallyWriteMu sync.Mutex
+	scoresWriteMu sync.Mutex
 
 	mu    sync.Mutex
 	tally paired.Tally
@@ -42,8 +43,8 @@ type contest struct {
 	tallyChanged bool
 }
 
-// countCopy adds the outcome of the copied call c, which is result or err, to the scores and counts in t.tally.
-func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
+// recordCopyOutcome adds the outcome of the copied call c, which is result or err, to the scores and counts in t.tally.
+func (t *modelComparison) recordCopyOutcome(c *copiedCall, result []byte, err error) {
 	side := wanted.Side(c.mirror.cluster)
 	var reports [2]trial.Report
 	if len(c.originalReport.Scores) > 0 && err == nil {
@@ -55,7 +56,7 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	t.tallyChanged = true
 	t.tally.Add(reports)
 	calls := &t.tally.Calls[side]
-	if err != nil && isModelRefusal(err) {
+	if err != nil && isPermanentRefusal(err) {
 		calls.Refused++
 		calls.Refusal = activity.Visible(strings.TrimPrefix(err.Error(), outcome.ProxyPrefix), 500)
 	}
@@ -71,15 +72,15 @@ func (t *contest) countCopy(c *copiedCall, result []byte, err error) {
 	}
 }
 
-// tallyStorePeriod is how often the proxy writes the scores of a model and its challenger to the coordination service,
+// scoreStorePeriod is how often the proxy writes the scores of a model and its challenger to the coordination service,
 // if they have changed.
-const tallyStorePeriod = 5 * time.Second
+const scoreStorePeriod = 5 * time.Second
 
-// storeTally writes the scores and counts in t.tally to the coordination service if they have changed, so that they
+// storeScores writes the scores and counts in t.tally to the coordination service if they have changed, so that they
 // outlast the proxy.
-func (t *contest) storeTally(ctx context.Context) {
-	t.tallyWriteMu.Lock()
-	defer t.tallyWriteMu.Unlock()
+func (t *modelComparison) storeScores(ctx context.Context) {
+	t.scoresWriteMu.Lock()
+	defer t.scoresWriteMu.Unlock()
 	c := t.p.opt.Coordinator
 	t.mu.Lock()
 	if !t.tallyChanged || c == nil || !c.Session().Valid {
@@ -89,7 +90,7 @@ func (t *contest) storeTally(ctx context.Context) {
 	run, text := t.tally.Run, t.tally.Text()
 	t.tallyChanged = false
 	t.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, tallyStorePeriod)
+	ctx, cancel := context.WithTimeout(ctx, scoreStorePeriod)
 	defer cancel()
 	if err := paired.Record(ctx, c, t.name, run, text); err != nil {
 		t.mu.Lock()
@@ -98,22 +99,22 @@ func (t *contest) storeTally(ctx context.Context) {
 	}
 }
 
-func (t *contest) countPending() int64 {
+func (t *modelComparison) countPending() int64 {
 	return t.mirrors[0].pendingCopies.Load() + t.mirrors[1].pendingCopies.Load()
 }
 
-// contestSet holds this proxy's state for all running comparisons of models with their challengers.
-type contestSet struct {
+// modelComparisonSet holds this proxy's state for all running comparisons of models with their challengers.
+type modelComparisonSet struct {
 	p *Proxy
 
 	mu sync.RWMutex
 
 	// byTrial maps the id of a comparison, wanted.Pair.Trial, to its state.
-	byTrial map[string]*contest
+	byTrial map[string]*modelComparison
 }
 
 // find returns the state of the comparison whose id is trial, or nil if this proxy has not copied a call for it yet.
-func (s *contestSet) find(trial string) *contest {
+func (s *modelComparisonSet) find(trial string) *modelComparison {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.byTrial[trial]
@@ -121,7 +122,7 @@ func (s *contestSet) find(trial string) *contest {
 
 // getOrStart returns the state of the comparison of the two models in pair, and starts it if necessary. pair.Trial must
 // be set.
-func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
+func (s *modelComparisonSet) getOrStart(pair *wanted.Pair) *modelComparison {
 	if t := s.find(pair.Trial); t != nil {
 		return t
 	}
@@ -130,31 +131,31 @@ func (s *contestSet) getOrStart(pair *wanted.Pair) *contest {
 	if t := s.byTrial[pair.Trial]; t != nil {
 		return t
 	}
-	s.dropEnded()
-	t := s.startContest(*pair)
+	s.pruneEndedLocked()
+	t := s.startComparison(*pair)
 	s.byTrial[pair.Trial] = t
 	return t
 }
 
-// startContest creates the state for comparing the two models in pair, and starts the goroutines that send the copied
-// calls and store the scores.
-func (s *contestSet) startContest(pair wanted.Pair) *contest {
+// startComparison creates the state for comparing the two models in pair, and starts the goroutines that send the
+// copied calls and store the scores.
+func (s *modelComparisonSet) startComparison(pair wanted.Pair) *modelComparison {
 	p := s.p
 	ctx, stop := context.WithCancel(p.ctx)
-	t := &contest{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Run: rand.Text()}}
+	t := &modelComparison{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Run: rand.Text()}}
 	maxBytes := int64(maxQueuedBytes)
 	if limit := p.opt.Limits.Memory.Stats().Limit; limit > 0 {
 		maxBytes = min(maxBytes, limit/8)
 	}
 	for side, cluster := range wanted.Clusters(pair.Name) {
-		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), inFlightSem: make(chan struct{}, maxCopiesInFlight)}
+		m := &trafficMirror{comparison: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), inFlightSem: make(chan struct{}, maxCopiesInFlight)}
 		t.mirrors[side] = m
 		p.spawn(func() { m.run(ctx) })
 	}
 	p.spawn(func() {
-		for wait.Sleep(ctx, tallyStorePeriod) {
+		for wait.Sleep(ctx, scoreStorePeriod) {
 			if s.isRunning(pair.Trial) {
-				t.storeTally(ctx)
+				t.storeScores(ctx)
 			}
 		}
 	})
@@ -162,22 +163,22 @@ func (s *contestSet) startContest(pair wanted.Pair) *contest {
 }
 
 // isRunning reports whether any model is still being compared with its challenger under the id trial.
-func (s *contestSet) isRunning(trial string) bool {
+func (s *modelComparisonSet) isRunning(trial string) bool {
 	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
 }
 
-// sweep stops copying calls for the challengers that were stopped, and drops their state. It keeps those that still
-// have pending copies.
-func (s *contestSet) sweep() {
+// pruneEnded stops copying calls for the challengers that were stopped, and drops their state. It keeps those that
+// still have pending copies.
+func (s *modelComparisonSet) pruneEnded() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.dropEnded()
+	s.pruneEndedLocked()
 }
 
-// dropEnded stops and removes the comparisons that have ended and have no pending copied calls. The caller holds the
-// lock.
-func (s *contestSet) dropEnded() {
-	maps.DeleteFunc(s.byTrial, func(trial string, t *contest) bool {
+// pruneEndedLocked stops and removes the comparisons that have ended and have no pending copied calls. The caller holds
+// the lock.
+func (s *modelComparisonSet) pruneEndedLocked() {
+	maps.DeleteFunc(s.byTrial, func(trial string, t *modelComparison) bool {
 		ended := !s.isRunning(trial) && t.countPending() == 0
 		if ended {
 			t.stop()
@@ -188,7 +189,7 @@ func (s *contestSet) dropEnded() {
 
 // flush waits until no copied call is pending, and then writes the scores to the coordination service. It gives up when
 // ctx is done.
-func (s *contestSet) flush(ctx context.Context) {
+func (s *modelComparisonSet) flush(ctx context.Context) {
 	s.mu.RLock()
 	all := maps.Clone(s.byTrial)
 	s.mu.RUnlock()
@@ -196,14 +197,14 @@ func (s *contestSet) flush(ctx context.Context) {
 		for t.countPending() > 0 && wait.Sleep(ctx, minRetryPause) { //nolint:revive // the condition does the waiting
 		}
 		if s.isRunning(trial) {
-			t.storeTally(ctx)
+			t.storeScores(ctx)
 		}
 	}
 }
 
-// handleTally serves the RPC method paired.Method, which returns the scores and counts that this proxy has collected
-// for a model and its challenger.
-func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// handleGetScores serves the RPC method paired.Method, which returns the scores and counts that this proxy has
+// collected for a model and its challenger.
+func (s *modelComparisonSet) handleGetScores(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var trial string
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
@@ -221,7 +222,7 @@ func (s *contestSet) handleTally(_ context.Context, req *rpc.Request, out []byte
 }
 
 // copyCounts returns the counts of the updates that this proxy has copied to the challenger of pair.
-func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
+func (s *modelComparisonSet) copyCounts(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
@@ -236,8 +237,8 @@ func (s *contestSet) copyCounts(pair wanted.Pair) routes.Copies {
 	return routes.Copies{Copied: calls.Copied, Missed: calls.Missed, Pending: pending}
 }
 
-// status calls set with one entry of get_proxy_status for each pair of a model and its challenger.
-func (s *contestSet) status(set func(key, value string)) {
+// addStatusEntries calls set with one entry of get_proxy_status for each pair of a model and its challenger.
+func (s *modelComparisonSet) addStatusEntries(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
 		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copyCounts(pair)}.String())
 	}
@@ -246,8 +247,8 @@ func (s *contestSet) status(set func(key, value string)) {
 var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 	"Updates that the proxy has copied to a challenger, by outcome: executed or missed.", "model", "outcome")
 
-// metrics reports the counts of copied updates to Prometheus.
-func (s *contestSet) metrics(set metrics.Set) {
+// collectMetrics reports the counts of copied updates to Prometheus.
+func (s *modelComparisonSet) collectMetrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {
 			c := s.copyCounts(pair)

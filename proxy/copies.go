@@ -59,9 +59,9 @@ func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
 	return n.shiftedRing.Successors(memory[:0], key, 1)[0] == first.id
 }
 
-// copiesMayDiffer reports whether the two servers of the call's key can have different data, because a proxy of the
+// mayReplicasDiffer reports whether the two servers of the call's key can have different data, because a proxy of the
 // original C++ Jubatus may have written to only one of them.
-func (c *call) copiesMayDiffer() bool {
+func (c *call) mayReplicasDiffer() bool {
 	// A proxy of the original C++ Jubatus can only use a cluster that has no manifest and is not behind a gateway.
 	unmanaged := c.placement == nil && c.p.routes == nil
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
@@ -70,11 +70,11 @@ func (c *call) copiesMayDiffer() bool {
 // decisiveAttempt returns the index of the attempt whose outcome counts for the whole call, in case the key's two
 // servers have different data. ok is false if no attempt takes precedence. The caller holds the lock.
 func (c *call) decisiveAttempt() (i int, ok bool) {
-	if !c.copiesMayDiffer() {
+	if !c.mayReplicasDiffer() {
 		return 0, false
 	}
 
-	if i, ok := c.findEndedAttempt(c.isOfPrimary); ok {
+	if i, ok := c.findEndedAttempt(c.isAttemptOnPrimary); ok {
 		err := c.attempts[i].err
 		switch {
 		case !c.isRead():
@@ -97,17 +97,17 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 	return 0, false
 }
 
-// awaitsBetterCopy reports whether a read that one server has answered must still wait for slowServer, because
+// mustAwaitOtherReplica reports whether a read that one server has answered must still wait for slowServer, because
 // slowServer may have data for the key that the other server lacks. The caller holds the lock.
-func (c *call) awaitsBetterCopy(slowServer *backend) bool {
+func (c *call) mustAwaitOtherReplica(slowServer *backend) bool {
 	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
 	// no need to wait.
 	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError)
-	if !c.copiesMayDiffer() || hasManifest {
+	if !c.mayReplicasDiffer() || hasManifest {
 		return false
 	}
 
-	mayAnswer := condition(slowServer.condition.Load()) != unreachable
+	mayAnswer := serverCondition(slowServer.condition.Load()) != unreachable
 	switch c.primary {
 	case nil:
 		return mayAnswer && !c.hasData()
@@ -128,7 +128,7 @@ func (c *call) findEndedAttempt(meets func(*attempt) bool) (i int, ok bool) {
 	return 0, false
 }
 
-func (c *call) isOfPrimary(a *attempt) bool { return a.server == c.primary }
+func (c *call) isAttemptOnPrimary(a *attempt) bool { return a.server == c.primary }
 
 // hasData reports whether any attempt of the call has returned a result that is not empty.
 func (c *call) hasData() bool {

@@ -9,9 +9,9 @@ import (
 
 // This file decides whether the calls of a model are too many for one server.
 
-// concurrency is the mean number of concurrent calls of one kind, such as queries, between two surveys of the servers'
-// load.
-type concurrency struct {
+// callConcurrency is the mean number of concurrent calls of one kind, such as queries, between two surveys of the
+// servers' load.
+type callConcurrency struct {
 	// executing counts the calls from all clients that the model's servers were executing.
 	executing float64
 
@@ -23,11 +23,11 @@ type concurrency struct {
 // network latency alone does not explain a higher number.
 const overloadUnansweredCalls = 8
 
-// overloadsOneServer reports whether one server would keep calls waiting at the concurrency l.
+// wouldOverloadOneServer reports whether one server would keep calls waiting at the concurrency l.
 //
 // A client that waits for each answer never exceeds 1 in either field of l, however large its calls are. More servers
 // would not make it faster.
-func (l concurrency) overloadsOneServer() bool {
+func (l callConcurrency) wouldOverloadOneServer() bool {
 	const (
 		// severalCalls is the threshold above which the mean number of concurrent calls shows real concurrency: a
 		// single client that waits for each answer cannot reach it.
@@ -50,14 +50,14 @@ const (
 	// that one server learns a small import. Spreading queries only makes answers less current, so it begins sooner.
 	learningTimeConstant = 3 * time.Second
 	queryTimeConstant    = 500 * time.Millisecond
-	// demandLifetime is how long a measured overload stays in effect without a new survey of the servers' load. It must
-	// expire, because an idle cluster is not surveyed.
-	demandLifetime = 3 * time.Second
+	// loadEstimateLifetime is how long a measured overload stays in effect without a new survey of the servers' load.
+	// It must expire, because an idle cluster is not surveyed.
+	loadEstimateLifetime = 3 * time.Second
 )
 
-// demand estimates how often a cluster's calls would overload a single server, which decides whether they all go to one
-// server or are spread over all. The zero value stands for an idle cluster, whose calls go to one server.
-type demand struct {
+// loadEstimate estimates how often a cluster's calls would overload a single server, which decides whether they all go
+// to one server or are spread over all. The zero value stands for an idle cluster, whose calls go to one server.
+type loadEstimate struct {
 	// surveyedAt is when the servers were last asked for their load.
 	surveyedAt time.Time
 
@@ -70,31 +70,32 @@ type demand struct {
 	learningOverloadShare, totalOverloadShare float64
 }
 
-// afterSurvey returns d with its moving averages advanced to the time now. learning and querying are the mean numbers
-// of concurrent calls since d.surveyedAt: of updates and predictions, and of queries.
-func (d demand) afterSurvey(now time.Time, learning, querying concurrency) demand {
-	approach := func(share float64, l concurrency, memory time.Duration) float64 {
+// withLoadSample returns d with its moving averages advanced to the time now. learning and querying are the mean
+// numbers of concurrent calls since d.surveyedAt: of updates and predictions, and of queries.
+func (d loadEstimate) withLoadSample(now time.Time, learning, querying callConcurrency) loadEstimate {
+	approach := func(share float64, l callConcurrency, memory time.Duration) float64 {
 		kept := math.Exp(-float64(now.Sub(d.surveyedAt)) / float64(memory))
-		if l.overloadsOneServer() {
+		if l.wouldOverloadOneServer() {
 			return share*kept + 1 - kept
 		}
 		return share * kept
 	}
 
-	all := concurrency{learning.executing + querying.executing, learning.unanswered + querying.unanswered}
-	return demand{
+	all := callConcurrency{learning.executing + querying.executing, learning.unanswered + querying.unanswered}
+	return loadEstimate{
 		surveyedAt:            now,
 		learningOverloadShare: approach(d.learningOverloadShare, learning, learningTimeConstant),
 		totalOverloadShare:    approach(d.totalOverloadShare, all, queryTimeConstant),
 	}
 }
 
-// shouldSpread reports whether calls of class are currently spread over all servers, instead of going to a single one.
-func (d *demand) shouldSpread(class workload.Class) bool {
+// shouldUseAllServers reports whether calls of class are currently spread over all servers, instead of going to a
+// single one.
+func (d *loadEstimate) shouldUseAllServers(class workload.Class) bool {
 	share := d.learningOverloadShare
 	if class == workload.Query {
 		share = d.totalOverloadShare
 	}
-	overloaded := share > 0.5 && time.Since(d.surveyedAt) < demandLifetime
+	overloaded := share > 0.5 && time.Since(d.surveyedAt) < loadEstimateLifetime
 	return d.alwaysSpread || overloaded
 }

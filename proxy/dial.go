@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// dialer returns a function that connects to servers. A connection is considered lost if the server's host does not
+// newDialer returns a function that connects to servers. A connection is considered lost if the server's host does not
 // acknowledge bytes within the timeout silence. A server may take long to answer a call, but the kernel of its host
 // acknowledges bytes at once.
-func dialer(silence time.Duration) func(ctx context.Context, addr string) (net.Conn, error) {
+func newDialer(silence time.Duration) func(ctx context.Context, addr string) (net.Conn, error) {
 	d := net.Dialer{
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 3},
 		Control:         socketOptions(silence),

@@ -62,14 +62,14 @@ func clientError(err error) error {
 
 // mayHaveExecuted reports whether an attempt that ended with err, which may be nil, may have changed the model.
 func mayHaveExecuted(err error) bool {
-	if isRemote(err) {
+	if isRemoteError(err) {
 		return outcome.Of(err).Effect == outcome.UnknownEffect
 	}
 	return !rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect)
 }
 
-// markUncertain returns err with a text that tells the client that its call may have been executed.
-func markUncertain(err error) error {
+// markMaybeExecuted returns err with a text that tells the client that its call may have been executed.
+func markMaybeExecuted(err error) error {
 	// Keep an error that already says that the call may have been executed. ResultBusy gets the suffix anyway, because
 	// clients of earlier releases take it to mean that the call was not executed.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
@@ -105,7 +105,7 @@ func serverError(remote *rpc.RemoteError) error {
 // isNotExecutedError reports whether a server has refused a call without any effect, because it is
 // not ready, leaves its cluster or cannot record updates.
 func isNotExecutedError(err error) bool {
-	return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere
+	return isRemoteError(err) && outcome.Of(err).Retry == outcome.Elsewhere
 }
 
 // isOutdatedError reports whether a server has refused a call because it was routed by an older manifest than the
@@ -122,10 +122,10 @@ func isReplacingError(err error) bool { return outcome.Has(err, outcome.Replacin
 func isJournalError(err error) bool { return outcome.Has(err, outcome.NotLearning) }
 
 // wasAnswered reports whether a call that ended with err, which may be nil, was executed and answered by its server.
-func wasAnswered(err error) bool { return err == nil || isRemote(err) && !isNotExecutedError(err) }
+func wasAnswered(err error) bool { return err == nil || isRemoteError(err) && !isNotExecutedError(err) }
 
-// isRemote reports whether a server returned an error.
-func isRemote(err error) bool {
+// isRemoteError reports whether a server returned an error.
+func isRemoteError(err error) bool {
 	var remote *rpc.RemoteError
 	return errors.As(err, &remote)
 }

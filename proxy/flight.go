@@ -7,9 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/workload"
 )
 
-// inFlight tracks the calls that one server has yet to answer. Every call updates it twice, so it uses only atomics.
-// Its times come from backendSet.clock.
-type inFlight struct {
+// inFlightCalls tracks the calls that one server has yet to answer. Every call updates it twice, so it uses only
+// atomics. Its times come from backendSet.clock.
+type inFlightCalls struct {
 	// load counts the calls that have not ended.
 	load atomic.Int32
 
@@ -24,11 +24,11 @@ type inFlight struct {
 	latencies []atomic.Int64
 
 	// backlogs tracks the unanswered calls of each workload.Class, except for workload.Other.
-	backlogs [workload.Classes]backlog
+	backlogs [workload.Classes]callBacklog
 }
 
 // begin counts a call of class that is sent at the time now.
-func (f *inFlight) begin(class workload.Class, now time.Duration) {
+func (f *inFlightCalls) begin(class workload.Class, now time.Duration) {
 	if class != workload.Other {
 		f.backlogs[class].begin(now)
 	}
@@ -38,7 +38,7 @@ func (f *inFlight) begin(class workload.Class, now time.Duration) {
 }
 
 // end counts the end of a call of class at the time now.
-func (f *inFlight) end(class workload.Class, now time.Duration) {
+func (f *inFlightCalls) end(class workload.Class, now time.Duration) {
 	if class != workload.Other {
 		f.backlogs[class].end(now)
 	}
@@ -47,15 +47,15 @@ func (f *inFlight) end(class workload.Class, now time.Duration) {
 
 // longestBacklogAge returns the longest time for which the server has had calls of one class without finishing any of
 // them.
-func (f *inFlight) longestBacklogAge(now time.Duration) (age time.Duration) {
+func (f *inFlightCalls) longestBacklogAge(now time.Duration) (age time.Duration) {
 	for i := range f.backlogs {
-		age = max(age, f.backlogs[i].age(now))
+		age = max(age, f.backlogs[i].timeWithoutProgress(now))
 	}
 	return age
 }
 
 // recordAnswer notes that the server has answered at the time now.
-func (f *inFlight) recordAnswer(now time.Duration) {
+func (f *inFlightCalls) recordAnswer(now time.Duration) {
 	if f.lastAnswer.Load() != int64(now) {
 		f.lastAnswer.Store(int64(now))
 	}
@@ -63,7 +63,7 @@ func (f *inFlight) recordAnswer(now time.Duration) {
 
 // recordLatency updates the latency estimate of method after a call that lasted took. Most calls take less than one
 // tick of the clock, and change nothing. Of two concurrent updates, one may be lost, which is harmless.
-func (f *inFlight) recordLatency(method int, took time.Duration) {
+func (f *inFlightCalls) recordLatency(method int, took time.Duration) {
 	u := latencyEstimate(f.latencies[method].Load())
 	if u == 0 || took > 0 || u > latencyEstimate(clockTick) {
 		f.latencies[method].Store(int64(u.withSample(took)))
@@ -71,11 +71,11 @@ func (f *inFlight) recordLatency(method int, took time.Duration) {
 }
 
 // beginProbe records that a probe is sent.
-func (f *inFlight) beginProbe(now time.Duration) { f.probeSentAt.Store(int64(now)) }
+func (f *inFlightCalls) beginProbe(now time.Duration) { f.probeSentAt.Store(int64(now)) }
 
 // endProbe records the end of the present probe. It reports whether the server is responsive: it has answered the
 // probe, or any call since the probe was sent.
-func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
+func (f *inFlightCalls) endProbe(now time.Duration, answered bool) bool {
 	if answered {
 		f.recordAnswer(now)
 	}
@@ -84,7 +84,7 @@ func (f *inFlight) endProbe(now time.Duration, answered bool) bool {
 
 // silentFor returns two durations: how long the server has had calls in flight without answering any, and how long the
 // present probe has been unanswered. An answer to a call or a probe restarts both.
-func (f *inFlight) silentFor(now time.Duration) (calls, probe time.Duration) {
+func (f *inFlightCalls) silentFor(now time.Duration) (calls, probe time.Duration) {
 	heard := time.Duration(f.lastAnswer.Load())
 	if f.load.Load() > 0 {
 		calls = now - heard
@@ -96,7 +96,7 @@ func (f *inFlight) silentFor(now time.Duration) (calls, probe time.Duration) {
 }
 
 // lowestLatency returns the smallest latency estimate among the server's methods.
-func (f *inFlight) lowestLatency() (usual time.Duration) {
+func (f *inFlightCalls) lowestLatency() (usual time.Duration) {
 	for i := range f.latencies {
 		if t := time.Duration(f.latencies[i].Load()); t > 0 && (usual == 0 || t < usual) {
 			usual = t

@@ -29,9 +29,9 @@ type forwardedMethod struct {
 	class       workload.Class
 }
 
-// methodsOf returns the methods that a proxy forwards for the service in the parameter only, or for all services if
-// that is nil.
-func methodsOf(only *service.Service) (all []forwardedMethod) {
+// forwardedMethodsOf returns the methods that a proxy forwards for the service in the parameter only, or for all
+// services if that is nil.
+func forwardedMethodsOf(only *service.Service) (all []forwardedMethod) {
 	services := service.Services()
 	if only != nil {
 		services = []*service.Service{only}
@@ -93,15 +93,15 @@ func (p *Proxy) registerGatewayMethods() {
 	for _, m := range p.methods {
 		if byName[m.Name] == nil {
 			byName[m.Name] = map[*service.Service]forwardedMethod{}
-			p.server.HandleAsync(m.Name, p.handlerForTypes(byName[m.Name]))
+			p.server.HandleAsync(m.Name, p.newGatewayHandler(byName[m.Name]))
 		}
 		byName[m.Name][m.table] = m
 	}
 }
 
-// handlerForTypes returns a gateway's handler for one method name. It looks up the call's model, and forwards the call
-// as the method that the map methods has for that model's service.
-func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
+// newGatewayHandler returns a gateway's handler for one method name. It looks up the call's model, and forwards the
+// call as the method that the map methods has for that model's service.
+func (p *Proxy) newGatewayHandler(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
 	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r)
@@ -124,8 +124,8 @@ func (p *Proxy) handlerForTypes(methods map[*service.Service]forwardedMethod) rp
 	}
 }
 
-// routesOf returns the routing table for a gateway with the options opt.
-func routesOf(opt Options) *routes.Table {
+// routingTableFor returns the routing table for a gateway with the options opt.
+func routingTableFor(opt Options) *routes.Table {
 	if t, ok := opt.View.(*routes.Table); ok {
 		return t
 	}
@@ -142,7 +142,7 @@ func (p *Proxy) handleModelsUpdate(changed []activity.Cluster) {
 		}
 	}
 	p.mu.Unlock()
-	p.contests.sweep()
+	p.comparisons.pruneEnded()
 	for _, one := range changed {
 		if m, err := p.routes.Clusters.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
 			p.spawn(func() { p.cluster(nil, m).refreshPlacement(p.ctx, nil, nil) })

@@ -18,7 +18,7 @@ import (
 
 // A gateway checks the role of a call before it knows the type.
 func TestServicesAgreeOnRoles(t *testing.T) {
-	p := &Proxy{methods: methodsOf(nil)}
+	p := &Proxy{methods: forwardedMethodsOf(nil)}
 	for _, m := range p.methods {
 		if got := p.roleOf(m.Name); got != m.Role {
 			t.Errorf("%s of %s needs the role %v, but a gateway demands %v", m.Name, m.table.Type, m.Role, got)
@@ -28,7 +28,7 @@ func TestServicesAgreeOnRoles(t *testing.T) {
 
 // The role query may call exactly the methods that the service table opens to it.
 func TestOpenToQuery(t *testing.T) {
-	p := &Proxy{methods: methodsOf(nil)}
+	p := &Proxy{methods: forwardedMethodsOf(nil)}
 	methods := append(slices.Clone(service.Unnamed()), service.Method{Name: "unknown"})
 	for _, m := range p.methods {
 		methods = append(methods, *m.Method)
@@ -44,7 +44,7 @@ func TestOpenToQuery(t *testing.T) {
 // A token for one model permits only calls that are forwarded to it, whatever the first argument of other calls says.
 func TestModelOf(t *testing.T) {
 	table, _ := service.Lookup("classifier")
-	p := &Proxy{typ: table.Type, methods: methodsOf(table)}
+	p := &Proxy{typ: table.Type, methods: forwardedMethodsOf(table)}
 	for _, test := range []struct {
 		method, params string
 		want           activity.Cluster
@@ -63,8 +63,8 @@ func TestModelOf(t *testing.T) {
 // The role query gets results without the values of learned rows.
 func TestQueryResultsAreRedacted(t *testing.T) {
 	table, _ := service.Lookup("recommender")
-	p := &Proxy{typ: table.Type, methods: methodsOf(table)}
-	for _, m := range methodsOf(nil) {
+	p := &Proxy{typ: table.Type, methods: forwardedMethodsOf(table)}
+	for _, m := range forwardedMethodsOf(nil) {
 		if got, want := p.redactor(m.Name, []byte("\x91\xa1c")) != nil, redact.Needed(m.Name); got != want {
 			t.Errorf("%s is redacted: %t, want %t", m.Name, got, want)
 		}

@@ -19,7 +19,7 @@ const (
 
 // shouldHedge reports whether to call a second server, because one in condition c has not answered for the duration
 // waited. usual is that server's latency estimate for the method.
-func shouldHedge(waited, usual time.Duration, c condition) bool {
+func shouldHedge(waited, usual time.Duration, c serverCondition) bool {
 	return waited >= minHedgeDelay && (c != healthy || waited >= 2*usual)
 }
 
@@ -38,7 +38,7 @@ func silenceBeforeProbe(usual time.Duration) time.Duration {
 // conditionAfterSilence returns the condition of a server that was in condition c, and has answered neither a probe nor
 // a call for the duration silent. It becomes suspect after twice the duration patience. It becomes unreachable only
 // after ten times that duration, because other servers then take over its keys.
-func conditionAfterSilence(c condition, silent, patience time.Duration) condition {
+func conditionAfterSilence(c serverCondition, silent, patience time.Duration) serverCondition {
 	switch {
 	case silent >= 10*patience:
 		return unreachable

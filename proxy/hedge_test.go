@@ -12,7 +12,7 @@ func TestHedges(t *testing.T) {
 	tests := []struct {
 		what          string
 		waited, usual time.Duration
-		c             condition
+		c             serverCondition
 		want          bool
 	}{
 		{"a fast server, not yet late", 19 * ms, 0, healthy, false},
@@ -32,9 +32,9 @@ func TestHedges(t *testing.T) {
 func TestAfterSilence(t *testing.T) {
 	tests := []struct {
 		usual  time.Duration
-		c      condition
+		c      serverCondition
 		silent time.Duration
-		want   condition
+		want   serverCondition
 	}{
 		{0, healthy, 0, healthy},
 		{0, healthy, 99 * ms, healthy},
@@ -94,7 +94,7 @@ func TestUsualTime(t *testing.T) {
 
 func TestPreferSecond(t *testing.T) {
 	tests := []struct {
-		c1, c2       condition
+		c1, c2       serverCondition
 		load1, load2 int32
 		want         bool
 	}{
@@ -106,7 +106,7 @@ func TestPreferSecond(t *testing.T) {
 		{unreachable, suspect, 2, 1, true},
 	}
 	for _, tt := range tests {
-		if got := preferSecond(tt.c1, tt.c2, tt.load1, tt.load2); got != tt.want {
+		if got := isSecondServerBetter(tt.c1, tt.c2, tt.load1, tt.load2); got != tt.want {
 			t.Errorf("%v with %d calls or %v with %d: %v", tt.c1, tt.load1, tt.c2, tt.load2, got)
 		}
 	}

@@ -45,7 +45,7 @@ func TestFindIssuer(t *testing.T) {
 		"an unknown address":             {roster: legacy, port: 4},
 	} {
 		id := issuer.Server{Address: at(test.port).String(), Member: test.member}.ID(issuedKey)
-		got, err := findIssuer("c", actives, test.roster, []byte(id))
+		got, err := findServerByPredictionID("c", actives, test.roster, []byte(id))
 		if got != test.want || (err == nil) != (test.want != nil) {
 			t.Errorf("%s: got %v, %v", name, got, err)
 			continue
@@ -57,7 +57,7 @@ func TestFindIssuer(t *testing.T) {
 		}
 	}
 
-	if _, err := findIssuer("c", nil, roster, []byte("10.0.0.1_4-D.0")); !outcome.Has(err, outcome.NoServer) {
+	if _, err := findServerByPredictionID("c", nil, roster, []byte("10.0.0.1_4-D.0")); !outcome.Has(err, outcome.NoServer) {
 		t.Errorf("without active servers: got %v", err)
 	}
 }

@@ -202,7 +202,7 @@ func TestOtherModelsAreAlwaysSpread(t *testing.T) {
 func TestConsumersKeepTheirServers(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
 		to := m.proxy.cluster([]byte("c"), nil)
-		actives := to.actives(t.Context(), nil)
+		actives := to.activeBackends(t.Context(), nil)
 		for i := range 20 {
 			key := fmt.Appendf(nil, "consumer %d of a topic", i)
 			c := &call{request: request{p: m.proxy, m: &service.Method{}, class: workload.Update, cluster: to, key: key}}
@@ -217,7 +217,7 @@ func TestConsumersKeepTheirServers(t *testing.T) {
 func TestAChallengerHasALearningServer(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
 		train := m.proxy.methods[slices.IndexFunc(m.proxy.methods, func(m forwardedMethod) bool { return m.Name == "train" })]
-		copies := &mirror{contest: &contest{p: m.proxy}, cluster: "c", inFlightSem: make(chan struct{}, 20)}
+		copies := &trafficMirror{comparison: &modelComparison{p: m.proxy}, cluster: "c", inFlightSem: make(chan struct{}, 20)}
 		for i := range cap(copies.inFlightSem) {
 			id := fmt.Appendf(nil, "prediction %d of the model", i)
 			copies.inFlightSem <- struct{}{}
@@ -286,9 +286,9 @@ func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
 		m.expect("classify", 0, 1, 2)
 
 		// The first calls after a pause come before a new survey.
-		time.Sleep(demandLifetime)
-		d := m.proxy.cluster([]byte("c"), nil).survey.latestDemand.Load()
-		if d.shouldSpread(workload.Query) {
+		time.Sleep(loadEstimateLifetime)
+		d := m.proxy.cluster([]byte("c"), nil).survey.latestEstimate.Load()
+		if d.shouldUseAllServers(workload.Query) {
 			m.t.Error("an overload counts after a long pause")
 		}
 	})
@@ -296,16 +296,16 @@ func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
 
 func TestOverloads(t *testing.T) {
 	for name, test := range map[string]struct {
-		concurrency
+		callConcurrency
 		want bool
 	}{
-		"a client that waits for each answer": {concurrency{executing: 1, unanswered: 1}, false},
-		"a distant server that is idle":       {concurrency{executing: 0.05, unanswered: 3}, false},
-		"a queue at a busy server":            {concurrency{executing: 0.5, unanswered: 3}, true},
-		"a long queue for tiny calls":         {concurrency{executing: 0.1, unanswered: 12}, true},
-		"the clients of other proxies":        {concurrency{executing: 2, unanswered: 0.1}, true},
+		"a client that waits for each answer": {callConcurrency{executing: 1, unanswered: 1}, false},
+		"a distant server that is idle":       {callConcurrency{executing: 0.05, unanswered: 3}, false},
+		"a queue at a busy server":            {callConcurrency{executing: 0.5, unanswered: 3}, true},
+		"a long queue for tiny calls":         {callConcurrency{executing: 0.1, unanswered: 12}, true},
+		"the clients of other proxies":        {callConcurrency{executing: 2, unanswered: 0.1}, true},
 	} {
-		if got := test.overloadsOneServer(); got != test.want {
+		if got := test.wouldOverloadOneServer(); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

@@ -23,19 +23,19 @@ var (
 )
 
 // String returns the value of the label "condition" in the metrics.
-func (c condition) String() string { return [...]string{"healthy", "suspect", "unreachable"}[c] }
+func (c serverCondition) String() string { return [...]string{"healthy", "suspect", "unreachable"}[c] }
 
-// metrics returns the collector of the proxy's metrics.
-func (p *Proxy) metrics() metrics.Collector {
+// newMetricsCollector returns the collector of the proxy's metrics.
+func (p *Proxy) newMetricsCollector() metrics.Collector {
 	session := coord.Metrics(func() coord.Coordinator { return p.opt.Coordinator })
 	return func(set metrics.Set) {
 		set(forwardedCalls, float64(p.forwarded.Load()))
 		set(hedgedCalls, float64(p.hedges.Load()))
 		set(retriedCalls, float64(p.retries.Load()))
 		for c, n := range p.backends.countConditions() {
-			set(backendsByCondition, float64(n), condition(c).String())
+			set(backendsByCondition, float64(n), serverCondition(c).String())
 		}
-		p.contests.metrics(set)
+		p.comparisons.collectMetrics(set)
 		session(set)
 	}
 }

@@ -16,13 +16,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// mirror sends copies of clients' calls to one of the two models that are being compared, in the background. It drops a
-// copy, which then counts as missed, if the queue is full, or if the copy has not succeeded within the time limit of a
-// call.
-type mirror struct {
-	contest  *contest
-	cluster  string
-	maxBytes int64
+// trafficMirror sends copies of clients' calls to one of the two models that are being compared, in the background. It
+// drops a copy, which then counts as missed, if the queue is full, or if the copy has not succeeded within the time
+// limit of a call.
+type trafficMirror struct {
+	comparison *modelComparison
+	cluster    string
+	maxBytes   int64
 
 	queue chan *copiedCall
 
@@ -72,7 +72,7 @@ type copiedCall struct {
 	// stored here because it cannot be parsed from params once a trial.Request is appended.
 	affinity []byte
 
-	mirror   *mirror
+	mirror   *trafficMirror
 	deadline time.Time
 }
 
@@ -94,7 +94,7 @@ func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
 
 // isBacklogged reports whether the queue is more than half full. The other half is reserved for copies of updates, as
 // opposed to reads.
-func (m *mirror) isBacklogged() bool {
+func (m *trafficMirror) isBacklogged() bool {
 	return m.pendingCopies.Load() > maxQueuedCopies/2 || m.pendingBytes.Load() > m.maxBytes/2
 }
 
@@ -104,7 +104,7 @@ const mirrorStallTimeout = time.Second
 
 // isStalled reports whether the cluster has fallen behind: the queue is more than half full, or copies are pending and
 // none has succeeded for mirrorStallTimeout.
-func (m *mirror) isStalled(now time.Time) bool {
+func (m *trafficMirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	waiting := since != 0 && m.pendingCopies.Load() > 0
 	overdue := monotonic.Nanos(now)-since > int64(mirrorStallTimeout)
@@ -112,13 +112,13 @@ func (m *mirror) isStalled(now time.Time) bool {
 }
 
 // enqueue queues c without blocking. If there is no room, the copy counts as missed.
-func (m *mirror) enqueue(c *copiedCall) {
+func (m *trafficMirror) enqueue(c *copiedCall) {
 	if !c.isUpdate() && m.isBacklogged() {
 		return
 	}
 	now := time.Now()
 	c.mirror = m
-	c.deadline = now.Add(m.contest.p.opt.InterconnectTimeout)
+	c.deadline = now.Add(m.comparison.p.opt.InterconnectTimeout)
 	m.unansweredSince.CompareAndSwap(0, monotonic.Nanos(now))
 	m.pendingCopies.Add(1)
 	size := c.size()
@@ -136,17 +136,17 @@ var errMissed = errors.New("the copy was not sent")
 
 // recordEnd adds the result or error of the copied call c to the counts of the comparison, and stops counting c as
 // pending.
-func (m *mirror) recordEnd(c *copiedCall, result []byte, err error) {
+func (m *trafficMirror) recordEnd(c *copiedCall, result []byte, err error) {
 	if err == nil {
 		m.unansweredSince.Store(0)
 	}
-	m.contest.countCopy(c, result, err)
+	m.comparison.recordCopyOutcome(c, result, err)
 	m.pendingBytes.Add(-c.size())
 	m.pendingCopies.Add(-1)
 }
 
 // run sends the copies in their order until ctx is done.
-func (m *mirror) run(ctx context.Context) {
+func (m *trafficMirror) run(ctx context.Context) {
 	for {
 		var c *copiedCall
 		select {
@@ -165,17 +165,17 @@ func (m *mirror) run(ctx context.Context) {
 
 // send sends c, for which the caller has taken a token of m.inFlightSem. It waits while the cluster has no healthy
 // server, so that no copy is dropped while servers restart.
-func (m *mirror) send(ctx context.Context, c *copiedCall) {
-	p := m.contest.p
+func (m *trafficMirror) send(ctx context.Context, c *copiedCall) {
+	p := m.comparison.p
 	key, err := c.key()
 	for err == nil && time.Now().Before(c.deadline) {
 		to := p.clusterNamed(c.m.table.Type, m.cluster)
-		if server := chooseHealthyByHash(c.id, to.actives(ctx, nil)); server != nil {
-			r := outgoing{m: c.m, params: c.params, key: key, deadline: c.deadline}
+		if server := chooseHealthyByHash(c.id, to.activeBackends(ctx, nil)); server != nil {
+			r := outgoingCall{m: c.m, params: c.params, key: key, deadline: c.deadline}
 			if c.id != nil {
 				r.server = cmp.Or(to.awaitLearningServer(ctx, nil, c.m.class), server)
 			}
-			p.start(ctx, nil, r, to, c)
+			p.startCall(ctx, nil, r, to, c)
 			return
 		}
 		if !wait.Sleep(ctx, replacingRetryPause) {
@@ -194,7 +194,7 @@ func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 		h := fnv.New64a()
 		h.Write([]byte(server.addr))
 		h.Write(id)
-		if rank := h.Sum64(); server.state() == healthy && rank >= highest {
+		if rank := h.Sum64(); server.currentCondition() == healthy && rank >= highest {
 			best, highest = server, rank
 		}
 	}
@@ -212,7 +212,7 @@ func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 // Fail implements replier. If no connection could be made, it sends a randomly routed copy again. Other copies count as
 // failed, because a retry could change their order or apply them twice.
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
-	p := c.mirror.contest.p
+	p := c.mirror.comparison.p
 	again := func() {
 		wait.Sleep(p.ctx, replacingRetryPause)
 		c.mirror.send(p.ctx, c)
@@ -222,9 +222,9 @@ func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	}
 }
 
-// isModelRefusal reports whether a copy has failed because of its data or the model, so that a client's own call would
-// fail, too.
-func isModelRefusal(err error) bool {
+// isPermanentRefusal reports whether a copy has failed because of its data or the model, so that a client's own call
+// would fail, too.
+func isPermanentRefusal(err error) bool {
 	kind := outcome.OfText(err.Error())
 	return !errors.Is(err, errMissed) && !kind.Transient() && kind.Effect != outcome.UnknownEffect
 }

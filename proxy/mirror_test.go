@@ -33,7 +33,7 @@ func onTrial(t *testing.T, name string, pair wanted.Pair, test func(*testRing)) 
 func (x *testRing) expectCopies(want paired.Calls) {
 	x.Helper()
 	var got paired.Calls
-	if t := x.p.contests.find("T"); t != nil {
+	if t := x.p.comparisons.find("T"); t != nil {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		got = t.tally.Calls[1]
@@ -180,14 +180,14 @@ func TestShutdownSendsPendingCopies(t *testing.T) {
 		x.view.set(x.typ, "c@2")
 		x.expectCall("train", succeeds, "train0")
 		x.p.pairs.Set(nil)
-		x.p.contests.sweep()
+		x.p.comparisons.pruneEnded()
 
 		time.AfterFunc(time.Second, func() { x.view.set(x.typ, "c@2", x.servers[1].id) })
 		x.p.Shutdown(x.Context())
 		x.expectCopies(paired.Calls{Copied: 1})
 
-		x.p.contests.sweep()
-		if x.p.contests.find("T") != nil {
+		x.p.comparisons.pruneEnded()
+		if x.p.comparisons.find("T") != nil {
 			x.Error("the stopped trial outlasts its copies")
 		}
 	})
@@ -197,8 +197,8 @@ func TestShutdownSendsPendingCopies(t *testing.T) {
 func TestMirrorPrefersUpdates(t *testing.T) {
 	update := forwardedMethod{Method: &service.Method{Role: service.Write}}
 	prediction := forwardedMethod{Method: &service.Method{Role: service.Read}}
-	c := &contest{p: &Proxy{log: slog.New(slog.DiscardHandler)}}
-	m := &mirror{contest: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
+	c := &modelComparison{p: &Proxy{log: slog.New(slog.DiscardHandler)}}
+	m := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
 
 	for i, step := range []struct {
 		method         forwardedMethod
@@ -211,7 +211,7 @@ func TestMirrorPrefersUpdates(t *testing.T) {
 		}
 	}
 
-	empty := &mirror{contest: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
+	empty := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
 	empty.enqueue(&copiedCall{m: update})
 	empty.enqueue(&copiedCall{m: update, params: make([]byte, 1000)})
 	if len(empty.queue) != 1 || (<-empty.queue).params == nil {

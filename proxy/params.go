@@ -36,10 +36,10 @@ func parseRoutingKey(m *service.Method, params []byte) (name, key []byte, err er
 	return name, key, nil
 }
 
-// appendStamped appends params, which must be valid, to out, with stamp after the cluster's name. A stamp is the
-// version of the manifest that has routed a call, by which servers detect outdated routing. Any earlier stamp is
+// appendParamsWithStamp appends params, which must be valid, to out, with stamp after the cluster's name. A stamp is
+// the version of the manifest that has routed a call, by which servers detect outdated routing. Any earlier stamp is
 // removed, and a zero stamp is not added.
-func appendStamped(out, params []byte, stamp manifest.Stamp) []byte {
+func appendParamsWithStamp(out, params []byte, stamp manifest.Stamp) []byte {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
 	n, name := d.Array(), manifest.Unstamped(d.Raw())

@@ -41,11 +41,11 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 		return
 	}
 	if from == nil {
-		actives := c.actives(ctx, nil)
+		actives := c.activeBackends(ctx, nil)
 		if time.Since(c.manifestPolledAt) < manifestFetchPause || len(actives) == 0 {
 			return
 		}
-		if from = chooseRandom(actives, nil); from.state() != healthy {
+		if from = chooseRandom(actives, nil); from.currentCondition() != healthy {
 			return
 		}
 		c.manifestPolledAt = time.Now()
@@ -54,7 +54,7 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	switch {
 	case err != nil:
 		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
-	case refuser != nil || known == nil || supersedes(next, known):
+	case refuser != nil || known == nil || isNewerPlacement(next, known):
 		c.adoptPlacement(known, next)
 	case known.Stamp == next.Stamp:
 		c.manifestAheadSince = time.Time{}
@@ -66,9 +66,9 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	}
 }
 
-// supersedes reports whether next comes from a later manifest than known. If their stamps are equal, it compares their
-// revisions, because a server's change of address changes only the revision.
-func supersedes(next, known *manifest.Placement) bool {
+// isNewerPlacement reports whether next comes from a later manifest than known. If their stamps are equal, it compares
+// their revisions, because a server's change of address changes only the revision.
+func isNewerPlacement(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
 

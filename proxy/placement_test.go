@@ -168,7 +168,7 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			time.Sleep(time.Millisecond) // until its first probe has failed
 
 			c.adoptPlacement(c.placement.Load(), test.next(x).Placement())
-			if got := owner.state() == healthy; got != test.returned || owner.hasUnreportedMisses() == test.returned {
+			if got := owner.currentCondition() == healthy; got != test.returned || owner.hasUnreportedMisses() == test.returned {
 				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.hasUnreportedMisses())
 			}
 		})
@@ -194,7 +194,7 @@ func TestRevisionOrdersOnlyEqualRings(t *testing.T) {
 	later := earlier.Renew()
 	later.Revision = 1
 
-	if supersedes(earlier.Placement(), later.Placement()) {
+	if isNewerPlacement(earlier.Placement(), later.Placement()) {
 		t.Error("the earlier ring supersedes the later one")
 	}
 }

@@ -13,9 +13,9 @@ import (
 // A server stores each prediction until its label arrives. This file discards the duplicates that hedges and retries
 // leave on servers; see package attemptid.
 
-// prediction has the id by which servers can discard the duplicate predictions of a hedged or retried call of predict.
-// It is zero for other calls.
-type prediction struct {
+// predictionAttempts has the id by which servers can discard the duplicate predictions of a hedged or retried call of
+// predict. It is zero for other calls.
+type predictionAttempts struct {
 	// id is the id in the call's params, which is that of its first attempt.
 	id       attemptid.ID
 	attempts atomic.Uint32
@@ -92,7 +92,7 @@ func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []by
 		reply.Fail(b, rpc.ErrArgument)
 		return
 	}
-	actives := to.actives(ctx, b)
+	actives := to.activeBackends(ctx, b)
 	if len(actives) == 0 {
 		reply.Fail(b, errNoServer([]byte(to.name)))
 		return

@@ -87,7 +87,7 @@ func TestAggregate(t *testing.T) {
 		for _, r := range tt.results {
 			results = append(results, []byte(r))
 		}
-		got, err := aggregate([]byte("x"), tt.how, results)
+		got, err := aggregateResults([]byte("x"), tt.how, results)
 		if tt.want == "" {
 			if err != errNoResult {
 				t.Errorf("%d of %q: %q, %v", tt.how, tt.results, got, err)
@@ -121,28 +121,28 @@ func TestAggregationIsAFold(t *testing.T) {
 		for range n {
 			results = append(results, drawResult(t, how))
 		}
-		all, err := aggregate(nil, how, results)
+		all, err := aggregateResults(nil, how, results)
 		if err != nil {
 			t.Fatal(err)
 		}
 		cut := rapid.IntRange(1, n-1).Draw(t, "cut")
-		left, _ := aggregate(nil, how, results[:cut])
-		right, _ := aggregate(nil, how, results[cut:])
-		grouped, err := aggregate(nil, how, [][]byte{left, right})
+		left, _ := aggregateResults(nil, how, results[:cut])
+		right, _ := aggregateResults(nil, how, results[cut:])
+		grouped, err := aggregateResults(nil, how, [][]byte{left, right})
 		if err != nil || !bytes.Equal(grouped, all) {
 			t.Fatalf("% x grouped is % x, %v", all, grouped, err)
 		}
 		if how == service.AllAnd || how == service.AllOr {
 			slices.Reverse(results)
-			if reversed, _ := aggregate(nil, how, results); !bytes.Equal(reversed, all) {
+			if reversed, _ := aggregateResults(nil, how, results); !bytes.Equal(reversed, all) {
 				t.Fatalf("% x reversed is % x", all, reversed)
 			}
 		}
 	})
 }
 
-func drawConditions(t *rapid.T, min int) []condition {
-	return rapid.SliceOfN(rapid.SampledFrom([]condition{healthy, suspect, unreachable}), min, 8).Draw(t, "conditions")
+func drawConditions(t *rapid.T, min int) []serverCondition {
+	return rapid.SliceOfN(rapid.SampledFrom([]serverCondition{healthy, suspect, unreachable}), min, 8).Draw(t, "conditions")
 }
 
 // TestPickRandom: a random call goes to a server that has not been tried, to a
@@ -183,28 +183,28 @@ func TestPickRandom(t *testing.T) {
 func TestPickReplicas(t *testing.T) {
 	const h, s, u = healthy, suspect, unreachable
 	tests := []struct {
-		states []condition
+		states []serverCondition
 		n      int
 		reads  bool
 		want   []int
 	}{
-		{[]condition{h, h, h}, 2, true, []int{0, 1}},
-		{[]condition{h, h, h}, 2, false, []int{0, 1}},
-		{[]condition{h}, 2, false, []int{0}},
-		{[]condition{}, 2, false, nil},
-		{[]condition{u, h, h}, 2, true, []int{1}},
-		{[]condition{u, h, h}, 2, false, []int{1, 2}},
-		{[]condition{s, h, h}, 2, true, []int{1}},
-		{[]condition{s, h, h}, 2, false, []int{0, 1}},
-		{[]condition{s, u, h}, 2, true, []int{0}},
-		{[]condition{u, u, h}, 2, true, []int{2}},
-		{[]condition{u, u, s, h}, 2, true, []int{2}},
-		{[]condition{u, u, h}, 2, false, []int{2}},
-		{[]condition{u, u, u}, 2, true, []int{0, 1}},
-		{[]condition{u, u, u}, 2, false, []int{0, 1}},
-		{[]condition{u, h}, 1, true, []int{1}},
-		{[]condition{s, h}, 1, true, []int{0}},
-		{[]condition{u, h}, 1, false, []int{1}},
+		{[]serverCondition{h, h, h}, 2, true, []int{0, 1}},
+		{[]serverCondition{h, h, h}, 2, false, []int{0, 1}},
+		{[]serverCondition{h}, 2, false, []int{0}},
+		{[]serverCondition{}, 2, false, nil},
+		{[]serverCondition{u, h, h}, 2, true, []int{1}},
+		{[]serverCondition{u, h, h}, 2, false, []int{1, 2}},
+		{[]serverCondition{s, h, h}, 2, true, []int{1}},
+		{[]serverCondition{s, h, h}, 2, false, []int{0, 1}},
+		{[]serverCondition{s, u, h}, 2, true, []int{0}},
+		{[]serverCondition{u, u, h}, 2, true, []int{2}},
+		{[]serverCondition{u, u, s, h}, 2, true, []int{2}},
+		{[]serverCondition{u, u, h}, 2, false, []int{2}},
+		{[]serverCondition{u, u, u}, 2, true, []int{0, 1}},
+		{[]serverCondition{u, u, u}, 2, false, []int{0, 1}},
+		{[]serverCondition{u, h}, 1, true, []int{1}},
+		{[]serverCondition{s, h}, 1, true, []int{0}},
+		{[]serverCondition{u, h}, 1, false, []int{1}},
 	}
 	for _, tt := range tests {
 		if got := pickReplicas(nil, tt.states, tt.n, tt.reads); !slices.Equal(got, tt.want) {
@@ -224,7 +224,7 @@ func TestPickReplicasOnlyMembers(t *testing.T) {
 			t.Fatal("not appended")
 		}
 		got = got[1:]
-		hopeless := !slices.ContainsFunc(states, func(c condition) bool { return c != unreachable })
+		hopeless := !slices.ContainsFunc(states, func(c serverCondition) bool { return c != unreachable })
 		if len(got) < 1 || len(got) > n {
 			t.Fatalf("%d servers", len(got))
 		}
@@ -267,9 +267,9 @@ func TestDecideRetry(t *testing.T) {
 func TestAfterFailure(t *testing.T) {
 	reset := &rpc.CallError{Kind: &rpc.SystemError{Errno: syscall.ECONNRESET}}
 	tests := []struct {
-		c    condition
+		c    serverCondition
 		err  error
-		want condition
+		want serverCondition
 	}{
 		{healthy, &rpc.CallError{Kind: rpc.ErrConnect}, unreachable},
 		{suspect, &rpc.CallError{Kind: rpc.ErrConnect}, unreachable},
@@ -293,8 +293,8 @@ func TestPauses(t *testing.T) {
 		probePause(6) != 2*time.Second || probePause(1<<40) != 2*time.Second {
 		t.Error("probes", probePause(0), probePause(1), probePause(6))
 	}
-	if timeoutPause(1) != time.Second || timeoutPause(1<<40) != 30*time.Second {
-		t.Error("timeouts", timeoutPause(1), timeoutPause(1<<40))
+	if probePauseAfterTimeouts(1) != time.Second || probePauseAfterTimeouts(1<<40) != 30*time.Second {
+		t.Error("timeouts", probePauseAfterTimeouts(1), probePauseAfterTimeouts(1<<40))
 	}
 	for interconnect, want := range map[time.Duration]time.Duration{
 		100 * time.Millisecond: 100 * time.Millisecond, time.Second: time.Second,
@@ -364,7 +364,7 @@ func TestClassifyEnd(t *testing.T) {
 	for name, test := range map[string]struct {
 		err                    error
 		repeatable, replicated bool
-		want                   attemptEnd
+		want                   attemptOutcome
 	}{
 		"a result":                          {nil, false, false, succeeded},
 		"a later manifest":                  {remote(manifest.ErrOutdated.Error()), false, false, manifestOutdated},
@@ -376,7 +376,7 @@ func TestClassifyEnd(t *testing.T) {
 		"a timeout":                         {rpc.ErrTimeout, true, true, failedForGood},
 		"an error of the model":             {remote("unknown label"), true, true, failedForGood},
 	} {
-		if got := classifyEnd(test.err, test.repeatable, test.replicated); got != test.want {
+		if got := classifyAttempt(test.err, test.repeatable, test.replicated); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
 	}

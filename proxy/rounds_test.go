@@ -57,7 +57,7 @@ func TestUpdateReachesBothOwnersOnce(t *testing.T) {
 			func(x *testRing) {
 				x.Cleanup(x.servers[0].accept.freeze())
 				report := health.Report{Server: x.servers[0].id, Type: x.typ, Withdrawn: "a fault"}
-				time.AfterFunc(time.Second, func() { x.p.setWithdrawn(health.Reports{report}) })
+				time.AfterFunc(time.Second, func() { x.p.setFaultyServers(health.Reports{report}) })
 			},
 			succeeds, "clear_row1 clear_row2",
 		},

@@ -13,12 +13,12 @@ import (
 // beginSave prepares r, a call of save, for the given cluster. It adds a number that marks the files of all servers as
 // parts of the same save, and requests a MIX. It blocks the client's connection, so that no later call overtakes the
 // save.
-func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster) outgoing {
+func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoingCall, to *cluster) outgoingCall {
 	params := mpack.NewReader(r.params)
 	d := mpack.Decode(&params)
 	d.Array()
 	name, id := d.String(), d.String()
-	actives := to.actives(ctx, b)
+	actives := to.activeBackends(ctx, b)
 	if d.Err() != nil || len(actives) == 0 || p.opt.Coordinator == nil {
 		return r
 	}

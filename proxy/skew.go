@@ -22,10 +22,10 @@ import (
 // has answered.
 const skewGatherTimeout = 250 * time.Millisecond
 
-// gatherSkew sends r to all healthy servers and merges their answers, if r is a call of get_columns that asks for skew:
-// how the columns' values in queries differ from those in the examples. It reports false, and does nothing, for other
-// calls or if fewer than two servers are healthy.
-func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) bool {
+// gatherColumnSkew sends r to all healthy servers and merges their answers, if r is a call of get_columns that asks for
+// skew: how the columns' values in queries differ from those in the examples. It reports false, and does nothing, for
+// other calls or if fewer than two servers are healthy.
+func (p *Proxy) gatherColumnSkew(ctx context.Context, b *rpc.Batch, r outgoingCall, to *cluster, reply replier) bool {
 	if r.m.Name != "get_columns" || r.server != nil {
 		return false
 	}
@@ -34,8 +34,8 @@ func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cl
 	}
 
 	var servers []*backend
-	for _, server := range to.actives(ctx, b) {
-		if server.state() == healthy {
+	for _, server := range to.activeBackends(ctx, b) {
+		if server.currentCondition() == healthy {
 			servers = append(servers, server)
 		}
 	}
@@ -43,15 +43,15 @@ func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cl
 		return false
 	}
 
-	g := &skewMerger{client: reply, pendingServers: len(servers), skew: map[string]string{}}
+	g := &columnSkewMerger{client: reply, pendingServers: len(servers), skew: map[string]string{}}
 	for _, r.server = range servers {
-		p.start(ctx, b, r, to, g)
+		p.startCall(ctx, b, r, to, g)
 	}
 	return true
 }
 
-// skewMerger collects the servers' answers to get_columns, and replies to the client with the merged one.
-type skewMerger struct {
+// columnSkewMerger collects the servers' answers to get_columns, and replies to the client with the merged one.
+type columnSkewMerger struct {
 	mu sync.Mutex
 
 	// client is nil once it has its reply.
@@ -68,7 +68,7 @@ type skewMerger struct {
 }
 
 // Send implements replier. It merges one server's result, and replies to the client after the last server's.
-func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
+func (g *columnSkewMerger) Send(b *rpc.Batch, result []byte) {
 	skew, err := optional.ReadSkew(result)
 	if err != nil {
 		g.Fail(b, errNoResult)
@@ -85,7 +85,7 @@ func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 	maps.Copy(g.skew, skew)
 	first := g.fullestResult == nil
 	if first {
-		g.timer = time.AfterFunc(skewGatherTimeout, g.expire)
+		g.timer = time.AfterFunc(skewGatherTimeout, g.replyOnTimeout)
 	}
 	if first || values > g.fullestValueCount {
 		g.fullestResult, g.fullestValueCount = bytes.Clone(result), values
@@ -98,7 +98,7 @@ func (g *skewMerger) Send(b *rpc.Batch, result []byte) {
 }
 
 // Fail implements replier. The client gets err only if all servers have failed.
-func (g *skewMerger) Fail(b *rpc.Batch, err error) {
+func (g *columnSkewMerger) Fail(b *rpc.Batch, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -112,7 +112,7 @@ func (g *skewMerger) Fail(b *rpc.Batch, err error) {
 	}
 }
 
-func (g *skewMerger) expire() {
+func (g *columnSkewMerger) replyOnTimeout() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reply(nil)
@@ -120,7 +120,7 @@ func (g *skewMerger) expire() {
 
 // reply sends the client g.fullestResult, with the skew that all servers have reported merged in. It does nothing if
 // the client already has its reply. The caller holds the lock.
-func (g *skewMerger) reply(b *rpc.Batch) {
+func (g *columnSkewMerger) reply(b *rpc.Batch) {
 	if g.client == nil {
 		return
 	}

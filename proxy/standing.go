@@ -39,7 +39,7 @@ func (p *Proxy) registerPingMethod() {
 
 	p.server.HandleProbe(standing.Method, func(ctx context.Context) uint64 {
 		level := standing.Good
-		if p.checkReady() != nil || p.isDegraded() {
+		if p.checkReady() != nil || p.hasFaultyLocalServer() {
 			level = standing.Unready
 		}
 		if p.isCutOff() {
@@ -133,17 +133,17 @@ func (q *quorumChecker) check(ctx context.Context) standing.Level {
 	if justFailed || !q.coordinator.Session().Valid {
 		return standing.Isolated
 	}
-	if level := q.currentStanding(); level != standing.Isolated {
+	if level := q.currentReadiness(); level != standing.Isolated {
 		return level
 	}
 
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	wait.For(ctx, ended)
-	return q.currentStanding()
+	return q.currentReadiness()
 }
 
-func (q *quorumChecker) currentStanding() standing.Level {
+func (q *quorumChecker) currentReadiness() standing.Level {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {

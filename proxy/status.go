@@ -12,8 +12,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// status serves the RPC method get_proxy_status, which returns the proxy's options and counters. It ignores the params.
-func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+// handleProxyStatus serves the RPC method get_proxy_status, which returns the proxy's options and counters. It ignores
+// the params.
+func (p *Proxy) handleProxyStatus(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	p.requests.Add(1)
 	o := &p.opt
 	connected := ""
@@ -39,7 +40,7 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 	})
 	set := func(key, value string) { status[key] = value }
 	p.server.Status(set)
-	p.contests.status(set)
+	p.comparisons.addStatusEntries(set)
 	if certs := o.Access.Certs; certs != nil {
 		status["certificate_expires"] = number(certs.Certificate().NotAfter.Unix())
 		status[token.DigestKey] = certs.TokensDigest()

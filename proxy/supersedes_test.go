@@ -14,7 +14,7 @@ func TestNewAddressSupersedes(t *testing.T) {
 	s.Identity.Host = "10.0.0.2"
 	after := before.Admit(s, nil)
 	after.Revision++
-	if a, b := before.Placement(), after.Placement(); a.Stamp != b.Stamp || !supersedes(b, a) || supersedes(a, b) || supersedes(b, b) {
+	if a, b := before.Placement(), after.Placement(); a.Stamp != b.Stamp || !isNewerPlacement(b, a) || isNewerPlacement(a, b) || isNewerPlacement(b, b) {
 		t.Errorf("%v and %v are in the wrong order", a.Stamp, b.Stamp)
 	}
 }

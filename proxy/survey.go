@@ -27,11 +27,11 @@ const (
 	workloadReportTimeout = time.Second
 )
 
-// survey is the state with which the proxy periodically asks one cluster's servers for their load.
-type survey struct {
-	// latestDemand is the latest estimate of the cluster's load. It is nil until the servers have been asked for their
-	// load once, or a call has given up waiting for their answers.
-	latestDemand atomic.Pointer[demand]
+// loadSurvey is the state with which the proxy periodically asks one cluster's servers for their load.
+type loadSurvey struct {
+	// latestEstimate is the latest estimate of the cluster's load. It is nil until the servers have been asked for
+	// their load once, or a call has given up waiting for their answers.
+	latestEstimate atomic.Pointer[loadEstimate]
 
 	// firstDone is closed when the servers have been asked for their load for the first time.
 	firstDone chan struct{}
@@ -41,13 +41,13 @@ type survey struct {
 	reports map[*backend]workload.Report
 }
 
-// currentDemand returns the latest estimate of the cluster's load, and starts the next survey of its servers if that is
-// due. The cluster must have active servers.
-func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
+// currentLoadEstimate returns the latest estimate of the cluster's load, and starts the next survey of its servers if
+// that is due. The cluster must have active servers.
+func (c *cluster) currentLoadEstimate(ctx context.Context, b *rpc.Batch) *loadEstimate {
 	s := &c.survey
-	d := s.latestDemand.Load()
+	d := s.latestEstimate.Load()
 	if d.isOutdated() && !s.running.Load() && !s.running.Swap(true) {
-		c.p.spawn(c.surveyServers)
+		c.p.spawn(c.pollServerLoad)
 	}
 	if d != nil {
 		return d
@@ -59,12 +59,12 @@ func (c *cluster) currentDemand(ctx context.Context, b *rpc.Batch) *demand {
 	wait.Within(ctx, s.firstDone, firstSurveyWait)
 	// If the servers have not reported their load yet, assume an idle cluster, whose calls all go to one server. A
 	// wrong guess does no harm, because their reports soon correct it.
-	s.latestDemand.CompareAndSwap(nil, new(demand))
-	return s.latestDemand.Load()
+	s.latestEstimate.CompareAndSwap(nil, new(loadEstimate))
+	return s.latestEstimate.Load()
 }
 
 // isOutdated reports whether d is so old that the servers should be asked for their load again. d may be nil.
-func (d *demand) isOutdated() bool {
+func (d *loadEstimate) isOutdated() bool {
 	switch {
 	case d == nil:
 		return true
@@ -74,21 +74,21 @@ func (d *demand) isOutdated() bool {
 	return time.Since(d.surveyedAt) >= surveyInterval
 }
 
-// surveyServers asks the cluster's active servers for their load, and estimates how often one server alone would be
-// overloaded. It stores that estimate in c.survey.latestDemand.
-func (c *cluster) surveyServers() {
+// pollServerLoad asks the cluster's active servers for their load, and estimates how often one server alone would be
+// overloaded. It stores that estimate in c.survey.latestEstimate.
+func (c *cluster) pollServerLoad() {
 	s := &c.survey
 	defer s.running.Store(false)
-	reports := c.p.askWorkloads(c.lastActives.Load().backends)
+	reports := c.p.fetchLoadReports(c.lastActives.Load().backends)
 
-	var previous demand
-	if d := s.latestDemand.Load(); d != nil {
+	var previous loadEstimate
+	if d := s.latestEstimate.Load(); d != nil {
 		previous = *d
 	}
 	now := time.Now()
 	elapsed := now.Sub(previous.surveyedAt)
 
-	var learning, querying concurrency
+	var learning, querying callConcurrency
 	alwaysSpread := false
 	for server, report := range reports {
 		alwaysSpread = alwaysSpread || report.AlwaysSpread
@@ -105,9 +105,9 @@ func (c *cluster) surveyServers() {
 		}
 	}
 
-	next := previous.afterSurvey(now, learning, querying)
+	next := previous.withLoadSample(now, learning, querying)
 	next.alwaysSpread = alwaysSpread
-	s.latestDemand.Store(&next)
+	s.latestEstimate.Store(&next)
 	if s.reports == nil {
 		close(s.firstDone)
 	}
@@ -120,17 +120,17 @@ func meanConcurrency(total, elapsed time.Duration) float64 {
 	return float64(max(total, 0)) / float64(elapsed)
 }
 
-// askWorkloads returns the load reports of those servers that are healthy and answer.
-func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
+// fetchLoadReports returns the load reports of those servers that are healthy and answer.
+func (p *Proxy) fetchLoadReports(servers []*backend) map[*backend]workload.Report {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
 	reports := map[*backend]workload.Report{}
 	for _, server := range servers {
-		if server.state() != healthy {
+		if server.currentCondition() != healthy {
 			continue
 		}
 		asking.Go(func() {
-			if report, ok := p.askWorkload(server); ok {
+			if report, ok := p.fetchLoadReport(server); ok {
 				mu.Lock()
 				defer mu.Unlock()
 				reports[server] = report
@@ -141,13 +141,13 @@ func (p *Proxy) askWorkloads(servers []*backend) map[*backend]workload.Report {
 	return reports
 }
 
-// askWorkload asks a server for its load report. The flag in the result is false if the server has not answered.
-func (p *Proxy) askWorkload(server *backend) (workload.Report, bool) {
+// fetchLoadReport asks a server for its load report. The flag in the result is false if the server has not answered.
+func (p *Proxy) fetchLoadReport(server *backend) (workload.Report, bool) {
 	ctx, cancel := context.WithTimeout(p.ctx, workloadReportTimeout)
 	defer cancel()
 	result, err := p.probePool.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {
-	case isRemote(err):
+	case isRemoteError(err):
 		// The server does not know the method, so it runs the original C++ Jubatus or an earlier release.
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:

@@ -13,10 +13,10 @@ import (
 // clockTick is the resolution of the proxy's clock, and how often calls in flight are examined.
 const clockTick = 10 * time.Millisecond
 
-// clock measures the time in which the proxy has been running. It stands still while the
+// coarseClock measures the time in which the proxy has been running. It stands still while the
 // proxy gets no processor time, so that servers are not blamed for that, and while there are
 // no calls. Reading it costs next to nothing.
-type clock struct {
+type coarseClock struct {
 	time    atomic.Int64
 	stopped atomic.Bool
 
@@ -24,18 +24,18 @@ type clock struct {
 	wake chan struct{}
 }
 
-func newClock() *clock {
-	c := &clock{wake: make(chan struct{}, 1)}
+func newClock() *coarseClock {
+	c := &coarseClock{wake: make(chan struct{}, 1)}
 	c.time.Store(int64(clockTick))
 	return c
 }
 
 // now returns the clock's time, which is never 0.
-func (c *clock) now() time.Duration { return time.Duration(c.time.Load()) }
+func (c *coarseClock) now() time.Duration { return time.Duration(c.time.Load()) }
 
 // ensureRunning starts the clock if it has stopped. The caller must have counted its call first, or watchCalls could
 // miss it and stop the clock again.
-func (c *clock) ensureRunning() {
+func (c *coarseClock) ensureRunning() {
 	if c.stopped.Load() {
 		wait.Wake(c.wake)
 	}
@@ -56,7 +56,7 @@ func (p *Proxy) watchCalls() {
 		clock.time.Add(int64(elapsed))
 		last = now
 		idle++
-		if w.examine(elapsed) {
+		if w.examineCallsInFlight(elapsed) {
 			idle = 0
 		}
 		if idle < restAfter {
@@ -88,34 +88,34 @@ type callWatcher struct {
 	hedgeBudget      float64
 	requestsAtRefill uint64
 	servers          []*backend
-	lateCalls        []lateCall
+	overdueCalls     []overdueCall
 
 	// hasAttemptsToCancel is set if a server works on a query whose answer is no longer needed, and has not been told
 	// yet.
 	hasAttemptsToCancel bool
 }
 
-// lateCall is a call that a server has not answered in time.
-type lateCall struct {
+// overdueCall is a call that a server has not answered in time.
+type overdueCall struct {
 	c *call
 
 	// hedgeIndex is the index of the attempt to send, or hedgeRespondNow if the call can be answered without one.
 	hedgeIndex int
 }
 
-// examine hedges the calls in flight that are late, cancels those that are no longer needed, and checks their servers'
-// health. elapsed is how far the clock has advanced since the previous examination. It reports whether any call was in
-// flight.
-func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
+// examineCallsInFlight hedges the calls in flight that are late, cancels those that are no longer needed, and checks
+// their servers' health. elapsed is how far the clock has advanced since the previous examination. It reports whether
+// any call was in flight.
+func (w *callWatcher) examineCallsInFlight(elapsed time.Duration) (busy bool) {
 	w.servers = w.p.backends.appendBusy(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
 	}
 	now := w.p.backends.clock.now()
 	for _, b := range w.servers {
-		w.p.backends.checkSilence(b, now)
+		w.p.backends.probeIfSilent(b, now)
 		for i := range b.flight.backlogs {
-			b.flight.backlogs[i].addWait(elapsed)
+			b.flight.backlogs[i].accumulateWaitTime(elapsed)
 		}
 	}
 	requests := w.p.requests.Load()
@@ -128,15 +128,15 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 			w.examineCall(c, i, now)
 		}
 	})
-	for i, l := range w.lateCalls {
+	for i, l := range w.overdueCalls {
 		if l.hedgeIndex == hedgeRespondNow {
 			l.c.respondNow(&w.batch)
 		} else {
 			l.c.send(l.hedgeIndex, &w.batch)
 		}
-		w.lateCalls[i] = lateCall{}
+		w.overdueCalls[i] = overdueCall{}
 	}
-	w.lateCalls = w.lateCalls[:0]
+	w.overdueCalls = w.overdueCalls[:0]
 	w.batch.Flush()
 
 	if w.hasAttemptsToCancel {
@@ -150,7 +150,7 @@ func (w *callWatcher) examine(elapsed time.Duration) (busy bool) {
 }
 
 // examineCall checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge and appends
-// c to w.lateCalls. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps
+// c to w.overdueCalls. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps
 // the call from ending meanwhile.
 func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
@@ -169,7 +169,7 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 		return
 	}
 
-	health := condition(a.server.condition.Load())
+	health := serverCondition(a.server.condition.Load())
 	if rival := c.findConcurrentServer(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
 		bothAnswer := a.server.answeredAfter(a.sentAt) && rival.answeredAfter(a.sentAt)
@@ -192,7 +192,7 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	}
 	a.wasHedged = true
 	if next == hedgeRespondNow || next >= 0 {
-		w.lateCalls = append(w.lateCalls, lateCall{c, next})
+		w.overdueCalls = append(w.overdueCalls, overdueCall{c, next})
 	}
 	switch {
 	case next < 0:
@@ -219,7 +219,7 @@ func (c *call) findConcurrentServer(i int) *backend {
 	for other := range c.attemptsMade {
 		server := c.attempts[other].server
 		running := other != i && !slices.Contains(c.endedAttempts, other)
-		if running && condition(server.condition.Load()) == healthy {
+		if running && serverCondition(server.condition.Load()) == healthy {
 			return server
 		}
 	}
@@ -276,7 +276,7 @@ func (c *call) prepareHedge(slowServer *backend) (next int) {
 		return hedgeUnneeded
 	}
 	if c.m.Routing == service.Hashed && c.hasAnswer() {
-		if c.awaitsBetterCopy(slowServer) {
+		if c.mustAwaitOtherReplica(slowServer) {
 			return hedgeImpossible
 		}
 		c.pendingAttempts++
@@ -286,7 +286,7 @@ func (c *call) prepareHedge(slowServer *backend) (next int) {
 		c.pendingAttempts++
 		return hedgeRespondNow
 	}
-	server := c.hedgeServer()
+	server := c.chooseHedgeServer()
 	if server == nil {
 		return hedgeImpossible
 	}
@@ -306,22 +306,22 @@ func (c *call) prepareHedge(slowServer *backend) (next int) {
 	return next
 }
 
-// hedgeServer returns another server for a call that none has answered yet, or nil. The caller holds the lock.
-func (c *call) hedgeServer() *backend {
+// chooseHedgeServer returns another server for a call that none has answered yet, or nil. The caller holds the lock.
+func (c *call) chooseHedgeServer() *backend {
 	if c.attemptsMade == len(c.attempts) || c.placement != nil {
 		return nil
 	}
 	switch c.m.Routing {
 	case service.Random:
 		c.recordTriedServers()
-		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.state() == healthy {
+		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.currentCondition() == healthy {
 			return b
 		}
 	case service.Hashed:
 		// Servers that do not own the key may lack its data. So the call is hedged to one of them only if all owners
 		// have failed or are unreachable.
 		for i := range c.attemptsMade {
-			if a := &c.attempts[i]; a.err == nil && condition(a.server.condition.Load()) != unreachable {
+			if a := &c.attempts[i]; a.err == nil && serverCondition(a.server.condition.Load()) != unreachable {
 				return nil
 			}
 		}

@@ -18,8 +18,8 @@ import (
 // healthReadTimeout is the timeout for reading the servers' health reports from the coordination service.
 const healthReadTimeout = 5 * time.Second
 
-// followWithdrawals tracks which servers have unregistered themselves because of a fault, until the proxy is closed.
-func (p *Proxy) followWithdrawals() {
+// watchFaultyServers tracks which servers have unregistered themselves because of a fault, until the proxy is closed.
+func (p *Proxy) watchFaultyServers() {
 	c := p.opt.Coordinator
 	reported := c.Watch(p.ctx, health.Path)
 	sessions := c.SessionChanges(p.ctx)
@@ -37,7 +37,7 @@ func (p *Proxy) followWithdrawals() {
 
 		// Without a session, the proxy would never learn that faulty servers have recovered, so it stops avoiding them.
 		if !c.Session().Valid {
-			p.setWithdrawn(nil)
+			p.setFaultyServers(nil)
 			continue
 		}
 
@@ -48,14 +48,14 @@ func (p *Proxy) followWithdrawals() {
 			retry = time.After(time.Second)
 			continue
 		}
-		p.setWithdrawn(slices.DeleteFunc(reports, func(r health.Report) bool { return r.Withdrawn == "" }))
+		p.setFaultyServers(slices.DeleteFunc(reports, func(r health.Report) bool { return r.Withdrawn == "" }))
 	}
 }
 
-// setWithdrawn marks the servers that have an entry in reports as having unregistered themselves because of a fault,
-// and clears that mark on all others.
-func (p *Proxy) setWithdrawn(reports health.Reports) {
-	for _, r := range *p.withdrawalReports.Swap(&reports) {
+// setFaultyServers marks the servers that have an entry in reports as having unregistered themselves because of a
+// fault, and clears that mark on all others.
+func (p *Proxy) setFaultyServers(reports health.Reports) {
+	for _, r := range *p.faultyServerReports.Swap(&reports) {
 		if !reports.Has(r.Server) {
 			p.backends.get(r.Server).withdrawn.Store(false)
 		}
@@ -64,7 +64,7 @@ func (p *Proxy) setWithdrawn(reports health.Reports) {
 	for _, r := range reports {
 		b := p.backends.get(r.Server)
 		known := b.withdrawn.Swap(true)
-		if !known && !p.isLastResort(r) {
+		if !known && !p.canServeAsLastResort(r) {
 			p.closeConnections(b)
 		}
 	}
@@ -87,38 +87,40 @@ func (p *Proxy) closeConnections(b *backend) {
 // connsPerServer returns how many calls of this proxy a server can execute at a time.
 func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
-// isLastResort reports whether the faulty, unregistered server with the health report r may still get this proxy's
-// calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold the entire
-// model rather than a partition. That lets a machine that is cut off from the others keep answering.
-func (p *Proxy) isLastResort(r health.Report) bool {
+// canServeAsLastResort reports whether the faulty, unregistered server with the health report r may still get this
+// proxy's calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold the
+// entire model rather than a partition. That lets a machine that is cut off from the others keep answering.
+func (p *Proxy) canServeAsLastResort(r health.Report) bool {
 	table, known := service.Lookup(r.Type)
 	return known && !(table.Divided && table.Ring) && r.Server.Host == p.opt.Addr && r.Disk == ""
 }
 
-// orLastResort returns chosen, which may be nil, if that server can be reached. Otherwise, it returns a local server
-// that is not in tried and can still answer although it has unregistered itself; see isLastResort. If there is none, it
-// returns chosen.
-func (c *cluster) orLastResort(chosen *backend, tried []*backend) *backend {
-	if chosen != nil && chosen.state() != unreachable {
+// chosenOrLastResort returns chosen, which may be nil, if that server can be reached. Otherwise, it returns a local
+// server that is not in tried and can still answer although it has unregistered itself; see canServeAsLastResort. If
+// there is none, it returns chosen.
+func (c *cluster) chosenOrLastResort(chosen *backend, tried []*backend) *backend {
+	if chosen != nil && chosen.currentCondition() != unreachable {
 		return chosen
 	}
 
-	for _, r := range c.p.withdrawalReports.Load().Of(c.typ, c.name) {
-		if b := c.p.backends.get(r.Server); c.p.isLastResort(r) && !slices.Contains(tried, b) {
+	for _, r := range c.p.faultyServerReports.Load().Of(c.typ, c.name) {
+		if b := c.p.backends.get(r.Server); c.p.canServeAsLastResort(r) && !slices.Contains(tried, b) {
 			return b
 		}
 	}
 	return chosen
 }
 
-// isDegraded reports whether a server on the proxy's own host has unregistered itself because of a fault. The proxy
-// probably has the same fault.
-func (p *Proxy) isDegraded() bool {
-	return slices.ContainsFunc(*p.withdrawalReports.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
+// hasFaultyLocalServer reports whether a server on the proxy's own host has unregistered itself because of a fault. The
+// proxy probably has the same fault.
+func (p *Proxy) hasFaultyLocalServer() bool {
+	return slices.ContainsFunc(*p.faultyServerReports.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
 // isCutOff reports whether this machine seems to be cut off from the others: a local server has unregistered itself
 // because of a fault, and a server on another host cannot be reached.
-func (p *Proxy) isCutOff() bool { return p.isDegraded() && p.backends.countFailedHosts(p.opt.Addr) > 0 }
+func (p *Proxy) isCutOff() bool {
+	return p.hasFaultyLocalServer() && p.backends.countFailedHosts(p.opt.Addr) > 0
+}
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")

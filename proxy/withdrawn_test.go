@@ -22,12 +22,12 @@ func TestProxyFollowsWithdrawals(t *testing.T) {
 		defer other.Close()
 		p, _, servers, _ := setup(t, "recommender", 2, func(o *Options) { o.Coordinator = own })
 
-		expect := func(when string, err error, want condition) {
+		expect := func(when string, err error, want serverCondition) {
 			t.Helper()
 			synctest.Wait()
 			withdrawn, reporting := p.backends.get(servers[0].id), p.backends.get(servers[1].id)
-			if err != nil || withdrawn.state() != want || reporting.state() != healthy {
-				t.Errorf("%s, the conditions are %v and %v: %v", when, withdrawn.state(), reporting.state(), err)
+			if err != nil || withdrawn.currentCondition() != want || reporting.currentCondition() != healthy {
+				t.Errorf("%s, the conditions are %v and %v: %v", when, withdrawn.currentCondition(), reporting.currentCondition(), err)
 			}
 		}
 		publish := func(s *server, r health.Report) error {
@@ -61,7 +61,7 @@ func TestWithdrawnServerIsTheLastResort(t *testing.T) {
 	} {
 		onRing(t, name, test.typ, 0, func(x *testRing) {
 			report := health.Report{Server: x.servers[0].id, Type: test.typ, Name: "c", Withdrawn: "a fault", Disk: test.disk}
-			x.p.setWithdrawn(health.Reports{report})
+			x.p.setFaultyServers(health.Reports{report})
 			x.activate(1)
 			if !test.othersRun {
 				x.kill(1)
@@ -71,7 +71,7 @@ func TestWithdrawnServerIsTheLastResort(t *testing.T) {
 	}
 
 	onRing(t, "it refuses the call", "classifier", 0, func(x *testRing) {
-		x.p.setWithdrawn(health.Reports{{Server: x.servers[0].id, Type: x.typ, Name: "c", Withdrawn: "a fault"}})
+		x.p.setFaultyServers(health.Reports{{Server: x.servers[0].id, Type: x.typ, Name: "c", Withdrawn: "a fault"}})
 		x.activate(1)
 		x.kill(1)
 		x.fail("get_labels0", 1, outcome.NotReady)
@@ -79,7 +79,7 @@ func TestWithdrawnServerIsTheLastResort(t *testing.T) {
 	})
 
 	p := &Proxy{opt: Options{Addr: "10.0.0.1"}}
-	if p.isLastResort(health.Report{Server: coord.Identity{Host: "10.0.0.2"}, Type: "classifier"}) {
+	if p.canServeAsLastResort(health.Report{Server: coord.Identity{Host: "10.0.0.2"}, Type: "classifier"}) {
 		t.Error("a server of another machine is a last resort")
 	}
 }
@@ -104,7 +104,7 @@ func TestProxyThatIsCutOff(t *testing.T) {
 			for _, id := range test.withdrawn {
 				reports = append(reports, health.Report{Server: id, Withdrawn: "a fault"})
 			}
-			p.setWithdrawn(reports)
+			p.setFaultyServers(reports)
 			p.backends.get(coord.Identity{Host: "127.0.0.3", Port: 1}) // a healthy one
 			p.backends.get(test.failed).condition.Store(uint32(unreachable))
 
