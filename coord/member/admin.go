@@ -39,30 +39,30 @@ type Survey struct {
 // Look asks the slots in list for their state, and all other slots that their answers mention. Before it concludes that
 // there is no majority, it repeats the requests that have timed out, because the machines may only be busy.
 func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
-	client := newClient(certs, false)
+	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()
 
-	s := surveyWith(ctx, client, sortedAddresses(list))
+	s := surveySlots(ctx, client, sortedAddresses(list))
 	s.certs = certs
 	return s
 }
 
-func surveyWith(ctx context.Context, client *http.Client, addresses []string) *Survey {
+func surveySlots(ctx context.Context, client *http.Client, addresses []string) *Survey {
 	s := &Survey{Answers: make(map[string]*Answer), failures: make(map[string]error)}
-	s.askTransitively(ctx, client, addresses)
+	s.fetchStatesTransitively(ctx, client, addresses)
 
 	if s.Ensemble == nil {
 		late := slices.DeleteFunc(slices.Clone(s.Asked), func(address string) bool { return !os.IsTimeout(s.failures[address]) })
-		s.askTransitively(ctx, client, late)
+		s.fetchStatesTransitively(ctx, client, late)
 	}
 	return s
 }
 
-// askTransitively fetches the state of the slots at the given addresses, and then that of any new slots that their
-// answers mention. It adds the results to s.
-func (s *Survey) askTransitively(ctx context.Context, client *http.Client, asking []string) {
+// fetchStatesTransitively fetches the state of the slots at the given addresses, and then that of any new slots that
+// their answers mention. It adds the results to s.
+func (s *Survey) fetchStatesTransitively(ctx context.Context, client *http.Client, asking []string) {
 	for len(asking) > 0 {
-		answers, failures := askEach(ctx, client, asking)
+		answers, failures := fetchSlotStatesAndErrors(ctx, client, asking)
 		maps.Copy(s.Answers, answers)
 		maps.Copy(s.failures, failures)
 		s.Asked = slices.Compact(sortAddresses(slices.Concat(s.Asked, asking)))
@@ -113,7 +113,7 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 		return err
 	}
 	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
-		if err := c.setWantedSlots(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.withdrawalWrites(added, removed)...); err != nil {
+		if err := c.setDesiredVoters(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.slotExclusionWrites(added, removed)...); err != nil {
 			return fmt.Errorf("change the list of members: %w", err)
 		}
 		return nil
@@ -125,14 +125,14 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 // an election, so the slots are asked again a few times.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
-	voters := servingVoters(s.Answers, s.Ensemble.ID)
+	voters := votersWithQuorum(s.Answers, s.Ensemble.ID)
 	err := s.tryVoters(ctx, voters, f)
 	for n := 1; status.Code(err) == codes.PermissionDenied; n++ {
 		if len(voters) >= len(s.Ensemble.voters()) || n == surveys || ctx.Err() != nil {
 			return fmt.Errorf("members accept changes only from their own machines: run this on one of %s", String(voters))
 		}
 		time.Sleep(pause)
-		late := slices.DeleteFunc(servingVoters(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
+		late := slices.DeleteFunc(votersWithQuorum(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
 		voters = append(voters, late...)
 		if len(late) > 0 {
 			err = s.tryVoters(ctx, late, f)
@@ -146,7 +146,7 @@ func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Conte
 func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *ensembleClient) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
-		c, failed := connectTo(s.certs, slot)
+		c, failed := connectToMembers(s.certs, slot)
 		if failed != nil {
 			return failed
 		}
@@ -233,7 +233,7 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	if len(lacking) > 0 {
 		return fmt.Errorf("no answer with TLS from %s: first restart all processes with --tls and --insecure", joinAddresses(lacking))
 	}
-	c, err := connectTo(s.certs, servingVoters(s.Answers, s.Ensemble.ID)...)
+	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return err
 	}

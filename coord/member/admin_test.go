@@ -126,31 +126,31 @@ func TestCheck(t *testing.T) {
 
 func TestSurvivor(t *testing.T) {
 	members := []Member{{ID: 1}, {ID: 2}, {ID: 3}}
-	a := remainingData{slot: Slot{"A", 2379, 2380}, isLocal: true, logEnd: logPosition{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
-	b := remainingData{slot: Slot{"B", 2379, 2380}, logEnd: logPosition{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
+	a := survivingMemberData{slot: Slot{"A", 2379, 2380}, isLocal: true, logEnd: logPosition{2, 10}, record: &Record{Ensemble: 7, Member: 1}, members: members}
+	b := survivingMemberData{slot: Slot{"B", 2379, 2380}, logEnd: logPosition{2, 11}, record: &Record{Ensemble: 7, Member: 2}, members: members}
 	successor := a
 	successor.logEnd, successor.record = logPosition{1, 5}, &Record{Ensemble: 8, Member: 9, Ancestors: []ID{7, 8}}
 	s := survey(true, "A", "b", "c")
 	for name, c := range map[string]struct {
-		left      map[string]remainingData
+		left      map[string]survivingMemberData
 		destroyed []string
 		serves    bool
 		want      string // the slot, or a part of the error
 	}{
-		"one is left":              {map[string]remainingData{"A:2379": a}, []string{"B:2379", "C:2379"}, false, "A:2379"},
-		"a silent one is not lost": {map[string]remainingData{"A:2379": a}, []string{"B:2379"}, false, "--destroyed B:2379,C:2379"},
-		"two are left":             {map[string]remainingData{"A:2379": a, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "most members still have"},
+		"one is left":              {map[string]survivingMemberData{"A:2379": a}, []string{"B:2379", "C:2379"}, false, "A:2379"},
+		"a silent one is not lost": {map[string]survivingMemberData{"A:2379": a}, []string{"B:2379"}, false, "--destroyed B:2379,C:2379"},
+		"two are left":             {map[string]survivingMemberData{"A:2379": a, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "most members still have"},
 		"nothing is left":          {nil, []string{"A:2379", "B:2379", "C:2379"}, false, "no slot has any data"},
-		"it serves":                {map[string]remainingData{"A:2379": a}, nil, true, "has a majority"},
-		"the data of a successor":  {map[string]remainingData{"A:2379": successor, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "A:2379"},
-		"another machine has it":   {map[string]remainingData{"B:2379": b}, []string{"B:2379", "C:2379"}, false, "B:2379 has the latest data"},
+		"it serves":                {map[string]survivingMemberData{"A:2379": a}, nil, true, "has a majority"},
+		"the data of a successor":  {map[string]survivingMemberData{"A:2379": successor, "B:2379": b}, []string{"B:2379", "C:2379"}, false, "A:2379"},
+		"another machine has it":   {map[string]survivingMemberData{"B:2379": b}, []string{"B:2379", "C:2379"}, false, "B:2379 has the latest data"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := *s
 			if !c.serves {
 				s.Ensemble = nil
 			}
-			best, err := s.chooseSurvivor(c.left, c.destroyed)
+			best, err := s.chooseDataToRecover(c.left, c.destroyed)
 			text := best.slot.String()
 			if err != nil {
 				text = err.Error()
@@ -192,7 +192,7 @@ func TestSnapshots(t *testing.T) {
 		{now.Add(-time.Hour), now.Add(-time.Hour), false},
 		{now.Add(-13 * time.Hour), now, true},
 	} {
-		if got := snapshotDue(now, c.newest, c.started); got != c.want {
+		if got := isSnapshotDue(now, c.newest, c.started); got != c.want {
 			t.Errorf("newest %v, started %v: %v", c.newest, c.started, got)
 		}
 	}
@@ -200,7 +200,7 @@ func TestSnapshots(t *testing.T) {
 	m := newMachines(t, 1)
 	m.start(0)
 	m.settled()
-	h := &slotHost{Slot: m.slots[0], folder: folder(t.TempDir()), child: &child{started: now.Add(-time.Hour)}, quota: defaultQuota}
+	h := &slotHost{Slot: m.slots[0], folder: memberFolder(t.TempDir()), child: &memberProcess{started: now.Add(-time.Hour)}, quota: defaultQuota}
 	dir := h.folder.path(snapshotDir)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)

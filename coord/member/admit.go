@@ -30,9 +30,9 @@ type joinRequest struct {
 	Token string `json:"token"`
 }
 
-// An admission is a voter's answer to an accepted request to join the ensemble. It has what the new member needs to
+// A joinResponse is a voter's answer to an accepted request to join the ensemble. It has what the new member needs to
 // start.
-type admission struct {
+type joinResponse struct {
 	Member ID `json:"member"`
 
 	// Initial maps the names of all members to their peer URLs. The new member needs it for its first start.
@@ -57,14 +57,14 @@ const addMemberTimeout = 4 * changeTimeout
 // maxJoinRequestBytes is the size limit for the body of a slot's request to join the ensemble.
 const maxJoinRequestBytes = 4 << 10
 
-// requestAdmission asks one voter of ensemble after the other to add a member for this slot, until one does.
-func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble ID) (*admission, error) {
+// requestToJoin asks one voter of ensemble after the other to add a member for this slot, until one does.
+func (h *slotHost) requestToJoin(ctx context.Context, s observedState, ensemble ID) (*joinResponse, error) {
 	a := joinRequest{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
 	h.joinToken.Store(&a.Token)
 	defer h.joinToken.Store(nil)
 	err := fmt.Errorf("no member of ensemble %s answers", ensemble)
-	for _, slot := range servingVoters(s.answers, ensemble) {
-		var admitted *admission
+	for _, slot := range votersWithQuorum(s.answers, ensemble) {
+		var admitted *joinResponse
 		if admitted, err = a.send(ctx, h.client, slot); err == nil {
 			return admitted, nil
 		}
@@ -73,8 +73,8 @@ func (h *slotHost) requestAdmission(ctx context.Context, s situation, ensemble I
 	return nil, err
 }
 
-func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*admission, error) {
-	ctx, cancel := context.WithTimeout(ctx, askSlotTimeout+joinConfirmTimeout+addMemberTimeout)
+func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*joinResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchSlotStateTimeout+joinConfirmTimeout+addMemberTimeout)
 	defer cancel()
 	text, err := json.Marshal(a)
 	if err != nil {
@@ -96,7 +96,7 @@ func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*
 	if resp.StatusCode != http.StatusOK {
 		return nil, errors.New(strings.TrimSpace(string(answer)))
 	}
-	admitted := &admission{}
+	admitted := &joinResponse{}
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
@@ -132,7 +132,7 @@ func (a *joinRequest) verify(ctx context.Context, slot Slot, client *http.Client
 }
 
 // handleJoinRequest serves the HTTP request with which another slot asks to join the ensemble.
-func (f *front) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
+func (f *clientPortServer) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
 	var a joinRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxJoinRequestBytes)).Decode(&a); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -149,7 +149,7 @@ func (f *front) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
 
 // admitSlot adds a learner for the slot that has sent the join request a, if the ensemble wants a member there and the
 // slot confirms that it has sent the request.
-func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error) {
+func (f *clientPortServer) admitSlot(ctx context.Context, a joinRequest) (*joinResponse, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 
 	// Adding a member removes any earlier member at the same address, so a forged or stale request must be refused
 	// first.
-	if err := a.verify(ctx, slot, newClient(f.certs, !e.Encrypted)); err != nil {
+	if err := a.verify(ctx, slot, newSlotHTTPClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
 	f.addMemberMu.Lock() // etcd may ignore a change of membership while another is in progress
@@ -184,5 +184,5 @@ func (f *front) admitSlot(ctx context.Context, a joinRequest) (*admission, error
 	if err != nil {
 		return nil, err
 	}
-	return &admission{Member: id, Initial: members, Open: opened.Count > 0}, nil
+	return &joinResponse{Member: id, Initial: members, Open: opened.Count > 0}, nil
 }

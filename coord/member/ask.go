@@ -21,9 +21,9 @@ import (
 // not the slot's etcd member runs.
 const slotPath = "/jubatus/slot"
 
-// askSlotTimeout is the timeout for asking a slot for its state. It exceeds quorumReadTimeout, which the slot's member
-// may need to answer.
-const askSlotTimeout = quorumReadTimeout + 500*time.Millisecond
+// fetchSlotStateTimeout is the timeout for asking a slot for its state. It exceeds quorumReadTimeout, which the slot's
+// member may need to answer.
+const fetchSlotStateTimeout = quorumReadTimeout + 500*time.Millisecond
 
 // maxAnswerBytes is the largest size of an Answer that is read.
 const maxAnswerBytes = 1 << 20
@@ -32,13 +32,13 @@ const maxAnswerBytes = 1 << 20
 // decision, which an address that no machine has any more would delay.
 const connectTimeout = 400 * time.Millisecond
 
-// newClient returns an HTTP client for polling the state of slots. It uses TLS unless certs is nil. With certs,
+// newSlotHTTPClient returns an HTTP client for polling the state of slots. It uses TLS unless certs is nil. With certs,
 // insecure lets it also reach slots that have no TLS.
-func newClient(certs *cert.Folder, insecure bool) *http.Client {
+func newSlotHTTPClient(certs *cert.Folder, insecure bool) *http.Client {
 	dial := etcd.Dialer(certs, insecure, connectTimeout)
 	return &http.Client{Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, askSlotTimeout) // the limit also covers the TLS handshake
+			ctx, cancel := context.WithTimeout(ctx, fetchSlotStateTimeout) // the limit also covers the TLS handshake
 			defer cancel()
 			return dial(ctx, addr)
 		},
@@ -57,19 +57,20 @@ type Process struct {
 // Ask fetches the state of the slots at addresses, and returns it by address. Each slot is asked directly, which also
 // works while the ensemble has no majority. Slots that do not answer are missing in the result.
 func Ask(ctx context.Context, certs *cert.Folder, addresses []string) map[string]*Answer {
-	client := newClient(certs, false)
+	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()
-	return askAll(ctx, client, addresses)
+	return fetchSlotStates(ctx, client, addresses)
 }
 
-func askAll(ctx context.Context, client *http.Client, addresses []string) map[string]*Answer {
-	answers, _ := askEach(ctx, client, addresses)
+func fetchSlotStates(ctx context.Context, client *http.Client, addresses []string) map[string]*Answer {
+	answers, _ := fetchSlotStatesAndErrors(ctx, client, addresses)
 	return answers
 }
 
-// askEach asks the slots at addresses for their state, and returns an Answer or an error for each address.
-func askEach(ctx context.Context, client *http.Client, addresses []string) (map[string]*Answer, map[string]error) {
-	ctx, cancel := context.WithTimeout(ctx, askSlotTimeout)
+// fetchSlotStatesAndErrors asks the slots at addresses for their state, and returns an Answer or an error for each
+// address.
+func fetchSlotStatesAndErrors(ctx context.Context, client *http.Client, addresses []string) (map[string]*Answer, map[string]error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchSlotStateTimeout)
 	defer cancel()
 	answers := make(map[string]*Answer, len(addresses))
 	failures := make(map[string]error)
@@ -77,7 +78,7 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 	var wg sync.WaitGroup
 	for _, address := range addresses {
 		wg.Go(func() {
-			a, err := askSlot(ctx, client, address, "")
+			a, err := fetchSlotState(ctx, client, address, "")
 
 			mu.Lock()
 			defer mu.Unlock()
@@ -92,11 +93,11 @@ func askEach(ctx context.Context, client *http.Client, addresses []string) (map[
 	return answers, failures
 }
 
-// askLog returns the end of the write-ahead log of the slot at address.
-func askLog(ctx context.Context, certs *cert.Folder, address string) (logPosition, error) {
-	client := newClient(certs, false)
+// fetchLastLogPosition returns the end of the write-ahead log of the slot at address.
+func fetchLastLogPosition(ctx context.Context, certs *cert.Folder, address string) (logPosition, error) {
+	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()
-	a, err := askSlot(ctx, client, address, "?log")
+	a, err := fetchSlotState(ctx, client, address, "?log")
 	if err == nil && a.Log == nil {
 		err = errors.New("the log cannot be read")
 	}
@@ -106,7 +107,7 @@ func askLog(ctx context.Context, certs *cert.Folder, address string) (logPositio
 	return *a.Log, nil
 }
 
-func askSlot(ctx context.Context, client *http.Client, address, query string) (*Answer, error) {
+func fetchSlotState(ctx context.Context, client *http.Client, address, query string) (*Answer, error) {
 	slot, err := parseSlot(address)
 	if err != nil {
 		return nil, err
@@ -141,16 +142,16 @@ func certExpiry(certs *cert.Folder) time.Time {
 	return certs.Certificate().NotAfter
 }
 
-// answerHandler returns a handler that serves the result of the function answer. It adds the last position of the
+// newSlotStateHandler returns a handler that serves the result of the function answer. It adds the last position of the
 // write-ahead log in f only if the query has "log", since that requires reading the whole log.
-func answerHandler(f folder, answer func(context.Context) Answer) http.Handler {
+func newSlotStateHandler(f memberFolder, answer func(context.Context) Answer) http.Handler {
 	// Only one request reads the log at a time, because that takes megabytes of memory.
 	var reading sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		a := answer(r.Context())
 		if r.URL.Query().Has("log") {
 			reading.Lock()
-			end, err := readLog(f.dataDir())
+			end, err := readLastLogPosition(f.dataDir())
 			reading.Unlock()
 			if err == nil {
 				a.Log = &end
@@ -179,7 +180,7 @@ func programName(args []string) string {
 	return name
 }
 
-// thisProcess returns the program name and process id of this process, with the current time as Since.
-func thisProcess() Process {
+// describeThisProcess returns the program name and process id of this process, with the current time as Since.
+func describeThisProcess() Process {
 	return Process{Program: programName(os.Args), PID: os.Getpid(), Since: time.Now()}
 }

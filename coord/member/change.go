@@ -26,8 +26,8 @@ type ensembleClient struct {
 	*clientv3.Client
 }
 
-// clientConfig returns the configuration for an etcd client of the members in slots.
-func clientConfig(certs *cert.Folder, slots ...Slot) clientv3.Config {
+// etcdClientConfig returns the configuration for an etcd client of the members in slots.
+func etcdClientConfig(certs *cert.Folder, slots ...Slot) clientv3.Config {
 	c := clientv3.Config{Logger: zap.NewNop(), DialOptions: etcd.DialOptions(certs, false)}
 	for _, s := range slots {
 		c.Endpoints = append(c.Endpoints, "http://"+s.Addr())
@@ -35,17 +35,17 @@ func clientConfig(certs *cert.Folder, slots ...Slot) clientv3.Config {
 	return c
 }
 
-// connectTo returns a client of the members in these slots.
-func connectTo(certs *cert.Folder, slots ...Slot) (*ensembleClient, error) {
-	client, err := clientv3.New(clientConfig(certs, slots...))
+// connectToMembers returns a client of the members in these slots.
+func connectToMembers(certs *cert.Folder, slots ...Slot) (*ensembleClient, error) {
+	client, err := clientv3.New(etcdClientConfig(certs, slots...))
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", String(slots), err)
 	}
 	return &ensembleClient{client}, nil
 }
 
-// servingVoters returns the slots whose answers show a voter of ensemble that is in contact with a majority.
-func servingVoters(answers map[string]*Answer, ensemble ID) (slots []Slot) {
+// votersWithQuorum returns the slots whose answers show a voter of ensemble that is in contact with a majority.
+func votersWithQuorum(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	for _, address := range sortedKeys(answers) {
 		m := answers[address].Member
 		if m == nil || m.Learner || m.Ensemble.ID != ensemble || !m.Ensemble.Serves {
@@ -69,9 +69,9 @@ func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setWantedSlots replaces the stored list of the slots that should have voters with newSlots, and executes writes in
+// setDesiredVoters replaces the stored list of the slots that should have voters with newSlots, and executes writes in
 // the same transaction. It returns errChanged if the stored list differs from oldSlots.
-func (c *ensembleClient) setWantedSlots(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
+func (c *ensembleClient) setDesiredVoters(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(oldSlots))
 	if len(oldSlots) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
@@ -84,9 +84,9 @@ func (c *ensembleClient) setWantedSlots(ctx context.Context, oldSlots, newSlots 
 	return err
 }
 
-// openWhenConfirmed lets a new ensemble begin to accept writes, provided that every voter in e.Wanted has confirmed
-// that its membership is permanent. Otherwise, it changes nothing.
-func (c *ensembleClient) openWhenConfirmed(ctx context.Context, e *Ensemble) error {
+// enableWritesIfAllJoined lets a new ensemble begin to accept writes, provided that every voter in e.Wanted has
+// confirmed that its membership is permanent. Otherwise, it changes nothing.
+func (c *ensembleClient) enableWritesIfAllJoined(ctx context.Context, e *Ensemble) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
 		for _, m := range e.membersAt(w) {
@@ -131,7 +131,7 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress strin
 			return err
 		}
 		wanted[i] = newSlot.String()
-		if err := c.setWantedSlots(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
+		if err := c.setDesiredVoters(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
 			return err
 		}
 	}

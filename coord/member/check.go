@@ -30,10 +30,10 @@ func (s *Survey) Check() []Problem {
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
-		return append(s.checkAlarms(), s.checkLostMajority()...)
+		return append(s.diagnoseAlarms(), s.diagnoseLostMajority()...)
 	}
 	e := s.Ensemble
-	problems := s.checkAlarms()
+	problems := s.diagnoseAlarms()
 	if !e.Open {
 		problems = append(problems, Problem{"the ensemble is not complete, and accepts no writes yet", "see below"})
 	}
@@ -45,7 +45,7 @@ func (s *Survey) Check() []Problem {
 		}
 	}
 	for _, w := range e.memberSlots() {
-		if p := s.checkSlot(w); p != (Problem{}) {
+		if p := s.diagnoseSlot(w); p != (Problem{}) {
 			problems = append(problems, p)
 		}
 	}
@@ -74,8 +74,8 @@ func (s *Survey) describeFailures(silent ...string) string {
 	return " (" + strings.Join(slices.Compact(reasons), "; ") + ")"
 }
 
-// checkAlarms returns a problem for each of etcd's CORRUPT alarms, which mean that the members' data differ.
-func (s *Survey) checkAlarms() (problems []Problem) {
+// diagnoseAlarms returns a problem for each of etcd's CORRUPT alarms, which mean that the members' data differ.
+func (s *Survey) diagnoseAlarms() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]
 		if a == nil || a.Member == nil {
@@ -98,8 +98,8 @@ func (s *Survey) checkAlarms() (problems []Problem) {
 	return problems
 }
 
-// checkSlot returns what is wrong at the address w, which should have a member, or the zero Problem.
-func (s *Survey) checkSlot(w string) Problem {
+// diagnoseSlot returns what is wrong at the address w, which should have a member, or the zero Problem.
+func (s *Survey) diagnoseSlot(w string) Problem {
 	a := s.Answers[w]
 	switch {
 	case a == nil && s.Ensemble.Voters > 0:
@@ -136,9 +136,9 @@ func (s *Survey) checkSlot(w string) Problem {
 
 const noMajorityText = "most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX"
 
-// checkLostMajority returns the reasons why there is no majority.
-func (s *Survey) checkLostMajority() []Problem {
-	if moved := s.checkMovedSlots(); len(moved) > 0 {
+// diagnoseLostMajority returns the reasons why there is no majority.
+func (s *Survey) diagnoseLostMajority() []Problem {
+	if moved := s.diagnoseMovedSlots(); len(moved) > 0 {
 		return moved
 	}
 
@@ -208,9 +208,9 @@ func (s *Survey) checkLostMajority() []Problem {
 	return problems
 }
 
-// checkMovedSlots returns the problems of slots whose machine has a new address, and that have their data but still
+// diagnoseMovedSlots returns the problems of slots whose machine has a new address, and that have their data but still
 // wait for the other members. The old addresses do not answer then, although nothing is lost.
-func (s *Survey) checkMovedSlots() (problems []Problem) {
+func (s *Survey) diagnoseMovedSlots() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]
 		if a == nil || a.Record == nil || !a.Data || a.Member != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/childenv"
 )
 
-// child is a child process that runs an etcd member.
-type child struct {
+// memberProcess is a child process that runs an etcd member.
+type memberProcess struct {
 	cmd *exec.Cmd
 
 	// secret is what this process sends first on a connection to the member, so that the member accepts calls that it
@@ -36,9 +36,9 @@ type child struct {
 	started  time.Time
 }
 
-// startChild starts an etcd member in a child process, which ends when this process does. The child inherits lock, the
-// locked file of the member's directory, and listener, the socket of its client port.
-func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*child, error) {
+// startMemberProcess starts an etcd member in a child process, which ends when this process does. The child inherits
+// lock, the locked file of the member's directory, and listener, the socket of its client port.
+func startMemberProcess(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*memberProcess, error) {
 	// Prefer /proc/self/exe, which still names this program after an upgrade has replaced its file.
 	self := "/proc/self/exe"
 	if _, err := os.Stat(self); err != nil {
@@ -50,7 +50,7 @@ func startChild(l launchSpec, lock, listener *os.File, logger *slog.Logger) (*ch
 	if err != nil {
 		return nil, fmt.Errorf("start the member: %w", err)
 	}
-	c := &child{secret: l.Secret, done: make(chan struct{}), started: time.Now()}
+	c := &memberProcess{secret: l.Secret, done: make(chan struct{}), started: time.Now()}
 	c.cmd = &exec.Cmd{
 		Path:       self,
 		Args:       []string{processName, l.Slot.String(), "for", l.Process.Program, "pid", fmt.Sprint(l.Process.PID)},
@@ -101,7 +101,7 @@ func explainExit(ended error, log *logRelay, panicked string) error {
 
 // stop stops the member, and waits until its process has ended. Only this process then holds the lock on the member's
 // directory.
-func (c *child) stop() {
+func (c *memberProcess) stop() {
 	c.stopping.Store(true)
 	c.input.Close()
 	select {

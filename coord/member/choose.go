@@ -24,7 +24,7 @@ func (s *Survey) SetVoters(ctx context.Context, n int) error {
 		return errors.New("this ensemble does not choose its members itself, because they were not started with jubatus up; " +
 			"see jubatus cluster add")
 	}
-	if err := checkVoters(n); err != nil {
+	if err := checkVoterCount(n); err != nil {
 		return err
 	}
 	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
@@ -49,9 +49,9 @@ func (s *Survey) Chosen() (slots []Slot) {
 	return slots
 }
 
-// setPlacement stores p as the desired membership of e. It returns errChanged if the operator has meanwhile changed the
-// list of desired voters, or has excluded an address that p would add.
-func (c *ensembleClient) setPlacement(ctx context.Context, e *Ensemble, p placement) error {
+// setDesiredMembership stores p as the desired membership of e. It returns errChanged if the operator has meanwhile
+// changed the list of desired voters, or has excluded an address that p would add.
+func (c *ensembleClient) setDesiredMembership(ctx context.Context, e *Ensemble, p desiredMembership) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {
 		conditions = append(conditions, clientv3.Compare(clientv3.CreateRevision(etcd.WithdrawnKeys+slot), "=", 0))
@@ -67,17 +67,17 @@ func (c *ensembleClient) setPlacement(ctx context.Context, e *Ensemble, p placem
 	return err
 }
 
-// checkVoters returns an error unless n is a supported number of voters: 3, 5 or 7.
-func checkVoters(n int) error {
+// checkVoterCount returns an error unless n is a supported number of voters: 3, 5 or 7.
+func checkVoterCount(n int) error {
 	if n%2 == 0 || n < defaultVoters || n > maxVoters {
 		return fmt.Errorf("%d voters: it must be 3, 5 or 7", n)
 	}
 	return nil
 }
 
-// withdrawalWrites returns the writes that exclude the slots in removed from the ensemble's automatic choice of
+// slotExclusionWrites returns the writes that exclude the slots in removed from the ensemble's automatic choice of
 // members, and make those in added eligible again. Otherwise, the ensemble would choose a removed slot again.
-func (e *Ensemble) withdrawalWrites(added, removed []string) (writes []clientv3.Op) {
+func (e *Ensemble) slotExclusionWrites(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil
 	}

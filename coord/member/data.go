@@ -39,15 +39,15 @@ const damagePrefix = "the data is damaged: "
 func (e *damageError) Error() string { return damagePrefix + e.cause.Error() }
 func (e *damageError) Unwrap() error { return e.cause }
 
-func databaseOf(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
+func databasePath(dir string) string { return filepath.Join(dir, "member", "snap", "db") }
 
-// hasLog reports whether a member's data has a write-ahead log.
-func hasLog(dir string) bool { return len(files.Glob(dir, "member/wal/*.wal")) > 0 }
+// hasWAL reports whether a member's data has a write-ahead log.
+func hasWAL(dir string) bool { return len(files.Glob(dir, "member/wal/*.wal")) > 0 }
 
 // verifyData returns a *damageError if etcd cannot continue with the data in dir. It returns nil if dir has no log,
 // because the member has then never started.
 func verifyData(dir string) (err error) {
-	if !hasLog(dir) {
+	if !hasWAL(dir) {
 		return nil
 	}
 
@@ -59,9 +59,9 @@ func verifyData(dir string) (err error) {
 			err = &damageError{fmt.Errorf("%v", cause)}
 		}
 	}()
-	last, err := readLog(dir)
+	last, err := readLastLogPosition(dir)
 	if err == nil {
-		err = verifyDatabase(databaseOf(dir), last.Index)
+		err = verifyDatabase(databasePath(dir), last.Index)
 	}
 	switch {
 	case err == nil, errors.Is(err, fs.ErrPermission):
@@ -123,10 +123,10 @@ func (p logPosition) isBefore(q logPosition) bool {
 	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
 }
 
-// readLog reads a member's log and returns its end. It ignores an incomplete
+// readLastLogPosition reads a member's log and returns its end. It ignores an incomplete
 // last entry, which a crash may cause.
-func readLog(dir string) (last logPosition, err error) {
-	w, at, err := openLog(dir, wal.OpenForRead)
+func readLastLogPosition(dir string) (last logPosition, err error) {
+	w, at, err := openWAL(dir, wal.OpenForRead)
 	if err != nil {
 		return logPosition{}, fmt.Errorf("log: %w", err)
 	}
@@ -142,9 +142,9 @@ func readLog(dir string) (last logPosition, err error) {
 	return last, nil
 }
 
-// openLog calls open for the write-ahead log of the member in dir, positioned at its newest snapshot, which it also
+// openWAL calls open for the write-ahead log of the member in dir, positioned at its newest snapshot, which it also
 // returns.
-func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.WAL, error)) (*wal.WAL, *walpb.Snapshot, error) {
+func openWAL(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.WAL, error)) (*wal.WAL, *walpb.Snapshot, error) {
 	logger, logs := zap.NewNop(), filepath.Join(dir, "member", "wal")
 	snapshots, err := wal.ValidSnapshotEntries(logger, logs)
 	if err != nil {
@@ -162,7 +162,7 @@ func openLog(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.W
 // commitAllLogEntries marks all entries of the log in dir as committed. The ensemble may have committed the last ones
 // without this member knowing it. etcd would drop them when a recovery makes this member the ensemble's only one.
 func commitAllLogEntries(dir string) error {
-	w, _, err := openLog(dir, wal.Open)
+	w, _, err := openWAL(dir, wal.Open)
 	if err != nil {
 		return fmt.Errorf("log: %w", err)
 	}
@@ -178,8 +178,8 @@ func commitAllLogEntries(dir string) error {
 	return nil
 }
 
-// rewritePeers writes the addresses in peers to the database of the stopped member in dir.
-func rewritePeers(dir string, peers map[ID]string) (err error) {
+// rewritePeerAddresses writes the addresses in peers to the database of the stopped member in dir.
+func rewritePeerAddresses(dir string, peers map[ID]string) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%v", cause)
@@ -189,7 +189,7 @@ func rewritePeers(dir string, peers map[ID]string) (err error) {
 		}
 	}()
 	logger := zap.NewNop()
-	b := backend.NewDefaultBackend(logger, databaseOf(dir))
+	b := backend.NewDefaultBackend(logger, databasePath(dir))
 	defer func() { err = errors.Join(err, b.Close()) }()
 	members := schema.NewMembershipBackend(logger, b)
 	known, _ := members.MustReadMembersFromBackend()
@@ -207,13 +207,13 @@ func rewritePeers(dir string, peers map[ID]string) (err error) {
 	}
 	b.ForceCommit()
 	index, term := schema.ReadConsistentIndex(b.ReadTx())
-	return skipLog(dir, index, term, state)
+	return skipAppliedLogEntries(dir, index, term, state)
 }
 
-// skipLog makes the member in dir ignore its log up to index, which its database already contains. Otherwise it would
-// replay earlier changes of membership, which would restore outdated peer addresses.
-func skipLog(dir string, index, term uint64, members *raftpb.ConfState) error {
-	w, at, err := openLog(dir, wal.Open)
+// skipAppliedLogEntries makes the member in dir ignore its log up to index, which its database already contains.
+// Otherwise it would replay earlier changes of membership, which would restore outdated peer addresses.
+func skipAppliedLogEntries(dir string, index, term uint64, members *raftpb.ConfState) error {
+	w, at, err := openWAL(dir, wal.Open)
 	if err != nil {
 		return err
 	}
@@ -236,7 +236,7 @@ var errRunning = errors.New("its member runs, but does not answer: stop the proc
 // checkStopped returns errRunning if a member has its database open. Opening it again would wait
 // until the member stops.
 func checkStopped(dir string) error {
-	f, err := os.Open(databaseOf(dir))
+	f, err := os.Open(databasePath(dir))
 	if err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func readMembers(dir string) (members []Member, err error) {
 		}
 	}()
 	logger := zap.NewNop()
-	b := backend.NewDefaultBackend(logger, databaseOf(dir))
+	b := backend.NewDefaultBackend(logger, databasePath(dir))
 	defer func() { err = errors.Join(err, b.Close()) }()
 	known, _ := schema.NewMembershipBackend(logger, b).MustReadMembersFromBackend()
 	for id, m := range known {
@@ -279,7 +279,7 @@ func makeVoter(dir string, id ID) (err error) {
 		}
 	}()
 	logger := zap.NewNop()
-	b := backend.NewDefaultBackend(logger, databaseOf(dir))
+	b := backend.NewDefaultBackend(logger, databasePath(dir))
 	defer func() { err = errors.Join(err, b.Close()) }()
 	members := schema.NewMembershipBackend(logger, b)
 	known, _ := members.MustReadMembersFromBackend()

@@ -14,9 +14,9 @@ import (
 // on disk that its membership is permanent. Until then, the ensemble may be discarded and founded again. Afterwards, it
 // never is.
 
-// A situation is what a process has observed about its slot (its place for an etcd member) and about the other slots.
-// The next step is decided from it alone.
-type situation struct {
+// An observedState is what a process has observed about its slot (its place for an etcd member) and about the other
+// slots. The next step is decided from it alone.
+type observedState struct {
 	// self is the address of this slot.
 	self string
 
@@ -46,27 +46,27 @@ type situation struct {
 	lostSlots []string
 }
 
-// action is what a process does next with its local etcd member and that member's data.
-type action int
+// slotAction is what a process does next with its local etcd member and that member's data.
+type slotAction int
 
 const (
-	actionWait          action = iota // do nothing, and check again later
-	actionFoundEnsemble               // create a new ensemble with this slot's member
-	actionJoin                        // join an ensemble as a new member
-	actionRun                         // run the member from its data
-	actionSetAside                    // stop the member and move its data aside
-	actionForget                      // stop the member, move its data aside and delete the membership file
-	actionStayClient                  // host no member in the slot, and only be a client of the ensemble
+	actionWait              slotAction = iota // do nothing, and check again later
+	actionBootstrapEnsemble                   // create a new ensemble with this slot's member
+	actionJoin                                // join an ensemble as a new member
+	actionRun                                 // run the member from its data
+	actionSetAside                            // stop the member and move its data aside
+	actionDiscardMembership                   // stop the member, move its data aside and delete the membership file
+	actionStayClient                          // host no member in the slot, and only be a client of the ensemble
 )
 
-func (a action) String() string {
+func (a slotAction) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
 // A slotStep is what a process has decided to do next with its local etcd member, such as to found or join an ensemble:
 // an action and its arguments.
 type slotStep struct {
-	action
+	slotAction
 
 	// ensemble is the ensemble to join or to be a client of. It is nil if none is known.
 	ensemble *Ensemble
@@ -74,72 +74,72 @@ type slotStep struct {
 	// reason explains the step in the log.
 	reason string
 
-	// onlyIfSoleVoter makes actionForget discard the ensemble only if the local member, once stopped, is still its only
-	// voter.
+	// onlyIfSoleVoter makes actionDiscardMembership discard the ensemble only if the local member, once stopped, is
+	// still its only voter.
 	onlyIfSoleVoter bool
 }
 
 // decideStep returns what to do next with the local etcd member, given the observed state s. The first case that
 // applies wins. Unusable data are first moved aside, and a later step then joins the ensemble as a new member.
-func decideStep(s situation) slotStep {
+func decideStep(s observedState) slotStep {
 	r := s.record
 	if r != nil {
 		if e := s.successorEnsemble(); e != nil {
 			if s.hasData {
-				return slotStep{action: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
+				return slotStep{slotAction: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
 			}
-			return s.joinOrAbstainStep(e)
+			return s.stepForExistingEnsemble(e)
 		}
 	}
 	forming := r != nil && !r.Permanent
 	if s.hasData {
-		e := s.servingEnsemble()
+		e := s.joinedEnsembleWithQuorum()
 		switch {
 		case s.damageReason != "":
-			return slotStep{action: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
+			return slotStep{slotAction: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
 		case e != nil && e.member(r.Member) == nil:
-			return slotStep{action: actionSetAside, reason: "this slot's member was removed from the ensemble"}
-		case forming && s.majorityLost():
-			return slotStep{action: actionForget, reason: "most members of the ensemble were lost before it opened"}
+			return slotStep{slotAction: actionSetAside, reason: "this slot's member was removed from the ensemble"}
+		case forming && s.isMajorityLost():
+			return slotStep{slotAction: actionDiscardMembership, reason: "most members of the ensemble were lost before it opened"}
 		case forming && s.shouldAbandonEnsemble():
-			return slotStep{action: actionForget, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
+			return slotStep{slotAction: actionDiscardMembership, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
 		}
-		return slotStep{action: actionRun}
+		return slotStep{slotAction: actionRun}
 	}
 	if forming {
-		return slotStep{action: actionForget, reason: "the member never started"}
+		return slotStep{slotAction: actionDiscardMembership, reason: "the member never started"}
 	}
-	if e := s.servingEnsemble(); e != nil {
-		return s.joinOrAbstainStep(e)
+	if e := s.joinedEnsembleWithQuorum(); e != nil {
+		return s.stepForExistingEnsemble(e)
 	}
 	reason := s.waitReason()
 
 	// Only a slot without a membership file, which has never joined an ensemble, may found one. A slot that has merely
 	// lost its data would create a second ensemble beside the first.
 	if reason == "" && r == nil {
-		return slotStep{action: actionFoundEnsemble}
+		return slotStep{slotAction: actionBootstrapEnsemble}
 	}
-	return slotStep{action: actionWait, reason: reason}
+	return slotStep{slotAction: actionWait, reason: reason}
 }
 
-// joinOrAbstainStep returns the step for a slot without data that has discovered the running ensemble e. It joins if e
-// should have a member at its address. Otherwise, it remains a client, or waits while e is still being founded.
-func (s situation) joinOrAbstainStep(e *Ensemble) slotStep {
+// stepForExistingEnsemble returns the step for a slot without data that has discovered the running ensemble e. It joins
+// if e should have a member at its address. Otherwise, it remains a client, or waits while e is still being founded.
+func (s observedState) stepForExistingEnsemble(e *Ensemble) slotStep {
 	if len(e.Wanted) == 0 {
-		return slotStep{action: actionWait, reason: "the ensemble is being founded"}
+		return slotStep{slotAction: actionWait, reason: "the ensemble is being founded"}
 	}
 	if !e.wantsMemberAt(s.self) {
 		reason := fmt.Sprintf("the ensemble has its members at %s", joinAddresses(e.Wanted))
 		if e.Voters == 0 {
 			reason += "; to host one here as well: jubatus cluster add " + shell.Quote(s.self)
 		}
-		return slotStep{action: actionStayClient, ensemble: e, reason: reason}
+		return slotStep{slotAction: actionStayClient, ensemble: e, reason: reason}
 	}
-	return slotStep{action: actionJoin, ensemble: e}
+	return slotStep{slotAction: actionJoin, ensemble: e}
 }
 
-// findServing returns the first ensemble in the answers that has a majority and satisfies f, or nil.
-func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
+// findEnsembleWithQuorum returns the first ensemble in the answers that has a majority and satisfies f, or nil.
+func (s observedState) findEnsembleWithQuorum(f func(e *Ensemble) bool) *Ensemble {
 	for _, address := range sortedKeys(s.answers) {
 		a := s.answers[address]
 		if a.Member != nil && a.Member.Ensemble.Serves && f(&a.Member.Ensemble) {
@@ -151,34 +151,34 @@ func (s situation) findServing(f func(e *Ensemble) bool) *Ensemble {
 
 // successorEnsemble returns the ensemble that a restore or recovery has created in place of the one that this slot has
 // joined, or nil.
-func (s situation) successorEnsemble() *Ensemble {
-	return s.findServing(func(e *Ensemble) bool {
+func (s observedState) successorEnsemble() *Ensemble {
+	return s.findEnsembleWithQuorum(func(e *Ensemble) bool {
 		return e.ID != s.record.Ensemble && slices.Contains(e.Ancestors, s.record.Ensemble)
 	})
 }
 
-// servingEnsemble returns the ensemble that this slot has joined if it has a majority, or nil. For a slot that has
-// neither data nor a usable membership file, it returns any ensemble that has a majority, preferably one that should
-// have a member at this address.
-func (s situation) servingEnsemble() *Ensemble {
+// joinedEnsembleWithQuorum returns the ensemble that this slot has joined if it has a majority, or nil. For a slot that
+// has neither data nor a usable membership file, it returns any ensemble that has a majority, preferably one that
+// should have a member at this address.
+func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
 	if s.record != nil && s.record.Ensemble != 0 {
-		return s.findServing(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
+		return s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
 		// The slot has data, but no membership file says of which ensemble. Do not join any ensemble: once the local
 		// member runs, it reports the right one.
 		return nil
 	}
-	if e := s.findServing(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
+	if e := s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
 		return e
 	}
-	return s.findServing(func(*Ensemble) bool { return true })
+	return s.findEnsembleWithQuorum(func(*Ensemble) bool { return true })
 }
 
-// isOwnMemberDispensable reports whether the ensemble that this slot has joined has a majority without the local
+// hasQuorumWithoutLocalMember reports whether the ensemble that this slot has joined has a majority without the local
 // member, so that this member's data is not needed.
-func (s situation) isOwnMemberDispensable() bool {
-	e := s.servingEnsemble()
+func (s observedState) hasQuorumWithoutLocalMember() bool {
+	e := s.joinedEnsembleWithQuorum()
 	if e == nil {
 		return false
 	}
@@ -191,11 +191,11 @@ func (s situation) isOwnMemberDispensable() bool {
 	return 2*others > len(voters)
 }
 
-// majorityLost reports whether an ensemble that is still forming can never get a majority again. That is certain if all
-// its intended voters that are in s.initialSlots answer, none has joined it permanently, and none has a member that
+// isMajorityLost reports whether an ensemble that is still forming can never get a majority again. That is certain if
+// all its intended voters that are in s.initialSlots answer, none has joined it permanently, and none has a member that
 // could be elected leader.
-func (s situation) majorityLost() bool {
-	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canLead(own) {
+func (s observedState) isMajorityLost() bool {
+	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canBeElectedLeader(own) {
 		return false
 	}
 	for _, w := range s.record.Wanted {
@@ -204,17 +204,17 @@ func (s situation) majorityLost() bool {
 			return false
 		}
 		inSameEnsemble := a != nil && a.belongsTo(s.record.Ensemble)
-		if inSameEnsemble && (a.Record.Permanent || s.canLead(a)) {
+		if inSameEnsemble && (a.Record.Permanent || s.canBeElectedLeader(a)) {
 			return false
 		}
 	}
 	return true
 }
 
-// canLead reports whether the member whose state is a could be elected leader of this slot's ensemble: it is a voter,
-// and more than half of the voters may still have their data. As in etcd, the member's own list of voters counts, even
-// if it is outdated.
-func (s situation) canLead(a *Answer) bool {
+// canBeElectedLeader reports whether the member whose state is a could be elected leader of this slot's ensemble: it is
+// a voter, and more than half of the voters may still have their data. As in etcd, the member's own list of voters
+// counts, even if it is outdated.
+func (s observedState) canBeElectedLeader(a *Answer) bool {
 	if a.Member == nil {
 		// The member is not running. If it has data, it may lead once it runs.
 		return a.Data
@@ -243,7 +243,7 @@ func (s situation) canLead(a *Answer) bool {
 // founder's address sorts first.
 //
 // It reports false unless the local member runs, because only that member knows the current voters.
-func (s situation) shouldAbandonEnsemble() bool {
+func (s observedState) shouldAbandonEnsemble() bool {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves || len(own.Member.Ensemble.Wanted) == 0 {
 		return false
@@ -264,7 +264,7 @@ func (s situation) shouldAbandonEnsemble() bool {
 
 // waitReason returns why a slot without data can neither found an ensemble nor rejoin the one that it belonged to. It
 // returns "" if the slot may found one.
-func (s situation) waitReason() string {
+func (s observedState) waitReason() string {
 	var silent, differ []string
 	for _, address := range s.initialSlots {
 		a := s.answers[address]
@@ -293,7 +293,7 @@ func (s situation) waitReason() string {
 	reasons = append(reasons, differ...)
 	if len(reasons) == 0 {
 		for _, address := range s.initialSlots {
-			if a := s.answers[address]; address != s.self && !a.neverJoined() {
+			if a := s.answers[address]; address != s.self && !a.hasNeverJoined() {
 				reasons = append(reasons, address+" belongs to an ensemble that has no majority now")
 			}
 		}

@@ -37,8 +37,8 @@
 // process is started with is only used to find the ensemble. The operator changes
 // the wanted slots or, if machines offer theirs, the ensemble does so itself.
 //
-// The host of each slot runs a reconciliation loop: it observes a situation, takes one
-// step, and observes again. All decisions are pure functions of that situation: decide.go
+// The host of each slot runs a reconciliation loop: it observes the state, takes one
+// step, and observes again. All decisions are pure functions of that state: decide.go
 // chooses what happens to the slot, duty.go what its host changes in the ensemble, and
 // placement.go which machines get members.
 package member

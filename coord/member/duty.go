@@ -7,79 +7,79 @@ import (
 
 // This file decides which maintenance a process performs on the ensemble while its local etcd member runs.
 
-// duty is a kind of maintenance that a process performs while its local etcd member runs, such as promoting a learner
-// or correcting a peer address.
-type duty int
+// taskKind is a kind of maintenance that a process performs while its local etcd member runs, such as promoting a
+// learner or correcting a peer address.
+type taskKind int
 
 const (
-	dutyNone               duty = iota
-	dutyInitWanted              // store which addresses should have voters in a new ensemble
-	dutyWantCurrentMembers      // store the current members as the desired voters, if an ensemble has no such list
-	dutyUpdateOwnAddress        // store the local member's new address in the ensemble
-	dutyCorrectPeer             // correct a member's peer address
-	dutyMakePermanent           // record on disk that the local member has joined for good
-	dutyConfirmPermanent        // tell the ensemble that the local member has joined for good
-	dutyOpenForWrites           // let a new ensemble begin to accept writes
-	dutyPromote                 // make a learner a voter
-	dutyRemove                  // remove a member from an address that should have none
-	dutyChangePlacement         // change which addresses should have members
+	taskNone                    taskKind = iota
+	taskInitDesiredVoters                // store which addresses should have voters in a new ensemble
+	taskStoreMembersAsDesired            // store the current members as the desired voters, if an ensemble has no such list
+	taskUpdateLocalAddress               // store the local member's new address in the ensemble
+	taskCorrectPeerAddress               // correct a member's peer address
+	taskMakePermanent                    // record on disk that the local member has joined for good
+	taskConfirmPermanent                 // tell the ensemble that the local member has joined for good
+	taskEnableWrites                     // let a new ensemble begin to accept writes
+	taskPromoteLearner                   // make a learner a voter
+	taskRemoveMember                     // remove a member from an address that should have none
+	taskChangeDesiredMembership          // change which addresses should have members
 )
 
-func (d duty) String() string {
+func (d taskKind) String() string {
 	return [...]string{"nothing", "want", "inherit", "relocate", "locate", "make permanent", "confirm", "open", "promote", "remove", "choose"}[d]
 }
 
-// task is one step of maintenance on the ensemble: its kind, and the member that it concerns.
-type task struct {
-	duty
+// maintenanceTask is one step of maintenance on the ensemble: its kind, and the member that it concerns.
+type maintenanceTask struct {
+	taskKind
 	member ID
 
-	// peerAddr is the member's correct peer address, for dutyCorrectPeer.
+	// peerAddr is the member's correct peer address, for taskCorrectPeerAddress.
 	peerAddr string
 
 	// nextLeader is the voter to which the leader hands over leadership before its own member is removed. It is 0 if
 	// another member is removed, or if no voter can take over.
 	nextLeader ID
 
-	// placement is the new desired membership, for dutyChangePlacement.
-	placement
+	// desiredMembership is the new value for the ensemble, for taskChangeDesiredMembership.
+	desiredMembership
 }
 
 // nextTask returns the next step of maintenance on the ensemble, given the observed state s. The local member must be
 // running.
-func nextTask(s situation) task {
+func nextTask(s observedState) maintenanceTask {
 	m := s.answers[s.self].Member
 	e := &m.Ensemble
 	self := e.member(m.ID)
 	if !e.Serves || self == nil {
-		return task{}
+		return maintenanceTask{}
 	}
 	switch {
 	case len(e.Wanted) == 0 && m.Leader && s.record.Permanent:
-		return task{duty: dutyWantCurrentMembers, member: m.ID}
+		return maintenanceTask{taskKind: taskStoreMembersAsDesired, member: m.ID}
 	case len(e.Wanted) == 0 && m.Leader:
-		return task{duty: dutyInitWanted, member: m.ID}
+		return maintenanceTask{taskKind: taskInitDesiredVoters, member: m.ID}
 	case len(e.Wanted) == 0:
-		return task{}
+		return maintenanceTask{}
 	case s.record.Address != s.self:
-		return task{duty: dutyUpdateOwnAddress, member: m.ID}
-	case !s.record.Permanent && (e.Open || s.allWantedSlotsVote(e)):
-		return task{duty: dutyMakePermanent, member: m.ID}
+		return maintenanceTask{taskKind: taskUpdateLocalAddress, member: m.ID}
+	case !s.record.Permanent && (e.Open || s.areAllDesiredVotersRunning(e)):
+		return maintenanceTask{taskKind: taskMakePermanent, member: m.ID}
 	case s.record.Permanent && !m.Learner && e.Confirmed[m.ID] != s.self:
-		return task{duty: dutyConfirmPermanent, member: m.ID}
-	case !e.Open && e.allConfirmed():
-		return task{duty: dutyOpenForWrites, member: m.ID}
+		return maintenanceTask{taskKind: taskConfirmPermanent, member: m.ID}
+	case !e.Open && e.haveAllVotersJoinedForGood():
+		return maintenanceTask{taskKind: taskEnableWrites, member: m.ID}
 	case !m.Leader:
-		return task{}
+		return maintenanceTask{}
 	}
 
 	// Only the leader's process performs the remaining tasks, so that two processes do not change the members at once.
-	if id, peer := s.findWrongPeer(e); id != 0 {
-		return task{duty: dutyCorrectPeer, member: id, peerAddr: peer}
+	if id, peer := s.findWrongPeerAddress(e); id != 0 {
+		return maintenanceTask{taskKind: taskCorrectPeerAddress, member: id, peerAddr: peer}
 	}
 	for _, m := range e.Members {
 		if m.Learner && s.isPromotable(e, m) {
-			return task{duty: dutyPromote, member: m.ID}
+			return maintenanceTask{taskKind: taskPromoteLearner, member: m.ID}
 		}
 	}
 	for _, m := range e.Members {
@@ -89,20 +89,20 @@ func nextTask(s situation) task {
 
 		// A learner has no vote, so only the removal of a voter can endanger the majority.
 		unwantedLearner := m.Learner && m.Address != e.Learner
-		dispensableVoter := !m.Learner && s.keepsMajority(e, m.ID)
+		dispensableVoter := !m.Learner && s.hasMajorityWithout(e, m.ID)
 		if unwantedLearner || dispensableVoter {
 			return s.removalTask(e, m)
 		}
 	}
-	if !e.Open || s.nextPlacement(e) == e.placement() {
-		return task{}
+	if !e.Open || s.nextDesiredMembership(e) == e.desiredMembership() {
+		return maintenanceTask{}
 	}
-	return task{duty: dutyChangePlacement, placement: s.nextPlacement(e)}
+	return maintenanceTask{taskKind: taskChangeDesiredMembership, desiredMembership: s.nextDesiredMembership(e)}
 }
 
 // removalTask returns the task with which the leader removes m from e.
-func (s situation) removalTask(e *Ensemble, m Member) task {
-	t := task{duty: dutyRemove, member: m.ID}
+func (s observedState) removalTask(e *Ensemble, m Member) maintenanceTask {
+	t := maintenanceTask{taskKind: taskRemoveMember, member: m.ID}
 	if m.ID != s.answers[s.self].Member.ID {
 		return t
 	}
@@ -116,10 +116,10 @@ func (s situation) removalTask(e *Ensemble, m Member) task {
 	return t
 }
 
-// findWrongPeer returns the id and the correct peer address of a member that some member lists under a wrong address.
-// That happens if one member was started before another's new address was known. It checks e, the leader's own view,
-// first: a member that the leader cannot reach would not receive any other correction.
-func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
+// findWrongPeerAddress returns the id and the correct peer address of a member that some member lists under a wrong
+// address. That happens if one member was started before another's new address was known. It checks e, the leader's own
+// view, first: a member that the leader cannot reach would not receive any other correction.
+func (s observedState) findWrongPeerAddress(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {
 		if m := s.answers[address].Member; m != nil && m.Ensemble.ID == e.ID {
@@ -143,14 +143,14 @@ func (s situation) findWrongPeer(e *Ensemble) (id ID, peer string) {
 
 // isRunning reports whether m has answered as a running member at its address. etcd's own checks are not enough: it
 // would promote a learner that has lost its data, and a single voter would then lose its majority.
-func (s situation) isRunning(m Member) bool {
+func (s observedState) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
 
-// allWantedSlotsVote reports whether every address in e.Wanted runs a voter that has already learned of its promotion.
-// Until then, losing one disk could cost the majority. So no slot may record its membership as permanent yet: the slots
-// must remain free to discard this ensemble and found another.
-func (s situation) allWantedSlotsVote(e *Ensemble) bool {
+// areAllDesiredVotersRunning reports whether every address in e.Wanted runs a voter that has already learned of its
+// promotion. Until then, losing one disk could cost the majority. So no slot may record its membership as permanent
+// yet: the slots must remain free to discard this ensemble and found another.
+func (s observedState) areAllDesiredVotersRunning(e *Ensemble) bool {
 	for _, w := range e.Wanted {
 		a := s.answers[w]
 		if a == nil || a.Member == nil || a.Member.Learner {
@@ -166,7 +166,7 @@ func (s situation) allWantedSlotsVote(e *Ensemble) bool {
 // isPromotable reports whether a learner may become a voter. While the ensemble has a single voter, no learner is
 // promoted until members run at all addresses in e.Wanted, because a second voter makes the majority depend on other
 // machines.
-func (s situation) isPromotable(e *Ensemble, m Member) bool {
+func (s observedState) isPromotable(e *Ensemble, m Member) bool {
 	if !e.wantsVoterAt(m.Address) || !s.isRunning(m) {
 		return false
 	}
@@ -181,8 +181,8 @@ func (s situation) isPromotable(e *Ensemble, m Member) bool {
 	return true
 }
 
-// keepsMajority reports whether most voters of e would still be running without the member removedID.
-func (s situation) keepsMajority(e *Ensemble, removedID ID) bool {
+// hasMajorityWithout reports whether most voters of e would still be running without the member removedID.
+func (s observedState) hasMajorityWithout(e *Ensemble, removedID ID) bool {
 	all, up := 0, 0
 	for _, v := range e.voters() {
 		if v.ID == removedID {

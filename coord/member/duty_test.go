@@ -48,15 +48,15 @@ func TestNext(t *testing.T) {
 	for name, c := range map[string]struct {
 		own    *Answer
 		others answers
-		want   task
+		want   maintenanceTask
 	}{
 		"the founder writes which slots it wants": {
 			own:  leads(running(forming(1), unwritten)),
-			want: task{duty: dutyInitWanted, member: 1},
+			want: maintenanceTask{taskKind: taskInitDesiredVoters, member: 1},
 		},
 		"an ensemble older than such lists wants the members it has": {
 			own:  leads(running(permanent(1), unwritten)),
-			want: task{duty: dutyWantCurrentMembers, member: 1},
+			want: maintenanceTask{taskKind: taskStoreMembersAsDesired, member: 1},
 		},
 		"a follower leaves the list to the leader": {
 			own: running(forming(1), unwritten),
@@ -80,12 +80,12 @@ func TestNext(t *testing.T) {
 		"an only voter promotes once all are running": {
 			own:    leads(running(forming(1), before(nil, onlyA...))),
 			others: answers{slotB: running(forming(2), Ensemble{}), slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: dutyPromote, member: 2},
+			want:   maintenanceTask{taskKind: taskPromoteLearner, member: 2},
 		},
 		"one of several voters promotes the learners that run": {
 			own:    leads(running(forming(1), before(nil, voter(1, slotA), voter(2, slotB), learner(3, slotC)))),
 			others: answers{slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: dutyPromote, member: 3},
+			want:   maintenanceTask{taskKind: taskPromoteLearner, member: 3},
 		},
 		"a learner whose disk was lost is not promoted": {
 			own:    leads(running(permanent(1), healing)),
@@ -104,7 +104,7 @@ func TestNext(t *testing.T) {
 		"a record becomes permanent once all slots vote": {
 			own:    running(forming(1), before(nil, all3()...)),
 			others: answers{slotB: running(forming(2), Ensemble{}), slotC: running(forming(3), Ensemble{})},
-			want:   task{duty: dutyMakePermanent, member: 1},
+			want:   maintenanceTask{taskKind: taskMakePermanent, member: 1},
 		},
 		"a record can be forgotten until all slots have learned that they vote": {
 			own:    running(forming(1), before(nil, all3()...)),
@@ -120,11 +120,11 @@ func TestNext(t *testing.T) {
 		},
 		"a learner's record becomes permanent in an open ensemble": {
 			own:  running(forming(12), healing),
-			want: task{duty: dutyMakePermanent, member: 12},
+			want: maintenanceTask{taskKind: taskMakePermanent, member: 12},
 		},
 		"a voter confirms its permanent record": {
 			own:  running(permanent(2), before([]ID{1}, all3()...)),
-			want: task{duty: dutyConfirmPermanent, member: 2},
+			want: maintenanceTask{taskKind: taskConfirmPermanent, member: 2},
 		},
 		"the ensemble stays closed until the last slot has confirmed": {
 			own: leads(running(permanent(1), before([]ID{1, 2}, all3()...))),
@@ -134,19 +134,19 @@ func TestNext(t *testing.T) {
 		},
 		"the ensemble opens once all slots have confirmed": {
 			own:  running(permanent(2), before([]ID{1, 2, 3}, all3()...)),
-			want: task{duty: dutyOpenForWrites, member: 2},
+			want: maintenanceTask{taskKind: taskEnableWrites, member: 2},
 		},
 
 		// Removal.
 		"a member is removed whose slot is not wanted": {
 			own:    leads(running(permanent(1), withD)),
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotD: running(permanent(4), Ensemble{})},
-			want:   task{duty: dutyRemove, member: 4},
+			want:   maintenanceTask{taskKind: taskRemoveMember, member: 4},
 		},
 		"a leader that is not wanted hands over to a voter that runs": {
 			own:    leads(running(permanent(4), withD)),
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotC: running(permanent(3), Ensemble{})},
-			want:   task{duty: dutyRemove, member: 4, nextLeader: 2},
+			want:   maintenanceTask{taskKind: taskRemoveMember, member: 4, nextLeader: 2},
 		},
 		"a member is not removed if the others would have no majority": {
 			own:    leads(running(permanent(1), withoutC)),
@@ -154,7 +154,7 @@ func TestNext(t *testing.T) {
 		},
 		"a learner can be removed in any case": {
 			own:  leads(running(permanent(1), learnerD)),
-			want: task{duty: dutyRemove, member: 4},
+			want: maintenanceTask{taskKind: taskRemoveMember, member: 4},
 		},
 		"no member is removed before the opening": {
 			own:    leads(running(permanent(1), before([]ID{1, 2}, voter(1, slotA), voter(2, slotB), learner(4, slotD)))),
@@ -166,7 +166,7 @@ func TestNext(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, initialSlots: abc, record: c.own.Record, hasData: true, answers: answers{}}
+			s := observedState{self: slotA, initialSlots: abc, record: c.own.Record, hasData: true, answers: answers{}}
 			if m := c.own.Member.Ensemble.member(c.own.Record.Member); m != nil {
 				s.self = m.Address
 			}
@@ -183,9 +183,9 @@ func TestNext(t *testing.T) {
 // TestNextAfterMove gives a running member's machine a new address.
 func TestNextAfterMove(t *testing.T) {
 	own := running(permanent(1, all3()...), confirmed(all3()...))
-	s := situation{self: "10.1.0.1:2379", record: own.Record, hasData: true, answers: answers{"10.1.0.1:2379": own}}
-	if got, want := nextTask(s), (task{duty: dutyUpdateOwnAddress, member: 1}); got != want {
-		t.Errorf("%s %s, want %s %s", got.duty, got.member, want.duty, want.member)
+	s := observedState{self: "10.1.0.1:2379", record: own.Record, hasData: true, answers: answers{"10.1.0.1:2379": own}}
+	if got, want := nextTask(s), (maintenanceTask{taskKind: taskUpdateLocalAddress, member: 1}); got != want {
+		t.Errorf("%s %s, want %s %s", got.taskKind, got.member, want.taskKind, want.member)
 	}
 }
 
@@ -194,17 +194,17 @@ func TestNextAfterMove(t *testing.T) {
 func TestNextAfterBothMoved(t *testing.T) {
 	ofA, ofB := all3(), all3()
 	ofA[1].Peer, ofB[0].Peer = unknownPeer, unknownPeer
-	s := situation{self: slotA, initialSlots: abc, hasData: true, answers: answers{
+	s := observedState{self: slotA, initialSlots: abc, hasData: true, answers: answers{
 		slotA: leads(running(permanent(1), confirmed(ofA...))),
 		slotB: running(permanent(2), confirmed(ofB...)),
 	}}
 	s.record = s.answers[slotA].Record
 	s.record.Address = slotA
-	if got, want := nextTask(s), (task{duty: dutyCorrectPeer, member: 2, peerAddr: all3()[1].Peer}); got != want {
-		t.Errorf("%s %s %s, want %s %s %s", got.duty, got.member, got.peerAddr, want.duty, want.member, want.peerAddr)
+	if got, want := nextTask(s), (maintenanceTask{taskKind: taskCorrectPeerAddress, member: 2, peerAddr: all3()[1].Peer}); got != want {
+		t.Errorf("%s %s %s, want %s %s %s", got.taskKind, got.member, got.peerAddr, want.taskKind, want.member, want.peerAddr)
 	}
 	s.answers[slotA].Member.Ensemble.Members[1].Peer = all3()[1].Peer
-	if got := nextTask(s); got.duty != dutyCorrectPeer || got.member != 1 {
-		t.Errorf("then %s %s, want locate 1", got.duty, got.member)
+	if got := nextTask(s); got.taskKind != taskCorrectPeerAddress || got.member != 1 {
+		t.Errorf("then %s %s, want locate 1", got.taskKind, got.member)
 	}
 }

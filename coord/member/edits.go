@@ -40,11 +40,11 @@ var errManualEdit = status.Error(codes.FailedPrecondition,
 func isManualEdit(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
-		return containsJubatusKeys(r.GetKey(), nil) && !isAllowedNumberWrite(r)
+		return containsJubatusKeys(r.GetKey(), nil) && !isVoterCountOrIDWrite(r)
 	case *pb.DeleteRangeRequest:
 		return containsJubatusKeys(r.GetKey(), r.GetRangeEnd()) && !deletesServerNode(r)
 	case *pb.TxnRequest:
-		return !namesInternalKey(r) && slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
+		return !touchesInternalKey(r) && slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 			return isManualEdit(op.GetRequestPut()) || isManualEdit(op.GetRequestDeleteRange()) || isManualEdit(op.GetRequestTxn())
 		})
 	}
@@ -53,13 +53,13 @@ func isManualEdit(req any) bool {
 
 // containsJubatusKeys reports whether a key or range, in etcd's notation, contains keys of Jubatus.
 func containsJubatusKeys(key, end []byte) bool {
-	return overlaps([]string{coord.Root + "/", internalKeys}, key, end)
+	return rangeOverlapsPrefixes([]string{coord.Root + "/", internalKeys}, key, end)
 }
 
-// namesInternalKey reports whether a condition or an operation of r names a single key below /.jubatus. All
+// touchesInternalKey reports whether a condition or an operation of r names a single key below /.jubatus. All
 // transactions of Jubatus do, because each change of a node involves bookkeeping keys there: the node's directory
 // marker, or its parent's counter.
-func namesInternalKey(r *pb.TxnRequest) bool {
+func touchesInternalKey(r *pb.TxnRequest) bool {
 	internal := func(key, end []byte) bool { return len(end) == 0 && strings.HasPrefix(string(key), internalKeys) }
 	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {
 		return true
@@ -70,9 +70,9 @@ func namesInternalKey(r *pb.TxnRequest) bool {
 	})
 }
 
-// isAllowedNumberWrite reports whether r is a valid write of the number of voters or of an id generator's value.
+// isVoterCountOrIDWrite reports whether r is a valid write of the number of voters or of an id generator's value.
 // Survey.SetVoters and etcd.AdvanceIDs make those without a transaction, so they must not count as manual edits.
-func isAllowedNumberWrite(r *pb.PutRequest) bool {
+func isVoterCountOrIDWrite(r *pb.PutRequest) bool {
 	// Accept only 63 bits, so that an id generator set to n is far from overflowing.
 	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63)
 	if err != nil || r.GetLease() != 0 {
@@ -82,7 +82,7 @@ func isAllowedNumberWrite(r *pb.PutRequest) bool {
 	if node, isMark := strings.CutPrefix(key, directoryKeys); isMark && coord.IsIDGenerator(node) || key == firstIDKey {
 		return n >= minAdvancedID
 	}
-	return key == votersKey && checkVoters(int(n)) == nil
+	return key == votersKey && checkVoterCount(int(n)) == nil
 }
 
 // deletesServerNode reports whether a request deletes the registration of one server, which is how the original C++

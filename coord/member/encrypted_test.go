@@ -75,7 +75,7 @@ func (m *machines) certify() *cert.Authority {
 // reaches reports whether a client can read from a slot's member.
 func reaches(t *testing.T, s Slot, certs *cert.Folder) bool {
 	t.Helper()
-	c, err := connectTo(certs, s)
+	c, err := connectToMembers(certs, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestEncrypted(t *testing.T) {
 
 	t.Log("a node gets another certificate, and its old name is revoked")
 	revoked := newNode(t, a, "node2")
-	connected, err := connectTo(revoked, m.slots[0])
+	connected, err := connectToMembers(revoked, m.slots[0])
 	if err != nil {
 		t.Fatal(err)
 	}

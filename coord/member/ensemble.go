@@ -80,8 +80,9 @@ func (e *Ensemble) wantsMemberAt(address string) bool {
 	return slices.Contains(e.memberSlots(), address)
 }
 
-// allConfirmed reports whether every address in e.Wanted has a voter that has confirmed that it has joined for good.
-func (e *Ensemble) allConfirmed() bool {
+// haveAllVotersJoinedForGood reports whether every address in e.Wanted has a voter that has confirmed that it has
+// joined for good.
+func (e *Ensemble) haveAllVotersJoinedForGood() bool {
 	for _, w := range e.Wanted {
 		if !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
 			return false
@@ -116,8 +117,8 @@ type Answer struct {
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-// neverJoined reports whether the slot never joined an ensemble.
-func (a *Answer) neverJoined() bool { return a.Record == nil && !a.Data }
+// hasNeverJoined reports whether the slot never joined an ensemble.
+func (a *Answer) hasNeverJoined() bool { return a.Record == nil && !a.Data }
 
 // runsMember reports whether member is running in the slot. a is nil if the slot has not answered.
 func (a *Answer) runsMember(member ID) bool {

@@ -25,23 +25,23 @@ func DefaultDir() (string, error) {
 	return filepath.Join(state, "coord"), nil
 }
 
-// folder is the directory of one etcd member, which all processes on the machine share. It contains a lock file, the
-// membership file (a Record), etcd's data, and old data that was moved aside.
-type folder string
+// memberFolder is the directory of one etcd member, which all processes on the machine share. It contains a lock file,
+// the membership file (a Record), etcd's data, and old data that was moved aside.
+type memberFolder string
 
-func folderOf(dir string, s Slot) folder { return folder(filepath.Join(dir, s.name())) }
+func folderOf(dir string, s Slot) memberFolder { return memberFolder(filepath.Join(dir, s.dirName())) }
 
-func (f folder) path(name string) string { return filepath.Join(string(f), name) }
+func (f memberFolder) path(name string) string { return filepath.Join(string(f), name) }
 
-func (f folder) dataDir() string { return f.path("etcd") }
+func (f memberFolder) dataDir() string { return f.path("etcd") }
 
 // hasData reports whether a member was ever started from this folder, which
 // shows in a write-ahead log.
-func (f folder) hasData() bool { return hasLog(f.dataDir()) }
+func (f memberFolder) hasData() bool { return hasWAL(f.dataDir()) }
 
-// setAside renames the directory of etcd's data and returns its new name, or "" if there is no data. It deletes all but
-// the two newest directories that were set aside.
-func (f folder) setAside(now time.Time) (string, error) {
+// moveDataAside renames the directory of etcd's data and returns its new name, or "" if there is no data. It deletes
+// all but the two newest directories that were set aside.
+func (f memberFolder) moveDataAside(now time.Time) (string, error) {
 	to := f.path("aside-" + now.UTC().Format("20060102T150405.000"))
 	err := os.Rename(f.dataDir(), to)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -63,10 +63,11 @@ func (f folder) setAside(now time.Time) (string, error) {
 	return to, nil
 }
 
-// forget moves the data aside and deletes the membership file, so that the slot counts as one that never joined an
-// ensemble. That file is deleted last, so that the slot still counts as having joined after a crash in between.
-func (f folder) forget(now time.Time) error {
-	if _, err := f.setAside(now); err != nil {
+// discardMembership moves the data aside and deletes the membership file, so that the slot counts as one that never
+// joined an ensemble. That file is deleted last, so that the slot still counts as having joined after a crash in
+// between.
+func (f memberFolder) discardMembership(now time.Time) error {
+	if _, err := f.moveDataAside(now); err != nil {
 		return err
 	}
 	if err := os.Remove(f.path(recordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -75,14 +76,14 @@ func (f folder) forget(now time.Time) error {
 	return files.SyncDir(string(f))
 }
 
-// lock is the file lock that decides which process of a machine runs an etcd member. The kernel releases it when no
-// process has the file open any more, neither this one nor the member that it has started. So it is never unlocked,
-// only closed.
-type lock struct{ file *os.File }
+// memberFolderLock is the file lock that decides which process of a machine runs an etcd member. The kernel releases it
+// when no process has the file open any more, neither this one nor the member that it has started. So it is never
+// unlocked, only closed.
+type memberFolderLock struct{ file *os.File }
 
-// prepare creates the folder if necessary, and checks that this process can lock
+// ensureLockable creates the folder if necessary, and checks that this process can lock
 // it: otherwise the error wraps fs.ErrPermission.
-func (f folder) prepare() error {
+func (f memberFolder) ensureLockable() error {
 	l, err := f.openLock()
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (f folder) prepare() error {
 
 // openLock opens the file to lock, and creates the folder if necessary. The
 // error wraps fs.ErrPermission if this process lacks the permission.
-func (f folder) openLock() (*lock, error) {
+func (f memberFolder) openLock() (*memberFolderLock, error) {
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return nil, fmt.Errorf("create the slot's directory: %w", asPermissionError(err))
 	}
@@ -100,7 +101,7 @@ func (f folder) openLock() (*lock, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the slot's lock: %w", asPermissionError(err))
 	}
-	return &lock{file}, nil
+	return &memberFolderLock{file}, nil
 }
 
 // asPermissionError wraps err in fs.ErrPermission if it reports a read-only file system.
@@ -111,20 +112,20 @@ func asPermissionError(err error) error {
 	return err
 }
 
-// waitLock returns the lock once no other process has it.
-func (f folder) waitLock(ctx context.Context) (*lock, error) {
+// acquireLock returns the lock once no other process has it.
+func (f memberFolder) acquireLock(ctx context.Context) (*memberFolderLock, error) {
 	for {
 		l, err := f.openLock()
 		if err != nil {
 			return nil, err
 		}
-		if err := l.await(ctx); err != nil {
+		if err := l.acquire(ctx); err != nil {
 			return nil, err
 		}
 
 		// The folder may have been deleted since the file was opened. A lock on a deleted file would exclude no other
 		// process.
-		if l.isCurrent(f) {
+		if l.isLockFileOf(f) {
 			return l, nil
 		}
 		if err := l.file.Close(); err != nil {
@@ -133,12 +134,12 @@ func (f folder) waitLock(ctx context.Context) (*lock, error) {
 	}
 }
 
-// await locks the file as soon as it is free. After an error, the file is closed, or will be.
+// acquire locks the file as soon as it is free. After an error, the file is closed, or will be.
 //
 // All servers of a machine wait for this lock to take over its etcd member, so they wait in the kernel instead of
 // polling. That wait cannot be canceled. If ctx ends first, the waiting goroutine stays until the lock is free, and
 // then releases it at once.
-func (l *lock) await(ctx context.Context) error {
+func (l *memberFolderLock) acquire(ctx context.Context) error {
 	free, err := l.tryLock()
 	if err != nil {
 		return errors.Join(err, l.file.Close())
@@ -169,9 +170,9 @@ func (l *lock) await(ctx context.Context) error {
 }
 
 // tryLock locks the file if it is free, and reports whether it was.
-func (l *lock) tryLock() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
+func (l *memberFolderLock) tryLock() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
 
-func (l *lock) flock(how int) (locked bool, err error) {
+func (l *memberFolderLock) flock(how int) (locked bool, err error) {
 	for {
 		err := unix.Flock(int(l.file.Fd()), how)
 		switch err {
@@ -186,8 +187,8 @@ func (l *lock) flock(how int) (locked bool, err error) {
 	}
 }
 
-// isCurrent reports whether the locked file is still the lock file in f, and has not been deleted or replaced.
-func (l *lock) isCurrent(f folder) bool {
+// isLockFileOf reports whether the locked file is still the lock file in f, and has not been deleted or replaced.
+func (l *memberFolderLock) isLockFileOf(f memberFolder) bool {
 	own, err := l.file.Stat()
 	if err != nil {
 		return false
@@ -196,12 +197,12 @@ func (l *lock) isCurrent(f folder) bool {
 	return err == nil && os.SameFile(own, there)
 }
 
-// claimFolder makes sure that dir has a folder for the member at s. If there is none, but one for an address that this
-// machine no longer has, it renames that folder and returns its old name. Otherwise, it creates the folder. The
-// function ours reports whether the machine still has an address. All processes on a machine may call claimFolder at
-// once.
-func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
-	l, err := folder(dir).waitLock(ctx)
+// createOrAdoptFolder makes sure that dir has a folder for the member at s. If there is none, but one for an address
+// that this machine no longer has, it renames that folder and returns its old name. Otherwise, it creates the folder.
+// The function ours reports whether the machine still has an address. All processes on a machine may call
+// createOrAdoptFolder at once.
+func createOrAdoptFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
+	l, err := memberFolder(dir).acquireLock(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -210,7 +211,7 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	if _, err := os.Stat(string(to)); !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	old, err := findAbandonedFolder(dir, ours)
+	old, err := findFolderOfLostAddress(dir, ours)
 	if err != nil {
 		return "", err
 	}
@@ -219,7 +220,7 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	}
 
 	// Take the old folder's lock before renaming it, because a process with the old address may still be stopping.
-	unused, err := old.waitLock(ctx)
+	unused, err := old.acquireLock(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -230,16 +231,16 @@ func claimFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) 
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// findAbandonedFolder returns the newest folder in dir whose slot has an address that this machine has lost, or "". The
-// function ours reports whether the machine still has a slot's address.
-func findAbandonedFolder(dir string, ours func(Slot) bool) (found folder, err error) {
+// findFolderOfLostAddress returns the newest folder in dir whose slot has an address that this machine has lost, or "".
+// The function ours reports whether the machine still has a slot's address.
+func findFolderOfLostAddress(dir string, ours func(Slot) bool) (found memberFolder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {
 		return "", err
 	}
 	var newest time.Time
 	for _, name := range names {
-		f := folder(filepath.Join(dir, name.Name()))
+		f := memberFolder(filepath.Join(dir, name.Name()))
 		r, err := readRecord(string(f))
 		if r == nil || err != nil {
 			continue

@@ -15,7 +15,7 @@ import (
 var patternNames = []string{"[2027] trials", "[a", "[a]", `\a`, "*", "?"}
 
 // writeDamagedLog gives a folder a write-ahead log that etcd cannot read.
-func writeDamagedLog(t *testing.T, f folder) {
+func writeDamagedLog(t *testing.T, f memberFolder) {
 	t.Helper()
 	dir := filepath.Join(f.dataDir(), "member", "wal")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -29,8 +29,8 @@ func writeDamagedLog(t *testing.T, f folder) {
 func TestDataInFolderLikePattern(t *testing.T) {
 	for _, name := range patternNames {
 		root := t.TempDir()
-		f := folder(filepath.Join(root, name))
-		writeDamagedLog(t, folder(filepath.Join(root, "a")))
+		f := memberFolder(filepath.Join(root, name))
+		writeDamagedLog(t, memberFolder(filepath.Join(root, "a")))
 		if err := verifyData(f.dataDir()); f.hasData() || err != nil {
 			t.Errorf("%s is empty, but hasData = %v, and verify = %v", name, f.hasData(), err)
 		}
@@ -44,10 +44,10 @@ func TestDataInFolderLikePattern(t *testing.T) {
 
 // A folder keeps the two newest of its own data that were set aside, and leaves those of its neighbor alone.
 func TestSetAsideInFolderLikePattern(t *testing.T) {
-	setAsideThrice := func(f folder) (newest []string) {
+	setAsideThrice := func(f memberFolder) (newest []string) {
 		for second := range int64(3) {
 			writeDamagedLog(t, f)
-			to, err := f.setAside(time.Unix(second, 0))
+			to, err := f.moveDataAside(time.Unix(second, 0))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -58,8 +58,8 @@ func TestSetAsideInFolderLikePattern(t *testing.T) {
 
 	for _, name := range patternNames {
 		root := t.TempDir()
-		neighbor, f := folder(filepath.Join(root, "a")), folder(filepath.Join(root, name))
-		want := map[folder][]string{neighbor: setAsideThrice(neighbor), f: setAsideThrice(f)}
+		neighbor, f := memberFolder(filepath.Join(root, "a")), memberFolder(filepath.Join(root, name))
+		want := map[memberFolder][]string{neighbor: setAsideThrice(neighbor), f: setAsideThrice(f)}
 		for dir, kept := range want {
 			if got := files.Glob(string(dir), "*"); !slices.Equal(got, kept) {
 				t.Errorf("%s has %q, want %q", dir, got, kept)

@@ -51,13 +51,14 @@ var keepalivePolicy = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeep
 // flowWindow is a fixed window for gRPC's flow control, which saves the pings that would size a dynamic one.
 const flowWindow = 1 << 20
 
-// front serves a member's client port: etcd's API, and the member's state over HTTP. It replaces etcd's own server,
-// which does not answer until there is a majority. The other machines need that state earlier, to form the majority.
-type front struct {
-	server *etcdserver.EtcdServer
-	upkeep *upkeep
-	launch launchSpec
-	certs  *cert.Folder
+// clientPortServer serves a member's client port: etcd's API, and the member's state over HTTP. It replaces etcd's own
+// server, which does not answer until there is a majority. The other machines need that state earlier, to form the
+// majority.
+type clientPortServer struct {
+	server    *etcdserver.EtcdServer
+	reclaimer *spaceReclaimer
+	launch    launchSpec
+	certs     *cert.Folder
 
 	// acceptsWrites is set once ensembleAcceptsWrites has found that the ensemble accepts writes. That never changes
 	// back.
@@ -76,13 +77,13 @@ type front struct {
 	addMemberMu      sync.Mutex // held while a member is added
 }
 
-func newFront(server *etcdserver.EtcdServer, u *upkeep, l launchSpec, certs *cert.Folder) *front {
-	f := &front{server: server, upkeep: u, launch: l, certs: certs, diskStall: newStallDetector()}
-	f.grpc = v3rpc.Server(server, nil, f.guardUnary, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
+func newClientPortServer(server *etcdserver.EtcdServer, u *spaceReclaimer, l launchSpec, certs *cert.Folder) *clientPortServer {
+	f := &clientPortServer{server: server, reclaimer: u, launch: l, certs: certs, diskStall: newStallDetector()}
+	f.grpc = v3rpc.Server(server, nil, f.interceptUnary, grpc.ChainStreamInterceptor(f.interceptStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
 	f.privilegedServer = newPrivilegedServer(server)
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, answerHandler(l.Folder, f.describeSlot))
+	mux.Handle("GET "+slotPath, newSlotStateHandler(l.Folder, f.describeSlot))
 	mux.HandleFunc("POST "+slotPath, f.handleJoinRequest)
 	etcdhttp.HandleHealth(server.Logger(), mux, server)
 	etcdhttp.HandleMetrics(mux)
@@ -91,8 +92,8 @@ func newFront(server *etcdserver.EtcdServer, u *upkeep, l launchSpec, certs *cer
 	return f
 }
 
-func (f *front) serve(l net.Listener) {
-	f.listener = newGate(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
+func (f *clientPortServer) serve(l net.Listener) {
+	f.listener = newTLSListener(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
 	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
 	own, web, api := m.Match(matchSecret(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
@@ -109,7 +110,7 @@ func (f *front) serve(l net.Listener) {
 
 // stop closes all connections. A graceful stop would wait for the end of all
 // watches.
-func (f *front) stop() {
+func (f *clientPortServer) stop() {
 	f.cancel()
 	f.listener.Close()
 	f.privilegedServer.Stop()
@@ -118,11 +119,11 @@ func (f *front) stop() {
 	f.wg.Wait()
 }
 
-// guardUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, and direct
+// interceptUnary is the interceptor for etcd's unary calls. It refuses privileged calls from other machines, and direct
 // edits of the keys of Jubatus. While there is no leader, it refuses all but maintenance calls. It refuses writes
 // beyond the quota or the rate limit. It also refuses writes while the ensemble is still forming, since the ensemble
 // and its data may then still be discarded.
-func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+func (f *clientPortServer) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
 	}
@@ -136,28 +137,28 @@ func (f *front) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerI
 		if !f.ensembleAcceptsWrites() {
 			return nil, status.Error(codes.Unavailable, "the ensemble is not complete yet")
 		}
-		if err := f.admitWrite(ctx, req); err != nil {
+		if err := f.enforceWriteLimits(ctx, req); err != nil {
 			return nil, err
 		}
 	}
 	resp, err := handler(ctx, req)
 	if s, ok := resp.(*pb.StatusResponse); ok && err == nil {
 		// Report the quota that this package enforces, because etcd's own is disabled.
-		s.DbSizeQuota = f.upkeep.quota
+		s.DbSizeQuota = f.reclaimer.quota
 	}
 	return resp, err
 }
 
-// admitWrite returns an error if the database's quota has no room for what a request writes. It also limits the rate at
-// which each host writes.
-func (f *front) admitWrite(ctx context.Context, req any) error {
+// enforceWriteLimits returns an error if the database's quota has no room for what a request writes. It also limits the
+// rate at which each host writes.
+func (f *clientPortServer) enforceWriteLimits(ctx context.Context, req any) error {
 	message, ok := req.(proto.Message)
 	if !ok {
 		return nil
 	}
 	size := proto.Size(message)
-	if addsData(req) && !f.upkeep.makeRoom(ctx, size) {
-		u := f.upkeep.usage()
+	if addsData(req) && !f.reclaimer.makeRoom(ctx, size) {
+		u := f.reclaimer.usage()
 		return status.Errorf(codes.ResourceExhausted, "the cluster's coordination is full: its data has %d MB of at most %d; "+
 			"find and delete what is not needed: etcdctl get --prefix / --keys-only", u.inUse>>20, u.quota>>20)
 	}
@@ -168,11 +169,11 @@ func (f *front) admitWrite(ctx context.Context, req any) error {
 	if err := f.writeLimiter.wait(ctx, host, size); err != nil {
 		return err
 	}
-	f.upkeep.bytesWritten.Add(int64(size))
+	f.reclaimer.bytesWritten.Add(int64(size))
 	return nil
 }
 
-func (f *front) guardStream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+func (f *clientPortServer) interceptStream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	if err := f.authorize(s.Context(), info.FullMethod, nil); err != nil {
 		return err
 	}
@@ -184,8 +185,8 @@ func (f *front) guardStream(srv any, s grpc.ServerStream, info *grpc.StreamServe
 
 // authorize returns an error if the caller may not call method with req. Calls that could stop the ensemble or change
 // its members must come from this machine, or from a node with a certificate.
-func (f *front) authorize(ctx context.Context, method string, req any) error {
-	if isPublic(method, req) {
+func (f *clientPortServer) authorize(ctx context.Context, method string, req any) error {
+	if isPublicCall(method, req) {
 		return nil
 	}
 	if p, ok := peer.FromContext(ctx); ok && isTrusted(p.Addr) {
@@ -200,7 +201,7 @@ func (f *front) authorize(ctx context.Context, method string, req any) error {
 
 // checkReady returns an error while there is no leader, or while this member is a follower whose disk hangs. It does
 // not use etcd's own ReadyNotify, which can be seconds late.
-func (f *front) checkReady() error {
+func (f *clientPortServer) checkReady() error {
 	switch leader := f.server.Leader(); {
 	case leader == 0:
 		return status.Error(codes.Unavailable, "the member has found no majority yet")
@@ -220,7 +221,7 @@ func isWrite(req any) bool {
 
 // ensembleAcceptsWrites reports whether the ensemble has finished forming and accepts writes, according to this
 // member's local data.
-func (f *front) ensembleAcceptsWrites() bool {
+func (f *clientPortServer) ensembleAcceptsWrites() bool {
 	if f.acceptsWrites.Load() {
 		return true
 	}
@@ -233,7 +234,7 @@ func (f *front) ensembleAcceptsWrites() bool {
 }
 
 // describeSlot returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
-func (f *front) describeSlot(ctx context.Context) Answer {
+func (f *clientPortServer) describeSlot(ctx context.Context) Answer {
 	// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
 	// joined an ensemble for good. That keeps the other slots from founding a second one.
 	record, _ := readRecord(string(f.launch.Folder))
@@ -241,7 +242,7 @@ func (f *front) describeSlot(ctx context.Context) Answer {
 		ID:      ID(f.server.MemberID()),
 		Leader:  f.server.Leader() == f.server.MemberID(),
 		Version: version.Version,
-		Size:    f.server.Backend().Size(), InUse: f.server.Backend().SizeInUse(), Quota: f.upkeep.quota,
+		Size:    f.server.Backend().Size(), InUse: f.server.Backend().SizeInUse(), Quota: f.reclaimer.quota,
 		Ensemble: f.readEnsemble(ctx),
 	}
 	for _, a := range f.server.Alarms() {
@@ -260,7 +261,7 @@ func (f *front) describeSlot(ctx context.Context) Answer {
 }
 
 // readEnsemble returns the state of the ensemble, from a linearizable read if possible, and otherwise from local data.
-func (f *front) readEnsemble(ctx context.Context) Ensemble {
+func (f *clientPortServer) readEnsemble(ctx context.Context) Ensemble {
 	ctx, cancel := context.WithTimeout(ctx, quorumReadTimeout)
 	defer cancel()
 	all := &pb.RangeRequest{Key: []byte(etcd.EnsembleKeys), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(etcd.EnsembleKeys))}

@@ -23,9 +23,9 @@ const handshakeTimeout = 10 * time.Second
 // recordTypeHandshake is the first byte of a TLS connection.
 const recordTypeHandshake = 0x16
 
-// tlsGate is a listener that accepts nodes with TLS, and also connections without
+// authenticatingListener is a listener that accepts nodes with TLS, and also connections without
 // it until the ensemble is encrypted.
-type tlsGate struct {
+type authenticatingListener struct {
 	net.Listener
 	certs       *cert.Folder
 	isEncrypted func() bool
@@ -40,19 +40,20 @@ type tlsGate struct {
 	wg   sync.WaitGroup
 }
 
-// newGate wraps l in a tlsGate, which checks the certificates of clients. If certs is nil, it returns l itself.
-func newGate(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
+// newTLSListener wraps l in a authenticatingListener, which checks the certificates of clients. If certs is nil, it
+// returns l itself.
+func newTLSListener(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
 	if certs == nil {
 		return l
 	}
-	g := &tlsGate{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), listenerFailed: make(chan struct{})}
+	g := &authenticatingListener{Listener: l, certs: certs, isEncrypted: encrypted, accepted: make(chan net.Conn), listenerFailed: make(chan struct{})}
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.wg.Go(g.run)
 	return g
 }
 
 // Close implements net.Listener. It also ends handshakes.
-func (g *tlsGate) Close() error {
+func (g *authenticatingListener) Close() error {
 	err := g.Listener.Close()
 	g.stop()
 	g.wg.Wait()
@@ -60,7 +61,7 @@ func (g *tlsGate) Close() error {
 }
 
 // Accept implements net.Listener.
-func (g *tlsGate) Accept() (net.Conn, error) {
+func (g *authenticatingListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-g.accepted:
 		return conn, nil
@@ -69,7 +70,7 @@ func (g *tlsGate) Accept() (net.Conn, error) {
 	}
 }
 
-func (g *tlsGate) run() {
+func (g *authenticatingListener) run() {
 	for {
 		conn, err := g.Listener.Accept()
 		if err != nil && !errors.Is(err, net.ErrClosed) {
@@ -86,7 +87,7 @@ func (g *tlsGate) run() {
 			ctx, cancel := context.WithTimeout(g.ctx, handshakeTimeout)
 			defer cancel()
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
-			ready, err := g.screenConn(ctx, conn)
+			ready, err := g.authenticateConn(ctx, conn)
 			if !stop() || err != nil {
 				conn.Close()
 				return
@@ -102,9 +103,9 @@ func (g *tlsGate) run() {
 
 var errRefused = errors.New("only nodes of the cluster may connect")
 
-// screenConn returns conn ready for use, or an error if it is refused. The first byte shows whether the client uses
-// TLS.
-func (g *tlsGate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
+// authenticateConn returns conn ready for use, or an error if it is refused. The first byte shows whether the client
+// uses TLS.
+func (g *authenticatingListener) authenticateConn(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	first := make([]byte, 1)
 	if _, err := io.ReadFull(conn, first); err != nil {
 		return nil, err
@@ -116,19 +117,19 @@ func (g *tlsGate) screenConn(ctx context.Context, conn net.Conn) (net.Conn, erro
 		}
 		return plainConn{begun, g.isEncrypted}, nil
 	}
-	secure := tls.Server(begun, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: g.configFor})
+	secure := tls.Server(begun, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: g.tlsConfigFor})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
 	if g.certs.Caller(secure.ConnectionState()).Role != cert.Node {
 		return nil, errRefused
 	}
-	return &nodeConn{Conn: secure, certs: g.certs, openedAt: time.Now()}, nil
+	return &authenticatedConn{Conn: secure, certs: g.certs, openedAt: time.Now()}, nil
 }
 
-// configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
+// tlsConfigFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
 // connection with HTTP/2 as gRPC. Clients of gRPC offer only HTTP/2.
-func (g *tlsGate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+func (g *authenticatingListener) tlsConfigFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if slices.Contains(hello.SupportedProtos, "http/1.1") {
 		return g.certs.ServerHTTP1().GetConfigForClient(hello)
 	}
@@ -175,9 +176,9 @@ func (c plainConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// nodeConn is a connection from a node that has shown its certificate. Its RemoteAddr is a nodeAddr, by which handlers
-// recognize that. The connection fails once the certificate is revoked.
-type nodeConn struct {
+// authenticatedConn is a connection from a node that has shown its certificate. Its RemoteAddr is a authenticatedAddr,
+// by which handlers recognize that. The connection fails once the certificate is revoked.
+type authenticatedConn struct {
 	*tls.Conn
 	certs    *cert.Folder
 	openedAt time.Time
@@ -187,7 +188,7 @@ type nodeConn struct {
 }
 
 // verify checks the certificate again, at most once a second, and closes the connection if it is no longer valid.
-func (c *nodeConn) verify() error {
+func (c *authenticatedConn) verify() error {
 	now, last := int64(time.Since(c.openedAt)), c.lastVerified.Load()
 	if now-last < int64(time.Second) || !c.lastVerified.CompareAndSwap(last, now) {
 		return nil
@@ -200,7 +201,7 @@ func (c *nodeConn) verify() error {
 }
 
 // Read implements net.Conn.
-func (c *nodeConn) Read(p []byte) (int, error) {
+func (c *authenticatedConn) Read(p []byte) (int, error) {
 	if err := c.verify(); err != nil {
 		return 0, err
 	}
@@ -208,7 +209,7 @@ func (c *nodeConn) Read(p []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (c *nodeConn) Write(p []byte) (int, error) {
+func (c *authenticatedConn) Write(p []byte) (int, error) {
 	if err := c.verify(); err != nil {
 		return 0, err
 	}
@@ -216,7 +217,7 @@ func (c *nodeConn) Write(p []byte) (int, error) {
 }
 
 // RemoteAddr implements net.Conn.
-func (c *nodeConn) RemoteAddr() net.Addr { return nodeAddr{c.Conn.RemoteAddr()} }
+func (c *authenticatedConn) RemoteAddr() net.Addr { return authenticatedAddr{c.Conn.RemoteAddr()} }
 
-// nodeAddr is the address of a node that has shown its certificate.
-type nodeAddr struct{ net.Addr }
+// authenticatedAddr is the address of a node that has shown its certificate.
+type authenticatedAddr struct{ net.Addr }

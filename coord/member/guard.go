@@ -31,8 +31,8 @@ var publicCalls = []string{
 	"/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/List", "/grpc.health.v1.Health/Watch",
 }
 
-// isPublic reports whether other machines may call method with req. For a stream, req is nil.
-func isPublic(method string, req any) bool {
+// isPublicCall reports whether other machines may call method with req. For a stream, req is nil.
+func isPublicCall(method string, req any) bool {
 	if alarm, ok := req.(*pb.AlarmRequest); ok && alarm.Action != pb.AlarmRequest_GET {
 		return false
 	}
@@ -46,9 +46,9 @@ var membershipKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnK
 func writesMembershipKeys(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
-		return overlaps(membershipKeys, r.GetKey(), nil)
+		return rangeOverlapsPrefixes(membershipKeys, r.GetKey(), nil)
 	case *pb.DeleteRangeRequest:
-		return overlaps(membershipKeys, r.GetKey(), r.GetRangeEnd())
+		return rangeOverlapsPrefixes(membershipKeys, r.GetKey(), r.GetRangeEnd())
 	case *pb.TxnRequest:
 		return slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
 			return writesMembershipKeys(op.GetRequestPut()) || writesMembershipKeys(op.GetRequestDeleteRange()) || writesMembershipKeys(op.GetRequestTxn())
@@ -62,9 +62,9 @@ func txnOperations(r *pb.TxnRequest) []*pb.RequestOp {
 	return slices.Concat(r.GetSuccess(), r.GetFailure())
 }
 
-// overlaps reports whether the range from key to end, in etcd's notation, contains a key that begins with one of
-// prefixes.
-func overlaps(prefixes []string, key, end []byte) bool {
+// rangeOverlapsPrefixes reports whether the range from key to end, in etcd's notation, contains a key that begins with
+// one of prefixes.
+func rangeOverlapsPrefixes(prefixes []string, key, end []byte) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool {
 		if len(end) == 0 {
 			return strings.HasPrefix(string(key), prefix)
@@ -77,18 +77,18 @@ func overlaps(prefixes []string, key, end []byte) bool {
 // isTrusted reports whether a connection comes from this machine, or from a node
 // that has shown its certificate.
 func isTrusted(from net.Addr) bool {
-	if _, ok := from.(nodeAddr); ok {
+	if _, ok := from.(authenticatedAddr); ok {
 		return true
 	}
 	m := localAddresses{}
 
 	// If the interfaces cannot be listed, only loopback addresses are trusted.
-	m.ownAddrs, _ = ownAddresses()
+	m.interfaceAddrs, _ = interfaceAddresses()
 	return m.hasAddr(hostOf(from))
 }
 
-// ownAddresses returns the addresses of this machine's interfaces.
-func ownAddresses() (own []netip.Addr, err error) {
+// interfaceAddresses returns the addresses of this machine's interfaces.
+func interfaceAddresses() (own []netip.Addr, err error) {
 	all, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil, fmt.Errorf("addresses of this machine: %w", err)

@@ -51,14 +51,14 @@ func TestIsPublic(t *testing.T) {
 		{"Watch/Watch", nil, true},
 		{"Maintenance/New", nil, false},
 	} {
-		if got := isPublic("/etcdserverpb."+test.method, test.req); got != test.want {
+		if got := isPublicCall("/etcdserverpb."+test.method, test.req); got != test.want {
 			t.Errorf("%s %v: public %v", test.method, test.req, got)
 		}
 	}
 }
 
 func TestIsTrusted(t *testing.T) {
-	own, err := ownAddresses()
+	own, err := interfaceAddresses()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -88,7 +88,7 @@ func (m *machines) lose(i int) {
 	}
 }
 
-func (m *machines) folder(i int) folder { return folderOf(m.dirs[i], m.slots[i]) }
+func (m *machines) folder(i int) memberFolder { return folderOf(m.dirs[i], m.slots[i]) }
 
 // aside is the newest data that a slot has moved aside.
 func (m *machines) aside(i int) string {
@@ -271,7 +271,7 @@ func (m *machines) elect(i int) {
 				continue
 			}
 
-			leader, err := connectTo(nil, slot)
+			leader, err := connectToMembers(nil, slot)
 			if err != nil {
 				m.t.Fatal(err)
 			}

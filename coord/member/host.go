@@ -122,7 +122,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if config.Voters == 0 {
 		config.Voters = defaultVoters
 	}
-	if err := checkVoters(config.Voters); err != nil {
+	if err := checkVoterCount(config.Voters); err != nil {
 		return nil, fmt.Errorf("host a slot: %w", err)
 	}
 	if !config.Offer {
@@ -130,7 +130,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	}
 	h := &Host{offersSlot: config.Offer, logger: config.Logger, foundingRefused: make(chan error, 1), slotFound: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
-	err := h.contendForSlots(ctx, config)
+	err := h.competeForLocalSlots(ctx, config)
 	if err != nil && !errors.As(err, new(*hostingError)) {
 		h.Stop()
 		return nil, fmt.Errorf("host a slot: %w", err)

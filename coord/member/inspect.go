@@ -38,20 +38,20 @@ func Inspect(ctx context.Context, certs *cert.Folder, slots []Slot, timeout time
 	reports := make([]Report, len(slots))
 	var wg sync.WaitGroup
 	for i, s := range slots {
-		wg.Go(func() { reports[i] = inspect(ctx, certs, s) })
+		wg.Go(func() { reports[i] = inspectSlot(ctx, certs, s) })
 	}
 	wg.Wait()
 	return reports
 }
 
-func inspect(ctx context.Context, certs *cert.Folder, s Slot) Report {
+func inspectSlot(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	r := Report{Slot: s}
-	client := newClient(certs, false)
+	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()
-	a, err := askSlot(ctx, client, s.String(), "")
+	a, err := fetchSlotState(ctx, client, s.String(), "")
 	switch {
 	case err != nil:
-		if r.Err = r.askEtcd(ctx, certs); r.Err != nil {
+		if r.Err = r.fillFromExternalEtcd(ctx, certs); r.Err != nil {
 			r.Err = fmt.Errorf("ask slot %s: %w", s, r.Err)
 		}
 	case a.Member == nil:
@@ -65,9 +65,9 @@ func inspect(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	return r
 }
 
-// askEtcd fills in r from etcd's own status call, for an etcd that Jubatus does not host.
-func (r *Report) askEtcd(ctx context.Context, certs *cert.Folder) error {
-	client, err := connectTo(certs, r.Slot)
+// fillFromExternalEtcd fills in r from etcd's own status call, for an etcd that Jubatus does not host.
+func (r *Report) fillFromExternalEtcd(ctx context.Context, certs *cert.Folder) error {
+	client, err := connectToMembers(certs, r.Slot)
 	if err != nil {
 		return err
 	}

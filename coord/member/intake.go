@@ -85,7 +85,7 @@ func (w *writeLimiter) limiterFor(host netip.Addr) *rate.Limiter {
 
 // hostOf returns the IP address of a connection's other end.
 func hostOf(from net.Addr) netip.Addr {
-	if node, ok := from.(nodeAddr); ok {
+	if node, ok := from.(authenticatedAddr); ok {
 		from = node.Addr
 	}
 	addr, ok := from.(*net.TCPAddr)

@@ -33,15 +33,15 @@ type localSlot struct {
 // localAddresses has what is needed to decide which slots are on this machine: its own IP addresses, and those of the
 // slots' hosts.
 type localAddresses struct {
-	// ownAddrs has the addresses of this machine's interfaces.
-	ownAddrs []netip.Addr
+	// interfaceAddrs has the addresses of this machine's interfaces.
+	interfaceAddrs []netip.Addr
 
 	// resolved has the addresses of each host in the list of slots whose name could be resolved.
 	resolved map[string][]netip.Addr
 }
 
 func (m localAddresses) hasAddr(a netip.Addr) bool {
-	return a.IsLoopback() || slices.Contains(m.ownAddrs, a)
+	return a.IsLoopback() || slices.Contains(m.interfaceAddrs, a)
 }
 
 // localSlots returns the elements of slots that are on the machine m. If flag, the value of Config.SlotFlag, is empty,
@@ -137,7 +137,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	ctx, cancel := context.WithTimeout(ctx, localSlotsTimeout)
 	defer cancel()
 	slots := slices.Concat(c.Slots, c.unlistedSlotsOnDisk())
-	m, err := c.thisMachine(ctx, slots)
+	m, err := c.resolveLocalAddresses(ctx, slots)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 		// A folder may only be reused for a new address if it belongs to an IP address that this machine has lost. A
 		// host name stays valid when the address changes.
 		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.hasAddr(ip) }
-		from, err := claimFolder(ctx, c.Dir, l.Slot, ours)
+		from, err := createOrAdoptFolder(ctx, c.Dir, l.Slot, ours)
 		if err != nil && !errors.Is(err, fs.ErrPermission) {
 			return nil, err
 		}
@@ -160,11 +160,11 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	return local, nil
 }
 
-// thisMachine returns the addresses of this machine and of the hosts of slots.
-func (c *Config) thisMachine(ctx context.Context, slots []Slot) (localAddresses, error) {
+// resolveLocalAddresses returns the addresses of this machine and of the hosts of slots.
+func (c *Config) resolveLocalAddresses(ctx context.Context, slots []Slot) (localAddresses, error) {
 	m := localAddresses{resolved: make(map[string][]netip.Addr)}
 	var err error
-	if m.ownAddrs, err = ownAddresses(); err != nil {
+	if m.interfaceAddrs, err = interfaceAddresses(); err != nil {
 		return m, err
 	}
 	for _, s := range slots {
@@ -203,7 +203,7 @@ func (c *Config) unlistedSlotsOnDisk() (slots []Slot) {
 		}
 		s, err := parseSlot(r.Address)
 		listed := func(address string) bool { return slices.Contains(listed, address) }
-		if err == nil && slices.ContainsFunc(slices.Concat(r.Wanted, r.Former), listed) && folderOf(c.Dir, s) == folder(filepath.Join(c.Dir, entry.Name())) {
+		if err == nil && slices.ContainsFunc(slices.Concat(r.Wanted, r.Former), listed) && folderOf(c.Dir, s) == memberFolder(filepath.Join(c.Dir, entry.Name())) {
 			slots = append(slots, s)
 		}
 	}

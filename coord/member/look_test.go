@@ -35,7 +35,7 @@ func TestSilentSlotsAreAskedAgain(t *testing.T) {
 		"no slot answers: " + slot + " (connection refused)": {syscall.ECONNREFUSED},
 	} {
 		client := &http.Client{Transport: &flaky{Answer{Address: slot, Waits: "for others"}, failures}}
-		got := surveyWith(t.Context(), client, []string{slot}).Check()
+		got := surveySlots(t.Context(), client, []string{slot}).Check()
 		if len(got) != 1 || got[0].What != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -12,17 +12,17 @@ import (
 // Its old address may belong to another machine now.
 const unknownPeer = "127.0.0.1:1"
 
-// movedPeers returns the current peer addresses of the members of this slot's ensemble, or nil if none differs from the
-// membership file. It recognizes members by their ids. If it finds too few for a majority, the result missing says what
-// to wait for.
-func movedPeers(s situation) (peers map[ID]string, missing string) {
+// changedPeerAddresses returns the current peer addresses of the members of this slot's ensemble, or nil if none
+// differs from the membership file. It recognizes members by their ids. If it finds too few for a majority, the result
+// missing says what to wait for.
+func changedPeerAddresses(s observedState) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
 		return nil, ""
 	}
-	now := s.currentPeers()
+	now := s.currentPeerAddresses()
 	members := r.Members
-	e := s.servingEnsemble()
+	e := s.joinedEnsembleWithQuorum()
 	if e != nil {
 		members = e.Members
 	}
@@ -57,9 +57,9 @@ func movedPeers(s situation) (peers map[ID]string, missing string) {
 	return peers, ""
 }
 
-// currentPeers returns the current peer addresses of the local member, and of the other members of its ensemble that
-// have answered.
-func (s situation) currentPeers() map[ID]string {
+// currentPeerAddresses returns the current peer addresses of the local member, and of the other members of its ensemble
+// that have answered.
+func (s observedState) currentPeerAddresses() map[ID]string {
 	now := make(map[ID]string)
 	for _, address := range append(sortedKeys(s.answers), s.self) {
 		slot, err := parseSlot(address)

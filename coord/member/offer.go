@@ -31,14 +31,15 @@ func (h *Host) Use(client *etcd.Client) {
 	h.wg.Go(func() {
 		select {
 		case <-h.slotFound:
-			h.keepOffering(client, h.hostedSlots()[0].String())
+			h.keepRegisteredAsCandidate(client, h.hostedSlots()[0].String())
 		case <-h.ctx.Done():
 		}
 	})
 }
 
-// keepOffering registers the address slot as a candidate for an etcd member, and repeats that in each new session of c.
-func (h *Host) keepOffering(c *etcd.Client, slot string) {
+// keepRegisteredAsCandidate registers the address slot as a candidate for an etcd member, and repeats that in each new
+// session of c.
+func (h *Host) keepRegisteredAsCandidate(c *etcd.Client, slot string) {
 	changes := c.SessionChanges(h.ctx)
 
 	// offered is the id of the last session in which the address was registered.
@@ -68,9 +69,9 @@ func (h *Host) keepOffering(c *etcd.Client, slot string) {
 	}
 }
 
-// addPlacementInputs adds to s what is needed to choose members: the addresses whose members have been down too long,
-// those at which machines volunteer to run one, and the desired number of voters.
-func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
+// addMemberSelectionInputs adds to s what is needed to choose members: the addresses whose members have been down too
+// long, those at which machines volunteer to run one, and the desired number of voters.
+func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedState) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
 		// Without a majority, this machine may be the one that is cut off, so do not count the other slots as down.
@@ -104,12 +105,12 @@ func (h *slotHost) addPlacementInputs(ctx context.Context, s *situation) {
 	}
 	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.wantsMemberAt)
 	rand.Shuffle(len(unused), func(i, j int) { unused[i], unused[j] = unused[j], unused[i] })
-	maps.Copy(s.answers, askAll(ctx, h.client, unused[:min(len(unused), maxSlots)]))
+	maps.Copy(s.answers, fetchSlotStates(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
 // downSince returns, for each address that should have a member of e but has no running one, since when that has been
 // so. The map before is the result of the previous call.
-func (s situation) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
+func (s observedState) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.memberSlots() {
 		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {

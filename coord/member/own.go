@@ -69,8 +69,8 @@ func newPrivilegedServer(server *etcdserver.EtcdServer) *grpc.Server {
 	return s
 }
 
-// connectToOwnMember returns a client with privileged access to the etcd member that this process has started.
-func (h *slotHost) connectToOwnMember() (*ensembleClient, error) {
+// connectToLocalMember returns a client with privileged access to the etcd member that this process has started.
+func (h *slotHost) connectToLocalMember() (*ensembleClient, error) {
 	host := h.listenAddr
 	if host.IsUnspecified() {
 		host = netip.AddrFrom4([4]byte{127, 0, 0, 1})

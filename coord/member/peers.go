@@ -61,21 +61,21 @@ func peerTLS(certs *cert.Folder) (info transport.TLSInfo) {
 	return info
 }
 
-// peerPort serves a member's port for the other members. It replaces etcd's own
+// peerPortServer serves a member's port for the other members. It replaces etcd's own
 // server, which accepts connections either with TLS or without.
-type peerPort struct {
+type peerPortServer struct {
 	http http.Server
 	done chan struct{}
 }
 
 // servePeers opens the port on which the member talks to the other members, and serves it until stop is called.
-func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder) (*peerPort, error) {
+func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder) (*peerPortServer, error) {
 	address := net.JoinHostPort(l.Listen, strconv.Itoa(l.Slot.PeerPort))
 	port, err := transport.NewListenerWithOpts(address, "http", transport.WithTimeout(rafthttp.ConnReadTimeout, rafthttp.ConnWriteTimeout))
 	if err != nil {
 		return nil, fmt.Errorf("listen for the other members: %w", err)
 	}
-	p := &peerPort{
+	p := &peerPortServer{
 		http: http.Server{
 			Handler:     etcdhttp.NewPeerHandler(server.Logger(), server),
 			ReadTimeout: 5 * time.Minute, // as in etcd
@@ -87,13 +87,13 @@ func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder)
 		defer close(p.done)
 
 		// Serve returns when stop closes the server.
-		_ = p.http.Serve(newGate(port, certs, func() bool { return isEncrypted(server.Cluster().Members()) }))
+		_ = p.http.Serve(newTLSListener(port, certs, func() bool { return isEncrypted(server.Cluster().Members()) }))
 	}()
 	return p, nil
 }
 
 // stop closes the port and its connections.
-func (p *peerPort) stop() {
+func (p *peerPortServer) stop() {
 	p.http.Close()
 	<-p.done
 }

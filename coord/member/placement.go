@@ -23,9 +23,9 @@ const (
 	maxVoters     = maxSlots - 2 // leaves room in a list of slots for all members and one more machine
 )
 
-// A placement is the desired membership of an ensemble: the addresses that should have voters or a learner. Its fields
+// A desiredMembership lists the addresses at which an ensemble should have voters or a learner. Its fields
 // have the form in which they are stored in etcd.
-type placement struct {
+type desiredMembership struct {
 	// targetVoters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
 	targetVoters int
 
@@ -36,21 +36,21 @@ type placement struct {
 	learner string
 }
 
-func (e *Ensemble) placement() placement {
-	return placement{e.Voters, joinAddresses(e.Wanted), e.Learner}
+func (e *Ensemble) desiredMembership() desiredMembership {
+	return desiredMembership{e.Voters, joinAddresses(e.Wanted), e.Learner}
 }
 
 // addedSlots returns the addresses in p that are not in e.Wanted.
-func (p placement) addedSlots(e *Ensemble) []string {
+func (p desiredMembership) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
 	return slices.DeleteFunc(slots, e.wantsVoterAt)
 }
 
-// nextPlacement returns the desired membership of e after the next change, or the current one if there is nothing to
-// change. A change replaces one voter, removes one, or adds up to two so that their number is odd. The next change
-// waits until the actual members match the desired ones.
-func (s situation) nextPlacement(e *Ensemble) placement {
-	now := e.placement()
+// nextDesiredMembership returns the desired membership of e after the next change, or the current one if there is
+// nothing to change. A change replaces one voter, removes one, or adds up to two so that their number is odd. The next
+// change waits until the actual members match the desired ones.
+func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
+	now := e.desiredMembership()
 	if e.Voters == 0 {
 		// This machine volunteers to run a member, so the ensemble begins to choose its members itself.
 		if s.targetVoters > 0 {
@@ -87,7 +87,7 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 			voter = m.ID
 		}
 		excess := len(wanted)%2 == 0 || len(wanted) > e.Voters
-		if !s.keepsMajority(e, voter) || !excess && len(available) == 0 {
+		if !s.hasMajorityWithout(e, voter) || !excess && len(available) == 0 {
 			return now
 		}
 		wanted = withoutSlot(wanted, lost[0])
@@ -118,14 +118,14 @@ func (s situation) nextPlacement(e *Ensemble) placement {
 // needsLearner reports whether e should get a new learner. That is so if it has none, or if its learner has been down
 // long enough to be replaced. It is also so if the learner's address does not answer and has no member, and therefore
 // no data, as after its machine has changed its address.
-func (s situation) needsLearner(e *Ensemble) bool {
+func (s observedState) needsLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)
 }
 
 // availableSlots returns the addresses that could get a voter: that of the running learner, and those of volunteering
 // machines that answer and belong to no other ensemble.
-func (s situation) availableSlots(e *Ensemble) (slots []string) {
+func (s observedState) availableSlots(e *Ensemble) (slots []string) {
 	if slices.ContainsFunc(e.membersAt(e.Learner), s.isRunning) {
 		slots = append(slots, e.Learner)
 	}

@@ -86,7 +86,7 @@ func TestPlace(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := situation{self: slotA, targetVoters: c.voters, offeredSlots: c.offers, lostSlots: c.lost, answers: answers{}}
+			s := observedState{self: slotA, targetVoters: c.voters, offeredSlots: c.offers, lostSlots: c.lost, answers: answers{}}
 			for _, o := range c.offers {
 				s.answers[o] = neverJoined(o)
 			}
@@ -95,7 +95,7 @@ func TestPlace(t *testing.T) {
 					s.answers[m.Address] = running(permanent(m.ID), c.ensemble)
 				}
 			}
-			got := s.nextPlacement(&c.ensemble)
+			got := s.nextDesiredMembership(&c.ensemble)
 			if text := letters(got); text != c.want || got.targetVoters != c.number {
 				t.Errorf("%s with %d voters, want %s with %d", text, got.targetVoters, c.want, c.number)
 			}
@@ -104,7 +104,7 @@ func TestPlace(t *testing.T) {
 }
 
 // letters returns the wanted slots of a placement, and after a + the learner.
-func letters(p placement) string {
+func letters(p desiredMembership) string {
 	text := ""
 	for _, w := range p.addedSlots(&Ensemble{}) {
 		if w == p.learner {
@@ -119,7 +119,7 @@ func letters(p placement) string {
 func TestAvailable(t *testing.T) {
 	e := confirmed(voter(1, slotA))
 	e.Wanted, e.Ancestors = []string{slotA}, []ID{old, 50}
-	s := situation{self: slotA, offeredSlots: []string{slotA, slotB, slotC, slotD, slotE, slotF, "127.0.0.1:2379", "x:y"}, answers: answers{
+	s := observedState{self: slotA, offeredSlots: []string{slotA, slotB, slotC, slotD, slotE, slotF, "127.0.0.1:2379", "x:y"}, answers: answers{
 		slotA: running(permanent(1), e),
 		slotB: neverJoined(),
 		slotC: stopped(permanent(3).of(other, slotC)),
@@ -143,8 +143,8 @@ type cluster struct {
 
 func machineAddress(i int) string { return fmt.Sprintf("10.0.0.%d:2379", i+1) }
 
-func (c *cluster) situation() situation {
-	s := situation{answers: answers{}}
+func (c *cluster) situation() observedState {
+	s := observedState{answers: answers{}}
 	for i, up := range c.up {
 		address := machineAddress(i)
 		members := c.membersAt(address)
@@ -195,16 +195,16 @@ func (c *cluster) follow(t *rapid.T) {
 			c.Confirmed[m.ID] = m.Address
 		}
 		task := nextTask(s)
-		switch task.duty {
-		case dutyPromote:
+		switch task.taskKind {
+		case taskPromoteLearner:
 			c.member(task.member).Learner = false
-		case dutyRemove:
+		case taskRemoveMember:
 			c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return m.ID == task.member })
 		default:
 			return
 		}
 		if ok, n := c.majority(); !ok {
-			t.Fatalf("no majority of %d voters after %s %s", n, task.duty, task.member)
+			t.Fatalf("no majority of %d voters after %s %s", n, task.taskKind, task.member)
 		}
 	}
 }
@@ -248,8 +248,8 @@ func (c *cluster) settle(t *rapid.T) {
 	for range 10 {
 		c.follow(t)
 		s := c.situation()
-		p := s.nextPlacement(&c.Ensemble)
-		if p == c.placement() {
+		p := s.nextDesiredMembership(&c.Ensemble)
+		if p == c.desiredMembership() {
 			return
 		}
 		added := p.addedSlots(&c.Ensemble)

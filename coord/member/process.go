@@ -51,9 +51,9 @@ type launchSpec struct {
 	Slot Slot `json:"slot"`
 
 	// Listen is the IP address on which the member listens.
-	Listen string   `json:"listen"`
-	Folder folder   `json:"folder"`
-	List   []string `json:"list"`
+	Listen string       `json:"listen"`
+	Folder memberFolder `json:"folder"`
+	List   []string     `json:"list"`
 
 	// Process identifies the parent process, which has started the member.
 	Process Process `json:"process"`
@@ -133,7 +133,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	}
 	logger.Debug("the data is verified", verifiedKey, true)
 	if len(l.Peers) > 0 {
-		if err := rewritePeers(l.Folder.dataDir(), l.Peers); err != nil {
+		if err := rewritePeerAddresses(l.Folder.dataDir(), l.Peers); err != nil {
 			return err
 		}
 	}
@@ -152,8 +152,8 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 		etcd.Close()
 		return err
 	}
-	upkeep := newUpkeep(etcd.Server, l, logger)
-	front := newFront(etcd.Server, upkeep, l, certs)
+	upkeep := newSpaceReclaimer(etcd.Server, l, logger)
+	front := newClientPortServer(etcd.Server, upkeep, l, certs)
 	front.serve(listener)
 	defer func() {
 		transferLeadership(etcd.Server)

@@ -40,7 +40,7 @@ func (s *Survey) Backup(ctx context.Context, path string) error {
 }
 
 func downloadDatabase(ctx context.Context, certs *cert.Folder, slot Slot, path string) error {
-	if _, err := snapshot.SaveWithVersion(ctx, zap.NewNop(), clientConfig(certs, slot), path); err != nil {
+	if _, err := snapshot.SaveWithVersion(ctx, zap.NewNop(), etcdClientConfig(certs, slot), path); err != nil {
 		return fmt.Errorf("back up the coordination data: %w", err)
 	}
 	return nil
@@ -76,7 +76,7 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 	}
 	slot := local[0].Slot
 	f := folderOf(config.Dir, slot)
-	if err := rebuildEnsemble(ctx, f, slot, oldData{database: file}, sortedAddresses(config.Slots), s.knownEnsembles(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, slot, rebuildSource{database: file}, sortedAddresses(config.Slots), s.knownEnsembles(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return slot.String(), nil
@@ -94,7 +94,7 @@ func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 
 // hasConfigs reports whether the ensemble has any configuration.
 func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
-	c, err := connectTo(s.certs, servingVoters(s.Answers, s.Ensemble.ID)...)
+	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return false, err
 	}
@@ -109,7 +109,7 @@ func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
 }
 
 // knownEnsembles returns the ids of all ensembles that s.Answers and the membership file in f mention.
-func (s *Survey) knownEnsembles(f folder) (ids []ID) {
+func (s *Survey) knownEnsembles(f memberFolder) (ids []ID) {
 	records := []*Record{}
 	if r, _ := readRecord(string(f)); r != nil {
 		records = append(records, r)
@@ -149,7 +149,7 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	if err != nil {
 		return "", err
 	}
-	best, err := s.chooseSurvivor(left, sortedAddresses(destroyed))
+	best, err := s.chooseDataToRecover(left, sortedAddresses(destroyed))
 	if err != nil {
 		return "", err
 	}
@@ -161,14 +161,14 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 		wanted = sortAddresses(append(wanted, address))
 	}
 	f := folderOf(config.Dir, best.slot)
-	if err := rebuildEnsemble(ctx, f, best.slot, oldData{memberDir: f.dataDir(), member: best.record.Member}, wanted, s.knownEnsembles(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, best.slot, rebuildSource{memberDir: f.dataDir(), member: best.record.Member}, wanted, s.knownEnsembles(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return best.slot.String(), nil
 }
 
-// remainingData is what a recovery knows about the etcd data that are left at one address.
-type remainingData struct {
+// survivingMemberData is what a recovery knows about the etcd data that are left at one address.
+type survivingMemberData struct {
 	slot Slot
 
 	// isLocal is set if the slot is on this machine.
@@ -184,21 +184,21 @@ type remainingData struct {
 
 // collectRemainingData returns the etcd data that are left at each address. For the slots in local, it reads their
 // folders in dir directly, because there may be no running process to ask.
-func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []localSlot) (map[string]remainingData, error) {
-	left := make(map[string]remainingData)
+func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []localSlot) (map[string]survivingMemberData, error) {
+	left := make(map[string]survivingMemberData)
 	for address, a := range s.Answers {
 		if !a.Data {
 			continue
 		}
-		end, err := askLog(ctx, s.certs, address)
+		end, err := fetchLastLogPosition(ctx, s.certs, address)
 		if err != nil {
 			return nil, fmt.Errorf("slot %s: %w", address, err)
 		}
-		left[address] = remainingData{logEnd: end, record: a.Record, members: a.members()}
+		left[address] = survivingMemberData{logEnd: end, record: a.Record, members: a.members()}
 	}
 	for _, l := range local {
 		f, a := folderOf(dir, l.Slot), s.Answers[l.String()]
-		r := remainingData{slot: l.Slot, isLocal: true, members: left[l.String()].members}
+		r := survivingMemberData{slot: l.Slot, isLocal: true, members: left[l.String()].members}
 		var err error
 		if r.record, err = readRecord(string(f)); err != nil {
 			return nil, err
@@ -206,7 +206,7 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 		if !f.hasData() {
 			continue
 		}
-		r.logEnd, err = readLog(f.dataDir())
+		r.logEnd, err = readLastLogPosition(f.dataDir())
 		if err == nil && (a == nil || a.Member == nil) {
 			if err = checkStopped(f.dataDir()); err == nil {
 				r.members, err = readMembers(f.dataDir())
@@ -222,7 +222,7 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 
 // isReplaced reports whether any slot has data of an ensemble that has replaced the ensemble of r. bySlot has the
 // remaining data of all slots, by address.
-func (r remainingData) isReplaced(bySlot map[string]remainingData) bool {
+func (r survivingMemberData) isReplaced(bySlot map[string]survivingMemberData) bool {
 	for _, other := range bySlot {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
 			return true
@@ -233,7 +233,7 @@ func (r remainingData) isReplaced(bySlot map[string]remainingData) bool {
 
 // hasMajority reports whether most voters of r's ensemble still have their data. bySlot has the remaining data of all
 // slots, by address.
-func (r remainingData) hasMajority(bySlot map[string]remainingData) bool {
+func (r survivingMemberData) hasMajority(bySlot map[string]survivingMemberData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
 		if m.Learner {
@@ -249,10 +249,10 @@ func (r remainingData) hasMajority(bySlot map[string]remainingData) bool {
 	return 2*have > voters
 }
 
-// chooseSurvivor returns the data from which to recover the ensemble: the element of bySlot with the latest Raft log.
-// It returns an error if the ensemble cannot or must not be recovered on this machine. destroyed lists the slots that
-// the operator has declared lost.
-func (s *Survey) chooseSurvivor(bySlot map[string]remainingData, destroyed []string) (best remainingData, err error) {
+// chooseDataToRecover returns the data from which to recover the ensemble: the element of bySlot with the latest Raft
+// log. It returns an error if the ensemble cannot or must not be recovered on this machine. destroyed lists the slots
+// that the operator has declared lost.
+func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, destroyed []string) (best survivingMemberData, err error) {
 	if s.Ensemble != nil {
 		return best, errors.New("the ensemble has a majority; a lost slot heals by itself, or: jubatus cluster replace")
 	}

@@ -39,8 +39,8 @@ const restoreRevisionBump = 1 << 20
 // member then installs them.
 const replacementDir = "replacement"
 
-// oldData is what a new ensemble is built from: either a member's directory and id, or a database file.
-type oldData struct {
+// rebuildSource is what a new ensemble is built from: either a member's directory and id, or a database file.
+type rebuildSource struct {
 	memberDir string
 	member    ID
 	database  string
@@ -49,7 +49,7 @@ type oldData struct {
 // rebuildEnsemble prepares in f the data for the first member of a new ensemble, with the etcd keys that source
 // contains. The process that hosts slot installs them later. wanted lists the addresses that should have voters, and
 // ancestors the ensembles that the new one replaces.
-func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, wanted []string, ancestors []ID, encrypted bool) (err error) {
+func rebuildEnsemble(ctx context.Context, f memberFolder, slot Slot, source rebuildSource, wanted []string, ancestors []ID, encrypted bool) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("make a new ensemble from old data: %w", err)
@@ -65,7 +65,7 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, w
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
 	old, database, fresh := filepath.Join(work, "old"), filepath.Join(work, "db"), filepath.Join(work, "new")
 
-	r, err := newFoundingRecord(slot, wanted, encrypted)
+	r, err := newBootstrapRecord(slot, wanted, encrypted)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func rebuildEnsemble(ctx context.Context, f folder, slot Slot, source oldData, w
 	}
 	change := func(c *clientv3.Client) error {
 		if source.database != "" {
-			if err := forgetFloors(ctx, c); err != nil {
+			if err := clearLowWaterMarks(ctx, c); err != nil {
 				return err
 			}
 		}
@@ -132,8 +132,8 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	})
 }
 
-// newFoundingRecord returns the membership file for a new ensemble whose only member is in slot.
-func newFoundingRecord(slot Slot, wanted []string, encrypted bool) (Record, error) {
+// newBootstrapRecord returns the membership file for a new ensemble whose only member is in slot.
+func newBootstrapRecord(slot Slot, wanted []string, encrypted bool) (Record, error) {
 	var random [16]byte
 	_, _ = crand.Read(random[:]) // never fails
 	address := slot.String()
@@ -205,9 +205,9 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// forgetFloors clears every model's low-water mark: the updates that a server's copy of the model must contain before
-// the server may start with it. A mark in the backup could require updates that only lost servers had.
-func forgetFloors(ctx context.Context, c *clientv3.Client) error {
+// clearLowWaterMarks clears every model's low-water mark: the updates that a server's copy of the model must contain
+// before the server may start with it. A mark in the backup could require updates that only lost servers had.
+func clearLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
 		return err
@@ -259,16 +259,16 @@ func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error 
 	return etcd.AdvanceIDs(ctx, c, time.Now())
 }
 
-// installReplacement replaces the slot's data by the data in replacementDir, and reports whether there was any. If a
+// installRestoredData replaces the slot's data by the data in replacementDir, and reports whether there was any. If a
 // crash interrupts the replacement, the next call completes it.
-func (f folder) installReplacement(now time.Time) (bool, error) {
+func (f memberFolder) installRestoredData(now time.Time) (bool, error) {
 	r, err := readRecord(f.path(replacementDir))
 	if r == nil || err != nil {
 		return false, err
 	}
 	data := filepath.Join(f.path(replacementDir), "etcd")
 	if _, err := os.Stat(data); err == nil {
-		if _, err := f.setAside(now); err != nil {
+		if _, err := f.moveDataAside(now); err != nil {
 			return false, err
 		}
 		if err := os.Rename(data, f.dataDir()); err != nil {

@@ -38,9 +38,9 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// contendForSlots finds the addresses at which this machine should host etcd members, and starts to compete for each
-// one that is new to h. The error is a *hostingError if this process cannot write a member's directory.
-func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
+// competeForLocalSlots finds the addresses at which this machine should host etcd members, and starts to compete for
+// each one that is new to h. The error is a *hostingError if this process cannot write a member's directory.
+func (h *Host) competeForLocalSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 		if slices.ContainsFunc(h.hostedSlots(), func(s *slotHost) bool { return s.Slot == l.Slot }) {
 			continue
 		}
-		if failed := h.contendFor(config, l); errors.Is(failed, fs.ErrPermission) {
+		if failed := h.startCompetingForSlot(config, l); errors.Is(failed, fs.ErrPermission) {
 			err = &hostingError{l.Slot, failed}
 		} else if failed != nil {
 			return failed
@@ -58,15 +58,16 @@ func (h *Host) contendForSlots(ctx context.Context, config Config) (err error) {
 	return err
 }
 
-// contendFor starts a goroutine that waits for the lock on the directory of l, and then hosts the etcd member there.
-func (h *Host) contendFor(config Config, l localSlot) error {
+// startCompetingForSlot starts a goroutine that waits for the lock on the directory of l, and then hosts the etcd
+// member there.
+func (h *Host) startCompetingForSlot(config Config, l localSlot) error {
 	s := &slotHost{
 		Slot: l.Slot, listenAddr: l.listenAddr, initialSlots: sortedAddresses(config.Slots),
 		folder: folderOf(config.Dir, l.Slot), logger: h.logger.With("slot", l.String()),
 		certs: config.TLS, quota: config.Quota, defragmentAfter: config.defragmentAfter, insecure: config.Insecure, foundingRefused: h.foundingRefused,
 		targetVoters: config.Voters, replaceAfter: config.ReplaceAfter, ensembleClient: &h.client,
 	}
-	if err := s.folder.prepare(); err != nil {
+	if err := s.folder.ensureLockable(); err != nil {
 		return err
 	}
 	r, _ := readRecord(string(s.folder))
@@ -90,8 +91,8 @@ func (h *Host) contendFor(config Config, l localSlot) error {
 	return nil
 }
 
-// searchForSlots repeats contendForSlots until it has succeeded with at least one slot. err is the result of the first
-// attempt. Meanwhile, it publishes any failure below unhostedPath.
+// searchForSlots repeats competeForLocalSlots until it has succeeded with at least one slot. err is the result of the
+// first attempt. Meanwhile, it publishes any failure below unhostedPath.
 func (h *Host) searchForSlots(config Config, err error) {
 	// The first attempt has already logged the host names that cannot be resolved, so do not repeat that.
 	config.Logger = slog.New(slog.DiscardHandler)
@@ -122,12 +123,12 @@ func (h *Host) searchForSlots(config Config, err error) {
 			return
 		case <-time.After(pause):
 		}
-		err = h.contendForSlots(h.ctx, config)
+		err = h.competeForLocalSlots(h.ctx, config)
 	}
 }
 
 // recordFailure stores and returns the reason why an etcd member of this machine cannot be hosted, or "". err is the
-// result of contendForSlots. It is not a failure if another user's process hosts the member.
+// result of competeForLocalSlots. It is not a failure if another user's process hosts the member.
 func (h *Host) recordFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {

@@ -68,7 +68,7 @@ func TestCorruptionIsReported(t *testing.T) {
 	list := freeList(t, 1)
 	start(t, list, t.TempDir(), "")
 	create(t, connect(t, list), "/open", coord.Persistent)
-	c, err := connectTo(nil, parse(t, list)...)
+	c, err := connectToMembers(nil, parse(t, list)...)
 	if err != nil {
 		t.Fatal(err)
 	}

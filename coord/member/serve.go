@@ -15,7 +15,7 @@ import (
 // maintainEnsemble does one piece of maintenance while the local member runs: it updates the membership file, or else
 // makes the next change to the ensemble, such as promoting a learner. The result progress reports whether there may be
 // more to do at once.
-func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress bool, err error) {
+func (h *slotHost) maintainEnsemble(ctx context.Context, s observedState) (progress bool, err error) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil {
 		return false, nil // the member does not answer yet
@@ -37,14 +37,14 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress 
 		return true, writeRecord(string(h.folder), updated)
 	}
 	t := nextTask(s)
-	if t.duty == dutyNone {
+	if t.taskKind == taskNone {
 		if m.Ensemble.Open && !m.Learner {
 			return false, h.takeSnapshotIfDue(ctx)
 		}
 		return false, nil
 	}
-	h.logger.Debug("changing the ensemble", "duty", t.duty.String(), "member", t.member)
-	if t.duty == dutyMakePermanent {
+	h.logger.Debug("changing the ensemble", "duty", t.taskKind.String(), "member", t.member)
+	if t.taskKind == taskMakePermanent {
 		r := *s.record
 		r.Permanent = true
 		return true, writeRecord(string(h.folder), r)
@@ -53,9 +53,9 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s situation) (progress 
 }
 
 // performTask carries out a task that changes the ensemble.
-func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
+func (h *slotHost) performTask(ctx context.Context, s observedState, t maintenanceTask) error {
 	e := &s.answers[s.self].Member.Ensemble
-	c, err := h.connectToOwnMember()
+	c, err := h.connectToLocalMember()
 	if err != nil {
 		return err
 	}
@@ -72,42 +72,42 @@ func (h *slotHost) performTask(ctx context.Context, s situation, t task) error {
 
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	switch t.duty {
-	case dutyInitWanted:
-		err = c.setWantedSlots(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case dutyWantCurrentMembers:
+	switch t.taskKind {
+	case taskInitDesiredVoters:
+		err = c.setDesiredVoters(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
+	case taskStoreMembersAsDesired:
 		var wanted []string
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)
 		}
-		err = c.setWantedSlots(ctx, nil, sortAddresses(wanted),
+		err = c.setDesiredVoters(ctx, nil, sortAddresses(wanted),
 			clientv3.OpPut(openKey, "1"), clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
-	case dutyUpdateOwnAddress:
+	case taskUpdateLocalAddress:
 		if err = c.moveMember(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {
 			r := *s.record
 			r.Address = s.self
 			err = writeRecord(string(h.folder), r)
 		}
-	case dutyCorrectPeer:
+	case taskCorrectPeerAddress:
 		_, err = c.MemberUpdate(ctx, uint64(t.member), []string{peerURL(t.peerAddr, e.Encrypted)})
-	case dutyConfirmPermanent:
+	case taskConfirmPermanent:
 		_, err = c.commit(ctx, nil, clientv3.OpPut(confirmedKeys+t.member.String(), s.self))
-	case dutyOpenForWrites:
-		if err = c.openWhenConfirmed(ctx, e); err == nil {
+	case taskEnableWrites:
+		if err = c.enableWritesIfAllJoined(ctx, e); err == nil {
 			h.logger.Info("the cluster's coordination is complete", "slots", joinAddresses(e.Wanted))
 		}
-	case dutyPromote:
+	case taskPromoteLearner:
 		_, err = c.MemberPromote(ctx, uint64(t.member))
-	case dutyRemove:
+	case taskRemoveMember:
 		err = c.removeMember(ctx, t.member)
-	case dutyChangePlacement:
+	case taskChangeDesiredMembership:
 		if e.Voters > 0 {
 			h.logger.Info("changing the members of the cluster's coordination", "voters", t.wanted, "learner", t.learner)
 		}
-		err = c.setPlacement(ctx, e, t.placement)
+		err = c.setDesiredMembership(ctx, e, t.desiredMembership)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", t.duty, t.member, err)
+		return fmt.Errorf("%s %s: %w", t.taskKind, t.member, err)
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ func (w *world) recoverLost() {
 	if !stuck {
 		return
 	}
-	left := make(map[string]remainingData)
+	left := make(map[string]survivingMemberData)
 	for _, s := range w.slots {
 		slot, err := parseSlot(s.address)
 		if err != nil || s.data == nil || s.data.damaged {
@@ -154,14 +154,14 @@ func (w *world) recoverLost() {
 		}
 		r := *s.record
 		r.Members = s.data.ensemble.log[s.data.has].Members // the record's may be older
-		left[s.address] = remainingData{slot: slot, isLocal: true, logEnd: logPosition{1, uint64(s.data.has)}, record: &r}
+		left[s.address] = survivingMemberData{slot: slot, isLocal: true, logEnd: logPosition{1, uint64(s.data.has)}, record: &r}
 	}
 	if len(left) == 0 {
 		w.hopeless, w.over = 1, true
 		return
 	}
 	survey := w.survey()
-	best, err := survey.chooseSurvivor(left, nil)
+	best, err := survey.chooseDataToRecover(left, nil)
 	if err != nil {
 		w.note("the operator cannot recover: %v", err)
 		return

@@ -9,8 +9,8 @@ import (
 
 // rules are those that a simulation follows.
 type rules struct {
-	decide func(situation) slotStep
-	next   func(situation) task
+	decide func(observedState) slotStep
+	next   func(observedState) maintenanceTask
 
 	keepIdentity bool // an emptied slot starts again under its old identity
 	openFirst    bool // an ensemble opens without asking for confirmations
@@ -28,7 +28,7 @@ func TestSimulationFindsMistakes(t *testing.T) {
 	}{
 		"an emptied slot starts again under its old identity": {true, func(r *rules) { r.keepIdentity = true }},
 		"an ensemble opens once a majority votes": {true, func(r *rules) {
-			r.next = func(s situation) task {
+			r.next = func(s observedState) maintenanceTask {
 				own := *s.answers[s.self]
 				m := *own.Member
 				e := &m.Ensemble
@@ -43,16 +43,16 @@ func TestSimulationFindsMistakes(t *testing.T) {
 		}},
 		"records become permanent after the opening": {false, func(r *rules) {
 			r.openFirst = true
-			r.next = func(s situation) task {
+			r.next = func(s observedState) maintenanceTask {
 				t := nextTask(s)
-				if m := s.answers[s.self].Member; t.duty == dutyMakePermanent && !m.Ensemble.Open {
-					return task{duty: dutyOpenForWrites, member: m.ID}
+				if m := s.answers[s.self].Member; t.taskKind == taskMakePermanent && !m.Ensemble.Open {
+					return maintenanceTask{taskKind: taskEnableWrites, member: m.ID}
 				}
 				return t
 			}
 		}},
 		"a learner counts as one that never joined": {true, func(r *rules) {
-			r.decide = func(s situation) slotStep {
+			r.decide = func(s observedState) slotStep {
 				for address, a := range s.answers {
 					if address != s.self && a.Record != nil && slices.ContainsFunc(a.members(), func(m Member) bool { return m.ID == a.Record.Member && m.Learner }) {
 						s = s.with(address, &Answer{Address: a.Address, List: a.List}, nil)
@@ -62,30 +62,30 @@ func TestSimulationFindsMistakes(t *testing.T) {
 			}
 		}},
 		"an ensemble that is forming is never forgotten": {false, func(r *rules) {
-			r.decide = func(s situation) slotStep {
-				if t := decideStep(s); t.action != actionForget || !s.hasData {
+			r.decide = func(s observedState) slotStep {
+				if t := decideStep(s); t.slotAction != actionDiscardMembership || !s.hasData {
 					return t
 				}
-				return slotStep{action: actionRun}
+				return slotStep{slotAction: actionRun}
 			}
 		}},
 		"an ensemble is only forgotten if its founder is empty": {false, func(r *rules) {
-			r.decide = func(s situation) slotStep {
+			r.decide = func(s observedState) slotStep {
 				t := decideStep(s)
-				if t.action != actionForget || !s.hasData || t.onlyIfSoleVoter {
+				if t.slotAction != actionDiscardMembership || !s.hasData || t.onlyIfSoleVoter {
 					return t
 				}
-				if a := s.answers[s.record.Founder]; a != nil && a.neverJoined() {
+				if a := s.answers[s.record.Founder]; a != nil && a.hasNeverJoined() {
 					return t
 				}
-				return slotStep{action: actionRun}
+				return slotStep{slotAction: actionRun}
 			}
 		}},
 		"a removed slot deletes its record": {true, func(r *rules) {
-			r.decide = func(s situation) slotStep {
+			r.decide = func(s observedState) slotStep {
 				t := decideStep(s)
-				if t.action == actionSetAside && s.damageReason == "" {
-					t.action = actionForget
+				if t.slotAction == actionSetAside && s.damageReason == "" {
+					t.slotAction = actionDiscardMembership
 				}
 				return t
 			}
@@ -111,7 +111,7 @@ func TestSimulationFindsMistakes(t *testing.T) {
 }
 
 // with returns the situation with another answer of a slot.
-func (s situation) with(address string, a *Answer, m *Status) situation {
+func (s observedState) with(address string, a *Answer, m *Status) observedState {
 	answers := make(map[string]*Answer, len(s.answers))
 	for other, a := range s.answers {
 		answers[other] = a

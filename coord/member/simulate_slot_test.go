@@ -95,7 +95,7 @@ func (w *world) step(s *simSlot) {
 // look asks the other slots, one after another, and then acts.
 func (w *world) look(s *simSlot) {
 	s.bury()
-	now := situation{
+	now := observedState{
 		self: s.address, initialSlots: s.list, record: s.record, hasData: s.child || s.data != nil,
 		damageReason: s.damage, answers: make(map[string]*Answer),
 	}
@@ -132,7 +132,7 @@ func (w *world) look(s *simSlot) {
 		})
 	}
 	s.todo = append(s.todo, func() {
-		if s.failures >= maxMemberFailures && now.damageReason == "" && now.record != nil && now.isOwnMemberDispensable() {
+		if s.failures >= maxMemberFailures && now.damageReason == "" && now.record != nil && now.hasQuorumWithoutLocalMember() {
 			now.damageReason = "the member ended again and again"
 		}
 		w.findLost(s, &now)
@@ -150,8 +150,8 @@ func (w *world) offers() (slots []string) {
 	return slots
 }
 
-// findLost does what addPlacementInputs does, with steps as the clock.
-func (w *world) findLost(s *simSlot, now *situation) {
+// findLost does what addMemberSelectionInputs does, with steps as the clock.
+func (w *world) findLost(s *simSlot, now *observedState) {
 	own := now.answers[s.address]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
 		s.down = nil
@@ -178,27 +178,27 @@ func (w *world) answer(s *simSlot) *Answer {
 	return a
 }
 
-func (w *world) act(s *simSlot, now situation) {
+func (w *world) act(s *simSlot, now observedState) {
 	next := w.decide(now)
-	if next.action != actionRun && next.action != actionWait {
-		w.note("%s: %s: %s", s.address, next.action, next.reason)
+	if next.slotAction != actionRun && next.slotAction != actionWait {
+		w.note("%s: %s: %s", s.address, next.slotAction, next.reason)
 	}
 	stop := func() { s.stop(w, false); s.child = false }
 	dropData := func() { s.data, s.damage, s.failures = nil, "", 0 }
-	switch next.action {
+	switch next.slotAction {
 	case actionRun:
 		if s.child {
 			w.serve(s, now)
-		} else if _, missing := movedPeers(now); missing == "" {
+		} else if _, missing := changedPeerAddresses(now); missing == "" {
 			s.launch(nil)
 		}
-	case actionFoundEnsemble:
+	case actionBootstrapEnsemble:
 		w.found(s)
 	case actionJoin:
 		w.join(s, now, next.ensemble)
 	case actionSetAside:
 		s.todo = []func(){stop, dropData}
-	case actionForget:
+	case actionDiscardMembership:
 		if s.data != nil && slices.ContainsFunc(s.record.Wanted, func(a string) bool { return !slices.Contains(s.list, a) }) {
 			w.losses++ // because the operator has given up a slot
 		}
@@ -224,7 +224,7 @@ func (w *world) found(s *simSlot) {
 	s.todo = []func(){func() { s.launch(&simData{ensemble: e, member: m.ID}) }}
 }
 
-func (w *world) join(s *simSlot, now situation, seen *Ensemble) {
+func (w *world) join(s *simSlot, now observedState, seen *Ensemble) {
 	e := w.ensembles[seen.ID]
 	if lost := seen.membersAt(s.address); w.keepIdentity && len(lost) > 0 {
 		s.record = &Record{Permanent: true, Ensemble: e.id, Member: lost[0].ID, Address: s.address, Wanted: seen.Wanted, Members: seen.Members}
@@ -315,7 +315,7 @@ func sameMembers(a, b Ensemble) bool {
 }
 
 // serve does what the running member has to do.
-func (w *world) serve(s *simSlot, now situation) {
+func (w *world) serve(s *simSlot, now observedState) {
 	own := now.answers[s.address]
 	if own == nil {
 		return
@@ -329,11 +329,11 @@ func (w *world) serve(s *simSlot, now situation) {
 		return
 	}
 	t := w.next(now)
-	if t.duty == dutyNone {
+	if t.taskKind == taskNone {
 		return
 	}
-	w.note("%s: %s %s", s.address, t.duty, t.member)
-	if t.duty == dutyMakePermanent {
+	w.note("%s: %s %s", s.address, t.taskKind, t.member)
+	if t.taskKind == taskMakePermanent {
 		r := *now.record
 		r.Permanent = true
 		s.record = &r
@@ -342,24 +342,24 @@ func (w *world) serve(s *simSlot, now situation) {
 	s.todo = w.perform(s, now, t)
 }
 
-func (w *world) perform(s *simSlot, now situation, t task) []func() {
+func (w *world) perform(s *simSlot, now observedState, t maintenanceTask) []func() {
 	seen := &now.answers[s.address].Member.Ensemble
 	e := w.ensembles[seen.ID]
 	var do func() bool
-	switch t.duty {
-	case dutyInitWanted:
+	switch t.taskKind {
+	case taskInitDesiredVoters:
 		do = func() bool {
 			return e.now().Wanted == nil && w.commit(e, func(to *Ensemble) { to.Wanted, to.Ancestors = now.record.Wanted, []ID{e.id} })
 		}
-	case dutyConfirmPermanent:
+	case taskConfirmPermanent:
 		do = func() bool { return w.commit(e, func(e *Ensemble) { e.Confirmed[t.member] = s.address }) }
-	case dutyOpenForWrites:
+	case taskEnableWrites:
 		do = func() bool {
 			return w.confirmed(e, seen) && w.commit(e, func(e *Ensemble) { e.Open = true })
 		}
-	case dutyPromote:
+	case taskPromoteLearner:
 		do = func() bool { return w.promote(e, t.member) }
-	case dutyRemove:
+	case taskRemoveMember:
 		if t.nextLeader == 0 {
 			return w.drop(s, e, t.member)
 		}
@@ -374,7 +374,7 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 		default:
 			return []func(){handOver}
 		}
-	case dutyChangePlacement:
+	case taskChangeDesiredMembership:
 		do = func() bool {
 			withdrawn := func(slot string) bool { return w.at(slot).withdrawn }
 			return slices.Equal(e.now().Wanted, seen.Wanted) && !slices.ContainsFunc(t.addedSlots(seen), withdrawn) && w.commit(e, func(e *Ensemble) {
@@ -383,7 +383,7 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 			})
 		}
 	default:
-		w.fail("%s is to %s", s.address, t.duty)
+		w.fail("%s is to %s", s.address, t.taskKind)
 		return nil
 	}
 	return []func(){w.request(s, do)}

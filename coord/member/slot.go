@@ -49,7 +49,7 @@ type slotHost struct {
 
 	// initialSlots has the sorted addresses in the cluster list that this process was started with.
 	initialSlots []string
-	folder       folder
+	folder       memberFolder
 	process      Process
 	logger       *slog.Logger
 
@@ -64,7 +64,7 @@ type slotHost struct {
 	// certificates; see ErrInsecure.
 	foundingRefused chan<- error
 
-	lock *lock
+	lock *memberFolderLock
 
 	// clientSocket listens on the slot's port for clients. The member inherits it.
 	clientSocket *os.File
@@ -72,13 +72,13 @@ type slotHost struct {
 	// statusServer answers on clientSocket while no member runs.
 	statusServer *http.Server
 
-	// statusListener is the listener of statusServer. It checks the TLS of each connection; see newGate.
+	// statusListener is the listener of statusServer. It checks the TLS of each connection; see newTLSListener.
 	statusListener net.Listener
 	statusServerWG sync.WaitGroup
 	client         *http.Client
 
 	// child is the process of the running member, or nil.
-	child *child
+	child *memberProcess
 
 	// memberFailures counts the member's failures since it last worked.
 	memberFailures int
@@ -158,7 +158,7 @@ func (h *slotHost) run(ctx context.Context) {
 // lockAndHost hosts the slot as soon as its lock is free. It returns an error if this process cannot host the slot, or
 // has to give up the lock and wait for it again.
 func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
-	if h.lock, err = h.folder.waitLock(ctx); err != nil {
+	if h.lock, err = h.folder.acquireLock(ctx); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, h.lock.file.Close()) }()
@@ -166,36 +166,36 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 		// The ensemble has switched to TLS since this process started, and this process has no certificates.
 		return errUnencrypted
 	}
-	if h.clientSocket, err = listen(ctx, h.listenAddr, h.Port); err != nil {
+	if h.clientSocket, err = listenInheritable(ctx, h.listenAddr, h.Port); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, h.clientSocket.Close()) }()
-	h.client = newClient(h.certs, h.insecure)
+	h.client = newSlotHTTPClient(h.certs, h.insecure)
 	defer h.client.CloseIdleConnections()
-	h.process = thisProcess()
+	h.process = describeThisProcess()
 	if err := h.startStatusServer(); err != nil {
 		return err
 	}
 	defer func() { h.stopStatusServer(); h.statusServerWG.Wait() }()
 	defer h.stopMember()
-	return h.decideRepeatedly(ctx)
+	return h.runReconcileLoop(ctx)
 }
 
-// decideRepeatedly observes the other slots, decides what to do with this one and does it, over and over, until the
+// runReconcileLoop observes the other slots, decides what to do with this one and does it, over and over, until the
 // context ends or the lock is lost.
-func (h *slotHost) decideRepeatedly(ctx context.Context) error {
+func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 	pause, last := minPause, ""
 	for {
-		if !h.lock.isCurrent(h.folder) {
+		if !h.lock.isLockFileOf(h.folder) {
 			return errors.New("the slot's directory was removed")
 		}
-		progress, err := h.installReplacement()
+		progress, err := h.installRestoredData()
 
 		// A request for this slot's state sets h.stateRequested to end the pause. Clear that flag only if takeStep is
 		// then called, or the request would have no effect.
 		isIdle := !progress && err == nil
 		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
-			progress, err = h.takeStep(ctx, h.observeSituation(ctx))
+			progress, err = h.takeStep(ctx, h.observeState(ctx))
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -221,8 +221,8 @@ func (h *slotHost) decideRepeatedly(ctx context.Context) error {
 	}
 }
 
-// listen opens a socket that a member can inherit.
-func listen(ctx context.Context, addr netip.Addr, port int) (*os.File, error) {
+// listenInheritable opens a socket that a member can inherit.
+func listenInheritable(ctx context.Context, addr netip.Addr, port int) (*os.File, error) {
 	var config net.ListenConfig
 	l, err := config.Listen(ctx, "tcp", net.JoinHostPort(addr.String(), strconv.Itoa(port)))
 	if err != nil {
@@ -240,7 +240,7 @@ func (h *slotHost) startStatusServer() error {
 		return fmt.Errorf("answer for the slot: %w", err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, answerHandler(h.folder, func(context.Context) Answer {
+	mux.Handle("GET "+slotPath, newSlotStateHandler(h.folder, func(context.Context) Answer {
 		h.stateRequested.Store(true)
 
 		// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
@@ -256,7 +256,7 @@ func (h *slotHost) startStatusServer() error {
 	mux.HandleFunc("GET "+joinConfirmPath, h.handleJoinConfirmation)
 	h.statusServer = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Only HTTP/1 is served here. The gRPC clients of etcd are disconnected at once, and use another member.
-	h.statusListener = newGate(l, h.certs, h.isEncrypted)
+	h.statusListener = newTLSListener(l, h.certs, h.isEncrypted)
 	web, m := h.statusServer, cmux.New(h.statusListener)
 
 	// Without a read timeout, a connection that sends nothing would keep m.Serve from returning.
@@ -289,14 +289,14 @@ func (h *slotHost) isEncrypted() bool {
 	return r.Encrypted || err != nil
 }
 
-// installReplacement stops the member and installs new etcd data, if a restore or recovery has prepared some. It
+// installRestoredData stops the member and installs new etcd data, if a restore or recovery has prepared some. It
 // reports whether it did.
-func (h *slotHost) installReplacement() (bool, error) {
+func (h *slotHost) installRestoredData() (bool, error) {
 	if _, err := os.Stat(h.folder.path(replacementDir)); err != nil {
 		return false, nil
 	}
 	h.stopMember()
-	done, err := h.folder.installReplacement(time.Now())
+	done, err := h.folder.installRestoredData(time.Now())
 	if done {
 		h.damageReason, h.memberFailures = "", 0
 		h.logger.Info("the slot continues with restored data")
@@ -304,10 +304,10 @@ func (h *slotHost) installReplacement() (bool, error) {
 	return done, err
 }
 
-// observeSituation reads the local membership file and data, and fetches the state of all other slots that this process
+// observeState reads the local membership file and data, and fetches the state of all other slots that this process
 // knows of.
-func (h *slotHost) observeSituation(ctx context.Context) situation {
-	s := situation{self: h.String(), initialSlots: h.initialSlots, hasData: h.child != nil || h.folder.hasData(), damageReason: h.damageReason}
+func (h *slotHost) observeState(ctx context.Context) observedState {
+	s := observedState{self: h.String(), initialSlots: h.initialSlots, hasData: h.child != nil || h.folder.hasData(), damageReason: h.damageReason}
 	var err error
 	if s.record, err = readRecord(string(h.folder)); err != nil {
 		h.logger.Warn("the slot counts as one that has joined an ensemble", "error", err)
@@ -323,7 +323,7 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 
 	// Ask this slot's member first, so that the others' answers are newer than its list of members.
 	if h.child != nil {
-		own = askAll(ctx, h.client, []string{s.self})
+		own = fetchSlotStates(ctx, h.client, []string{s.self})
 		if a := own[s.self]; a != nil && a.Member != nil {
 			others = append(others, a.Member.Ensemble.memberSlots()...)
 			for _, m := range a.Member.Ensemble.Members {
@@ -333,26 +333,26 @@ func (h *slotHost) observeSituation(ctx context.Context) situation {
 	}
 	slices.Sort(others)
 	others = slices.DeleteFunc(slices.Compact(others), func(a string) bool { return a == s.self })
-	s.answers = askAll(ctx, h.client, others)
+	s.answers = fetchSlotStates(ctx, h.client, others)
 	if a := own[s.self]; a != nil {
 		s.answers[s.self] = a
 	}
-	if h.memberFailures >= maxMemberFailures && s.damageReason == "" && s.record != nil && s.isOwnMemberDispensable() {
+	if h.memberFailures >= maxMemberFailures && s.damageReason == "" && s.record != nil && s.hasQuorumWithoutLocalMember() {
 		s.damageReason = fmt.Sprintf("the member ended %d times", h.memberFailures)
 	}
-	h.addPlacementInputs(ctx, &s)
+	h.addMemberSelectionInputs(ctx, &s)
 	return s
 }
 
 // takeStep carries out the step that decideStep returns for s. The result progress reports whether another step may
 // follow at once.
-func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, err error) {
+func (h *slotHost) takeStep(ctx context.Context, s observedState) (progress bool, err error) {
 	next := decideStep(s)
-	if next.action != actionRun || h.child == nil {
-		h.logger.Debug("deciding about the slot", "action", next.action.String(), "reason", next.reason)
+	if next.slotAction != actionRun || h.child == nil {
+		h.logger.Debug("deciding about the slot", "action", next.slotAction.String(), "reason", next.reason)
 	}
-	switch next.action {
-	case actionRun, actionFoundEnsemble, actionJoin:
+	switch next.slotAction {
+	case actionRun, actionBootstrapEnsemble, actionJoin:
 		if h.child != nil {
 			return h.maintainEnsemble(ctx, s)
 		}
@@ -365,24 +365,24 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 	if next.ensemble != nil {
 		h.seenSlots = next.ensemble.memberSlots()
 	}
-	switch next.action {
+	switch next.slotAction {
 	case actionRun:
 		return h.resumeMember(s)
-	case actionFoundEnsemble:
-		if !h.mayFoundEnsemble() {
-			h.reportInsecure()
+	case actionBootstrapEnsemble:
+		if !h.mayBootstrapEnsemble() {
+			h.reportMissingCertificates()
 			return false, nil
 		}
-		return true, h.foundEnsemble()
+		return true, h.bootstrapEnsemble()
 	case actionJoin:
 		return true, h.joinEnsemble(ctx, s, next.ensemble)
 	case actionSetAside:
 		h.stopMember()
-		to, err := h.folder.setAside(time.Now())
+		to, err := h.folder.moveDataAside(time.Now())
 		h.damageReason, h.memberFailures = "", 0
 		h.logger.Warn("the slot's data was moved aside: "+next.reason, "to", to)
 		return true, err
-	case actionForget:
+	case actionDiscardMembership:
 		h.stopMember()
 
 		// Another member may have become a voter since the step was decided. Check that in this member's data, which
@@ -394,13 +394,13 @@ func (h *slotHost) takeStep(ctx context.Context, s situation) (progress bool, er
 			}
 		}
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
-		return true, h.folder.forget(time.Now())
+		return true, h.folder.discardMembership(time.Now())
 	case actionStayClient:
 		h.pausedUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:
 		// Warn early that this process may not found an ensemble without certificates. It only tries to found one once
 		// all machines answer, and by then a daemon has detached from the terminal, where the user would see the error.
-		if s.record == nil && !h.mayFoundEnsemble() {
+		if s.record == nil && !h.mayBootstrapEnsemble() {
 			next.reason += "; " + ErrInsecure.Error()
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // A member that starts at once gets the socket for itself, even if the goroutines that answer for it have not run yet.
 func TestSocketIsReleasedBeforeTheMemberStarts(t *testing.T) {
 	t.Parallel()
-	port, err := listen(t.Context(), netip.MustParseAddr("127.0.0.1"), 0)
+	port, err := listenInheritable(t.Context(), netip.MustParseAddr("127.0.0.1"), 0)
 	if err != nil {
 		t.Fatal(err)
 	}

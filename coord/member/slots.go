@@ -37,8 +37,8 @@ func (s Slot) String() string {
 	return s.Addr() + "/" + strconv.Itoa(s.PeerPort)
 }
 
-// name returns the name of the slot's directory.
-func (s Slot) name() string {
+// dirName returns the name of the slot's directory.
+func (s Slot) dirName() string {
 	return strings.ReplaceAll(s.Host, ":", "-") + "_" + strconv.Itoa(s.Port)
 }
 
@@ -72,7 +72,7 @@ func parseSlots(list string) ([]Slot, error) {
 		return nil, fmt.Errorf("%d slots, at most %d make sense; all other machines are plain clients", len(slots), maxSlots)
 	}
 	if err := checkPorts(slots); err != nil {
-		return nil, fmt.Errorf("%w; this list works: %s", err, String(spreadPorts(slots)))
+		return nil, fmt.Errorf("%w; this list works: %s", err, String(withDistinctPorts(slots)))
 	}
 	local := 0
 	for _, s := range slots {
@@ -184,9 +184,9 @@ func checkPorts(slots []Slot) error {
 	return nil
 }
 
-// spreadPorts returns slots with the same hosts and with ports that do not overlap, as a suggestion in an error
+// withDistinctPorts returns slots with the same hosts and with ports that do not overlap, as a suggestion in an error
 // message.
-func spreadPorts(slots []Slot) []Slot {
+func withDistinctPorts(slots []Slot) []Slot {
 	next := make(map[string]int)
 	var out []Slot
 	for _, s := range slots {

@@ -135,8 +135,8 @@ func FuzzParseSlots(f *testing.F) {
 			t.Errorf("%q became %v, then %v, %v", list, slots, again, err)
 		}
 		for _, s := range slots {
-			if strings.ContainsAny(s.name(), "/\x00") || s.name() == "" {
-				t.Errorf("%q: folder %q", list, s.name())
+			if strings.ContainsAny(s.dirName(), "/\x00") || s.dirName() == "" {
+				t.Errorf("%q: folder %q", list, s.dirName())
 			}
 		}
 	})
@@ -152,7 +152,7 @@ func addrs(texts ...string) []netip.Addr {
 
 func TestLocalSlots(t *testing.T) {
 	m := localAddresses{
-		ownAddrs: addrs("127.0.0.1", "::1", "10.0.0.2", "fe00::2"),
+		interfaceAddrs: addrs("127.0.0.1", "::1", "10.0.0.2", "fe00::2"),
 		resolved: map[string][]netip.Addr{
 			"localhost": addrs("::1", "127.0.0.1"),
 			"127.0.0.1": addrs("127.0.0.1"),
@@ -223,10 +223,10 @@ func TestLocalSlotsProperties(t *testing.T) {
 		}
 		seen := make(map[Slot]bool)
 		for n := range 3 {
-			m := localAddresses{ownAddrs: addrs("127.0.0.1"), resolved: names}
+			m := localAddresses{interfaceAddrs: addrs("127.0.0.1"), resolved: names}
 			for a, o := range owner {
 				if o == n {
-					m.ownAddrs = append(m.ownAddrs, a)
+					m.interfaceAddrs = append(m.interfaceAddrs, a)
 				}
 			}
 			got, err := localSlots(slots, m, "")
@@ -264,7 +264,7 @@ func TestDefaultDir(t *testing.T) {
 
 func TestFolder(t *testing.T) {
 	f := folderOf(t.TempDir(), Slot{"::1", 2379, 2380})
-	first, err := f.waitLock(t.Context())
+	first, err := f.acquireLock(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -279,19 +279,19 @@ func TestFolder(t *testing.T) {
 	if err := first.file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if free, err := second.tryLock(); !free || err != nil || !second.isCurrent(f) {
+	if free, err := second.tryLock(); !free || err != nil || !second.isLockFileOf(f) {
 		t.Errorf("not free after the first was closed: %v", err)
 	}
-	if err := os.RemoveAll(string(f)); err != nil || second.isCurrent(f) {
+	if err := os.RemoveAll(string(f)); err != nil || second.isLockFileOf(f) {
 		t.Errorf("the lock of a removed directory counts, %v", err)
 	}
-	if _, err := folder("/proc/nowhere").openLock(); err == nil {
+	if _, err := memberFolder("/proc/nowhere").openLock(); err == nil {
 		t.Error("created a directory in /proc")
 	}
 }
 
 func TestRecord(t *testing.T) {
-	f := folder(t.TempDir())
+	f := memberFolder(t.TempDir())
 	if r, err := readRecord(string(f)); r != nil || err != nil {
 		t.Errorf("without a record: %+v, %v", r, err)
 	}
@@ -334,7 +334,7 @@ func TestClaim(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {
-			from, err := claimFolder(t.Context(), dir, now, ours)
+			from, err := createOrAdoptFolder(t.Context(), dir, now, ours)
 			if err != nil {
 				t.Error(err)
 			}
@@ -348,7 +348,7 @@ func TestClaim(t *testing.T) {
 		t.Errorf("moved %d times, record %+v, %v", moved.Load(), r, err)
 	}
 	// Further slots are new, and those of present addresses stay.
-	if from, err := claimFolder(t.Context(), dir, other, ours); from != "" || err != nil {
+	if from, err := createOrAdoptFolder(t.Context(), dir, other, ours); from != "" || err != nil {
 		t.Errorf("took %q, %v", from, err)
 	}
 	if r, err := readRecord(string(folderOf(dir, kept))); r == nil || err != nil {
@@ -359,19 +359,19 @@ func TestClaim(t *testing.T) {
 // A standby gets the lock when its holder ends, also after another standby has given up waiting.
 func TestStandbyGetsTheLock(t *testing.T) {
 	f := folderOf(t.TempDir(), Slot{"::1", 2379, 2380})
-	holder, err := f.waitLock(t.Context())
+	holder, err := f.acquireLock(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := f.waitLock(canceled); !errors.Is(err, context.Canceled) {
+	if _, err := f.acquireLock(canceled); !errors.Is(err, context.Canceled) {
 		t.Fatalf("a standby that has given up: %v", err)
 	}
 
 	standby := make(chan error)
 	go func() {
-		l, err := f.waitLock(t.Context())
+		l, err := f.acquireLock(t.Context())
 		if err == nil {
 			err = l.file.Close()
 		}

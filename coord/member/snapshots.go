@@ -21,9 +21,9 @@ const (
 	snapshotCount      = 4
 )
 
-// snapshotDue reports whether it is time for another snapshot of the database. newest is the time of the last one, or
+// isSnapshotDue reports whether it is time for another snapshot of the database. newest is the time of the last one, or
 // zero, and started is when the member started.
-func snapshotDue(now, newest, started time.Time) bool {
+func isSnapshotDue(now, newest, started time.Time) bool {
 	if newest.IsZero() {
 		return now.Sub(started) >= firstSnapshotDelay
 	}
@@ -65,7 +65,7 @@ func countSurplusSnapshots(sizes []int64, limit int64) int {
 // copies.
 func (h *slotHost) takeSnapshotIfDue(ctx context.Context) error {
 	now := time.Now()
-	if !snapshotDue(now, h.lastSnapshot, h.child.started) {
+	if !isSnapshotDue(now, h.lastSnapshot, h.child.started) {
 		return nil
 	}
 	dir := h.folder.path(snapshotDir)
@@ -74,7 +74,7 @@ func (h *slotHost) takeSnapshotIfDue(ctx context.Context) error {
 	// Check again with the time of the newest file, which an earlier process may have written.
 	if !newest.IsZero() {
 		h.lastSnapshot = wallclock.Anchor(newest, now)
-		if !snapshotDue(now, h.lastSnapshot, h.child.started) {
+		if !isSnapshotDue(now, h.lastSnapshot, h.child.started) {
 			return nil
 		}
 	}

@@ -60,9 +60,9 @@ func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 	return hasGrown || isOccasionalDue
 }
 
-// isSparse reports whether the file would become much smaller if it was
+// isWorthDefragmenting reports whether the file would become much smaller if it was
 // defragmented.
-func (u databaseUsage) isSparse() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
+func (u databaseUsage) isWorthDefragmenting() bool { return u.size-u.inUse >= max(u.quota/8, u.inUse) }
 
 // raftLogPaddingCount returns how many no-op entries to append to the Raft log, which has recently grown by entryCount
 // entries with totalBytes bytes. etcd keeps a fixed number of recent entries, whatever their size, on disk and in

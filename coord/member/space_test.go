@@ -31,8 +31,8 @@ func TestUsage(t *testing.T) {
 		if u.hasRoomFor(mb) != test.large || u.hasRoomFor(maxSmallWriteBytes) != test.small {
 			t.Errorf("%s: accepts large writes %v, small ones %v", test.name, u.hasRoomFor(mb), u.hasRoomFor(maxSmallWriteBytes))
 		}
-		if u.needsCompaction(false) != test.stale || u.needsCompaction(true) != test.later || u.isSparse() != test.sparse {
-			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.needsCompaction(false), u.needsCompaction(true), u.isSparse())
+		if u.needsCompaction(false) != test.stale || u.needsCompaction(true) != test.later || u.isWorthDefragmenting() != test.sparse {
+			t.Errorf("%s: stale %v, after a while %v, sparse %v", test.name, u.needsCompaction(false), u.needsCompaction(true), u.isWorthDefragmenting())
 		}
 	}
 }

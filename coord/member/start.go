@@ -19,7 +19,7 @@ import (
 // checkCanStart returns an error if a member could not run here now, because its peer port is taken or the disk is
 // nearly full. It is called before anything is written.
 func (h *slotHost) checkCanStart(ctx context.Context) error {
-	peer, err := listen(ctx, h.listenAddr, h.PeerPort)
+	peer, err := listenInheritable(ctx, h.listenAddr, h.PeerPort)
 	if err == nil {
 		err = peer.Close()
 	}
@@ -37,8 +37,8 @@ func (h *slotHost) checkCanStart(ctx context.Context) error {
 }
 
 // resumeMember starts the member from its data.
-func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
-	peers, missing := movedPeers(s)
+func (h *slotHost) resumeMember(s observedState) (progress bool, err error) {
+	peers, missing := changedPeerAddresses(s)
 	if missing != "" {
 		h.setWaitReason(missing)
 		return false, nil
@@ -51,12 +51,14 @@ func (h *slotHost) resumeMember(s situation) (progress bool, err error) {
 var ErrInsecure = errors.New("a new cluster that other machines can reach needs certificates: start it with jubatus up. " +
 	"To let anyone who reaches it read and change everything: --insecure")
 
-// mayFoundEnsemble reports whether this process may create a new ensemble. That takes certificates, Config.Insecure, or
-// a loopback address.
-func (h *slotHost) mayFoundEnsemble() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
+// mayBootstrapEnsemble reports whether this process may create a new ensemble. That takes certificates,
+// Config.Insecure, or a loopback address.
+func (h *slotHost) mayBootstrapEnsemble() bool {
+	return h.certs != nil || h.insecure || isLoopback(h.Host)
+}
 
-// reportInsecure reports that this process must not found an ensemble, because it has no certificates.
-func (h *slotHost) reportInsecure() {
+// reportMissingCertificates reports that this process must not found an ensemble, because it has no certificates.
+func (h *slotHost) reportMissingCertificates() {
 	h.setWaitReason(ErrInsecure.Error())
 	select {
 	case h.foundingRefused <- fmt.Errorf("%s: %w", h, ErrInsecure):
@@ -64,9 +66,9 @@ func (h *slotHost) reportInsecure() {
 	}
 }
 
-// foundEnsemble founds an ensemble, with this slot's member as the only one.
-func (h *slotHost) foundEnsemble() error {
-	r, err := newFoundingRecord(h.Slot, h.initialSlots, h.certs != nil)
+// bootstrapEnsemble founds an ensemble, with this slot's member as the only one.
+func (h *slotHost) bootstrapEnsemble() error {
+	r, err := newBootstrapRecord(h.Slot, h.initialSlots, h.certs != nil)
 	if err != nil {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
@@ -77,14 +79,14 @@ func (h *slotHost) foundEnsemble() error {
 		return err
 	}
 	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.initialSlots))
-	h.warnOfOtherAddress()
+	h.warnOfDataAtOtherAddress()
 	return h.startMember(launchSpec{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
 }
 
-// warnOfOtherAddress logs a warning if this machine has the data of a fully formed ensemble for the same port, but
-// another host name or address. The operator may have meant to continue that ensemble. Its data are not taken over,
+// warnOfDataAtOtherAddress logs a warning if this machine has the data of a fully formed ensemble for the same port,
+// but another host name or address. The operator may have meant to continue that ensemble. Its data are not taken over,
 // because processes on one machine may also run separate clusters.
-func (h *slotHost) warnOfOtherAddress() {
+func (h *slotHost) warnOfDataAtOtherAddress() {
 	dir := filepath.Dir(string(h.folder))
 	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid
 	for _, name := range names {
@@ -98,8 +100,8 @@ func (h *slotHost) warnOfOtherAddress() {
 
 // joinEnsemble asks the ensemble e to admit a new member for this slot, records the membership on disk, and starts that
 // member.
-func (h *slotHost) joinEnsemble(ctx context.Context, s situation, e *Ensemble) error {
-	admitted, err := h.requestAdmission(ctx, s, e.ID)
+func (h *slotHost) joinEnsemble(ctx context.Context, s observedState, e *Ensemble) error {
+	admitted, err := h.requestToJoin(ctx, s, e.ID)
 	if err != nil {
 		return fmt.Errorf("join the ensemble: %w", err)
 	}
@@ -132,7 +134,7 @@ func (h *slotHost) startMember(l launchSpec) (err error) {
 
 	// Stop accepting connections on the client port, which the member takes over.
 	h.stopStatusServer()
-	if h.child, err = startChild(l, h.lock.file, h.clientSocket, h.logger); err != nil {
+	if h.child, err = startMemberProcess(l, h.lock.file, h.clientSocket, h.logger); err != nil {
 		return errors.Join(err, h.startStatusServer())
 	}
 	h.memberRunning.Store(true)

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// upkeepPeriod is how often a member checks its own disk space. That reads a
+	// reclaimPeriod is how often a member checks its own disk space. That reads a
 	// few numbers in memory.
-	upkeepPeriod = time.Second
+	reclaimPeriod = time.Second
 
 	// defragmentingKey exists while a member defragments its database, so that
 	// others do not do the same.
@@ -32,8 +32,9 @@ const (
 	defragmentLeaseTTL = time.Minute
 )
 
-// upkeep frees disk space while a member runs: it compacts and defragments the database, and keeps the Raft log small.
-type upkeep struct {
+// spaceReclaimer frees disk space while a member runs: it compacts and defragments the database, and keeps the Raft log
+// small.
+type spaceReclaimer struct {
 	server *etcdserver.EtcdServer
 
 	// client calls server directly, without a connection.
@@ -73,14 +74,14 @@ type upkeep struct {
 	inUseAfterCompaction atomic.Int64
 }
 
-func newUpkeep(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger) *upkeep {
-	u := &upkeep{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastNotSparseAt: time.Now()}
+func newSpaceReclaimer(server *etcdserver.EtcdServer, l launchSpec, logger *slog.Logger) *spaceReclaimer {
+	u := &spaceReclaimer{server: server, client: v3client.New(server), quota: l.Quota, defragmentAfter: l.Calm, logger: logger, lastNotSparseAt: time.Now()}
 	u.ctx, u.stop = context.WithCancel(context.Background())
 	u.wg.Go(u.run)
 	return u
 }
 
-func (u *upkeep) close() {
+func (u *spaceReclaimer) close() {
 	u.stop()
 	u.wg.Wait()
 
@@ -92,14 +93,14 @@ func (u *upkeep) close() {
 	_ = u.client.Close()
 }
 
-func (u *upkeep) usage() databaseUsage {
+func (u *spaceReclaimer) usage() databaseUsage {
 	b := u.server.Backend()
 	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), inUseAfterCompaction: u.inUseAfterCompaction.Load()}
 }
 
 // makeRoom reports whether the quota has room for a write of the given size in bytes. It first deletes old revisions if
 // that is necessary.
-func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
+func (u *spaceReclaimer) makeRoom(ctx context.Context, write int) bool {
 	hasRoom := func(s databaseUsage) bool { return s.hasRoomFor(write) }
 	if s := u.usage(); write > maxSmallWriteBytes && s.inUse >= s.quota/2 {
 		// Commit first, because the usage does not include uncommitted writes.
@@ -111,8 +112,8 @@ func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
 	return hasRoom(u.usage())
 }
 
-func (u *upkeep) run() {
-	ticks := time.NewTicker(upkeepPeriod)
+func (u *spaceReclaimer) run() {
+	ticks := time.NewTicker(reclaimPeriod)
 	defer ticks.Stop()
 	for {
 		select {
@@ -129,12 +130,12 @@ func (u *upkeep) run() {
 	}
 }
 
-// freeSpace pushes large entries out of the Raft log (see padLog), compacts old revisions and defragments the database,
-// as far as each is due.
-func (u *upkeep) freeSpace(ctx context.Context) error {
+// freeSpace pushes large entries out of the Raft log (see padRaftLog), compacts old revisions and defragments the
+// database, as far as each is due.
+func (u *spaceReclaimer) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
 	if n := raftLogPaddingCount(index-u.writtenSinceIndex, u.bytesWritten.Load()); n > 0 {
-		u.padLog(ctx, n)
+		u.padRaftLog(ctx, n)
 		index = u.server.CommittedIndex()
 	}
 	if index-u.writtenSinceIndex > 2*logEntriesPerSnapshot {
@@ -157,7 +158,7 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 		}
 	}
 	s := u.usage()
-	if !s.isSparse() {
+	if !s.isWorthDefragmenting() {
 		u.lastNotSparseAt = now
 		if s.size >= s.quota/8 && now.Sub(u.lastCommit) >= u.defragmentAfter/4 {
 			u.lastCommit = now
@@ -177,11 +178,11 @@ func (u *upkeep) freeSpace(ctx context.Context) error {
 	return err
 }
 
-func (u *upkeep) isLeader() bool { return u.server.Leader() == u.server.MemberID() }
+func (u *spaceReclaimer) isLeader() bool { return u.server.Leader() == u.server.MemberID() }
 
 // disarmSpaceAlarms disarms etcd's NOSPACE alarms, which make it refuse all writes. Earlier versions of this program
 // could raise them.
-func (u *upkeep) disarmSpaceAlarms(ctx context.Context) error {
+func (u *spaceReclaimer) disarmSpaceAlarms(ctx context.Context) error {
 	for _, a := range u.server.Alarms() {
 		if a.Alarm != pb.AlarmType_NOSPACE {
 			continue
@@ -194,8 +195,8 @@ func (u *upkeep) disarmSpaceAlarms(ctx context.Context) error {
 	return nil
 }
 
-// padLog appends n entries that change nothing to the Raft log, so that etcd drops older, large entries sooner.
-func (u *upkeep) padLog(ctx context.Context, n int) {
+// padRaftLog appends n entries that change nothing to the Raft log, so that etcd drops older, large entries sooner.
+func (u *spaceReclaimer) padRaftLog(ctx context.Context, n int) {
 	var wg sync.WaitGroup
 	for range n {
 		// Each call of AuthStatus appends one entry. Errors are ignored, because freeSpace counts the entries again.
@@ -210,7 +211,7 @@ func (u *upkeep) padLog(ctx context.Context, n int) {
 // If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
 // that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
 // the quota.
-func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
+func (u *spaceReclaimer) compactUnless(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
 	}
@@ -251,7 +252,7 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(databaseUsage) b
 }
 
 // defragment defragments the database if no other member is doing that.
-func (u *upkeep) defragment(ctx context.Context) (done bool, err error) {
+func (u *spaceReclaimer) defragment(ctx context.Context) (done bool, err error) {
 	running, err := u.client.Get(ctx, defragmentingKey, clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if err != nil || running.Count > 0 {
 		return false, err
