@@ -203,8 +203,8 @@ func TestStrangersAreNotAdopted(t *testing.T) {
 	}
 	record := func(n int) *child {
 		return &child{
-			server: server{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: port + n, Args: args(port + n)},
-			State:  Running, PID: pid, StartTime: startTime, Started: noon,
+			serverSpec: serverSpec{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: port + n, Args: args(port + n)},
+			State:      Running, PID: pid, StartTime: startTime, Started: noon,
 		}
 	}
 	sameID := record(1) // the process is another by now

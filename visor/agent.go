@@ -51,18 +51,18 @@ type Agent struct {
 	// readyPorts has a key for the port of each server that has reported that it is ready.
 	readyPorts sync.Map
 
-	// Only Run's goroutine uses the fields from plan to closing. That goroutine also calls all unexported methods,
+	// Only Run's goroutine uses the fields from scheduler to closing. That goroutine also calls all unexported methods,
 	// unless their comment states otherwise.
-	plan           plan
+	scheduler      childScheduler
 	state          stateFile
-	processByChild map[*child]*process
+	processByChild map[*child]*childProcess
 
 	// waiters has the channels of calls that wait for a child's process to end or to be restarted.
 	waiters map[*child][]chan struct{}
 
-	// dueWaiters has the channels of the calls whose child has ended or was restarted. They are closed once the state
-	// file is saved.
-	dueWaiters []chan struct{}
+	// waitersToWake has the channels of the calls whose child has ended or was restarted. They are closed once the
+	// state file is saved.
+	waitersToWake []chan struct{}
 
 	// closing is set once Run's context is done.
 	closing bool
@@ -99,13 +99,13 @@ func New(o Options) *Agent {
 		Options:        o,
 		bootID:         bootID(),
 		createdAt:      time.Now(),
-		plan:           plan{ports: newPortPool(o.Port, o.maxChildren()), stopGrace: o.Grace, backoff: defaultBackoff},
-		processByChild: make(map[*child]*process),
+		scheduler:      childScheduler{ports: newPortPool(o.Port, o.maxChildren()), stopGrace: o.Grace, backoff: defaultBackoff},
+		processByChild: make(map[*child]*childProcess),
 		waiters:        make(map[*child][]chan struct{}),
 		loopCalls:      make(chan func()),
 		loopEnded:      make(chan struct{}),
 	}
-	a.plan.pace = newRestartPacer(runtime.GOMAXPROCS(0))
+	a.scheduler.pace = newRestartPacer(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
 	a.watchCtx, a.stopWatching = context.WithCancel(context.Background())
 	a.server = a.newServer()
@@ -113,7 +113,7 @@ func New(o Options) *Agent {
 	web.Attach(a.server, web.Options{
 		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
 		Overview: a.overview, Ready: a.checkReady, Log: o.Log,
-		Collectors: append(slices.Clone(o.Collectors), a.newCollector()), Processes: a.processes,
+		Collectors: append(slices.Clone(o.Collectors), a.newMetricsCollector()), Processes: a.processes,
 	})
 	return a
 }
@@ -138,8 +138,8 @@ func (a *Agent) LeaveChildren() { a.keepChildrenRunning.Store(true) }
 // exitFailure is the exit code of an agent that fails.
 const exitFailure = 255
 
-// fail logs message, and returns the error with which Run makes the program exit.
-func (a *Agent) fail(message string, err error) error {
+// logFatalError logs message, and returns the error with which Run makes the program exit.
+func (a *Agent) logFatalError(message string, err error) error {
 	a.Log.ErrorContext(activity.Lines, message)
 	return &daemon.ExitError{Code: exitFailure, Message: message, Err: err}
 }
@@ -152,15 +152,15 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer a.stopWatching()
 	listener, err := daemon.Listen(a.Bind, a.Port)
 	if err != nil {
-		return a.fail(err.Error(), err)
+		return a.logFatalError(err.Error(), err)
 	}
 	if err := os.MkdirAll(a.StateDir, 0o700); err != nil {
 		listener.Close()
-		return a.fail("directory for the state of the agent: "+err.Error(), err)
+		return a.logFatalError("directory for the state of the agent: "+err.Error(), err)
 	}
 	if err := a.adoptChildren(); err != nil {
 		listener.Close()
-		return a.fail(err.Error(), err)
+		return a.logFatalError(err.Error(), err)
 	}
 	a.overview.Start()
 	defer a.overview.Close()
@@ -174,7 +174,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	adopted := len(a.processByChild) > 0
 	go func() { joined <- a.stayRegistered(ctx, adopted) }()
 
-	err = a.loop(ctx, joined)
+	err = a.runEventLoop(ctx, joined)
 	cancel()
 	close(a.loopEnded)
 	a.stopWatching()
@@ -202,31 +202,31 @@ func (a *Agent) Run(ctx context.Context) error {
 	return err
 }
 
-// loop is the agent's event loop: it starts, restarts and stops children when they are due, and executes the functions
-// from other goroutines. It returns once ctx is done and all children have ended or are left running, or if joined
-// delivers an error of the registration.
-func (a *Agent) loop(ctx context.Context, joined chan error) error {
+// runEventLoop is the agent's event loop: it starts, restarts and stops children when they are due, and executes the
+// functions from other goroutines. It returns once ctx is done and all children have ended or are left running, or if
+// joined delivers an error of the registration.
+func (a *Agent) runEventLoop(ctx context.Context, joined chan error) error {
 	done := ctx.Done()
 	var reachable <-chan struct{}
 	if a.Wanted != nil {
 		reachable = a.Wanted.Reachable
 	}
-	a.plan.restartsSuspended = reachable != nil
+	a.scheduler.restartsSuspended = reachable != nil
 	for {
-		a.executeActions(a.plan.tick(time.Now()))
+		a.executeActions(a.scheduler.takeDueActions(time.Now()))
 		a.saveState()
-		a.releaseWaiters()
-		if a.closing && (a.keepChildrenRunning.Load() || len(a.plan.children) == 0) {
+		a.wakeQueuedWaiters()
+		if a.closing && (a.keepChildrenRunning.Load() || len(a.scheduler.children) == 0) {
 			return nil
 		}
 		var due <-chan time.Time
-		if next := a.plan.nextTick(); !next.IsZero() {
+		if next := a.scheduler.nextDueTime(); !next.IsZero() {
 			due = time.After(time.Until(next))
 		}
 		select {
 		case <-due:
 		case <-reachable:
-			reachable, a.plan.restartsSuspended = nil, ctx.Err() != nil
+			reachable, a.scheduler.restartsSuspended = nil, ctx.Err() != nil
 		case call := <-a.loopCalls:
 			call()
 		case err := <-joined:
@@ -241,7 +241,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 			a.closing = true
 			if !a.keepChildrenRunning.Load() {
 				a.Log.Info("stopping all processes")
-				a.executeActions(a.plan.stop(func(*child) bool { return true }, time.Now()))
+				a.executeActions(a.scheduler.stop(func(*child) bool { return true }, time.Now()))
 			}
 		}
 	}
@@ -266,7 +266,7 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
 // executeActions executes actions, and returns how many processes could not be started or asked to stop.
-func (a *Agent) executeActions(actions []action) (failures int) {
+func (a *Agent) executeActions(actions []childAction) (failures int) {
 	for _, next := range actions {
 		c := next.child
 		switch next.kind {
@@ -274,52 +274,52 @@ func (a *Agent) executeActions(actions []action) (failures int) {
 			if err := a.spawn(c); err != nil {
 				a.Log.Error(err.Error())
 				failures++
-				a.executeActions(a.plan.recordStartFailure(c, err.Error(), time.Now()))
-				a.markWaitersDue(c)
+				a.executeActions(a.scheduler.recordStartFailure(c, err.Error(), time.Now()))
+				a.queueWaitersToWake(c)
 			}
 		case terminate, retire:
 			if err := a.processByChild[c].signal(stopSignals[next.kind]); err != nil {
-				a.Log.Error(fmt.Sprintf("cannot stop %s: %v", c.label(), err), "pid", c.PID)
+				a.Log.Error(fmt.Sprintf("cannot stop %s: %v", c.logName(), err), "pid", c.PID)
 				failures++
 			}
 		case kill:
-			a.Log.Warn(fmt.Sprintf("%s does not stop and is killed", c.label()), "pid", c.PID)
+			a.Log.Warn(fmt.Sprintf("%s does not stop and is killed", c.logName()), "pid", c.PID)
 			if err := a.processByChild[c].signal(syscall.SIGKILL); err != nil {
-				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.label(), err), "pid", c.PID)
+				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.logName(), err), "pid", c.PID)
 			}
 		case cleanNodes:
-			a.deleteNodesLater(c)
+			a.deleteNodesInBackground(c)
 		case releaseFiles:
 			if a.LogDir == "" {
 				// The error is ignored, because the file may not exist.
 				os.Remove(a.outputPath(c))
 			}
 			a.releaseDirectory(c)
-			a.markWaitersDue(c)
+			a.queueWaitersToWake(c)
 		}
 	}
 	return failures
 }
 
-// markWaitersDue records that the process of c has ended or was restarted. The calls that wait for that are only
+// queueWaitersToWake records that the process of c has ended or was restarted. The calls that wait for that are only
 // released after the state is saved: a call must not report a server as stopped that the next agent would start again.
-func (a *Agent) markWaitersDue(c *child) {
-	a.dueWaiters = append(a.dueWaiters, a.waiters[c]...)
+func (a *Agent) queueWaitersToWake(c *child) {
+	a.waitersToWake = append(a.waitersToWake, a.waiters[c]...)
 	delete(a.waiters, c)
 }
 
-// releaseWaiters wakes the calls whose child has ended or was restarted. The caller has saved the state file.
-func (a *Agent) releaseWaiters() {
-	for _, w := range a.dueWaiters {
+// wakeQueuedWaiters wakes the calls whose child has ended or was restarted. The caller has saved the state file.
+func (a *Agent) wakeQueuedWaiters() {
+	for _, w := range a.waitersToWake {
 		close(w)
 	}
-	a.dueWaiters = nil
+	a.waitersToWake = nil
 }
 
 // spawn starts a child's process.
 func (a *Agent) spawn(c *child) error {
 	if c.Port == a.Gateway {
-		if err := a.plan.assignOtherPort(c, func(port int) bool { return port != a.Gateway && isPortFree(a.Bind, port) }); err != nil {
+		if err := a.scheduler.assignOtherPort(c, func(port int) bool { return port != a.Gateway && isPortFree(a.Bind, port) }); err != nil {
 			return err
 		}
 	}
@@ -332,7 +332,7 @@ func (a *Agent) spawn(c *child) error {
 			// Use the agent's current address, because the machine's may have changed since the child was last started.
 			c.Host = a.Host
 		}
-		c.Cluster, c.Args = parseCoordinationAddress(a.Where), a.commandLine(&c.server)
+		c.Cluster, c.Args = parseCoordinationAddress(a.Where), a.commandLine(&c.serverSpec)
 	}
 	a.assignDirectory(c, time.Now())
 
@@ -349,21 +349,21 @@ func (a *Agent) spawn(c *child) error {
 	if c.Directory != nil {
 		env = append(env, c.Directory.Variable())
 	}
-	p, err := startProcess(a.Executable, &c.server, env, out)
+	p, err := startProcess(a.Executable, &c.serverSpec, env, out)
 	if err != nil {
 		return err
 	}
 	a.Log.Info(fmt.Sprintf("forked - pid: %d", p.pid))
-	a.plan.recordSpawn(c, p.pid, p.startTime, time.Now())
+	a.scheduler.recordSpawn(c, p.pid, p.startTime, time.Now())
 	a.watchProcess(c, p)
-	a.markWaitersDue(c)
+	a.queueWaitersToWake(c)
 	return nil
 }
 
 // outputPath returns the file to which a child writes.
 func (a *Agent) outputPath(c *child) string {
 	if a.LogDir != "" {
-		return logPath(a.LogDir, &c.server)
+		return logPath(a.LogDir, &c.serverSpec)
 	}
 	return filepath.Join(a.StateDir, fmt.Sprintf("%s.%d.out", a.identity(), c.Port))
 }
@@ -376,7 +376,7 @@ func (a *Agent) outputMode() os.FileMode {
 }
 
 // watchProcess starts goroutines that log the output of p, the process of c, and that call handleExit when p has ended.
-func (a *Agent) watchProcess(c *child, p *process) {
+func (a *Agent) watchProcess(c *child, p *childProcess) {
 	a.processByChild[c] = p
 	var output *outputFollower
 
@@ -384,8 +384,8 @@ func (a *Agent) watchProcess(c *child, p *process) {
 	var last outputTail
 	if a.LogDir == "" {
 		var err error
-		label := c.label()
-		output, err = openFollower(a.outputPath(c), func(line string) {
+		label := c.logName()
+		output, err = openOutputFollower(a.outputPath(c), func(line string) {
 			a.Log.InfoContext(activity.Copied, label+": "+line)
 			last.add(line)
 		})
@@ -428,7 +428,7 @@ func (a *Agent) watchProcess(c *child, p *process) {
 }
 
 // handleExit logs that p, the process of c, has ended, and then restarts or drops c as its state requires.
-func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
+func (a *Agent) handleExit(c *child, p *childProcess, how exitInfo) {
 	p.release()
 	delete(a.processByChild, c)
 	asked := c.State == Stopping
@@ -436,13 +436,13 @@ func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 		a.crashes.Add(1)
 	}
 	a.Log.Info(fmt.Sprintf("%s with port %d exited pid: %d", c.Program, c.Port, p.pid), "status", how.text)
-	a.executeActions(a.plan.recordExit(c, how, time.Now()))
+	a.executeActions(a.scheduler.recordExit(c, how, time.Now()))
 	switch {
 	case asked:
 	case c.State == Failed:
-		a.Log.Error(fmt.Sprintf("%s crashed %d times within a minute and is not started again", c.label(), maxCrashes+1))
+		a.Log.Error(fmt.Sprintf("%s crashed %d times within a minute and is not started again", c.logName(), maxCrashes+1))
 	case c.State == Backoff:
-		a.Log.Warn(fmt.Sprintf("%s crashed and is started again", c.label()), "in", time.Until(c.Due).Round(10*time.Millisecond))
+		a.Log.Warn(fmt.Sprintf("%s crashed and is started again", c.logName()), "in", time.Until(c.Due).Round(10*time.Millisecond))
 	}
 }
 
@@ -450,22 +450,23 @@ func (a *Agent) handleExit(c *child, p *process, how exitInfo) {
 // its session expires.
 const nodeCleanupTimeout = 2 * time.Second
 
-// deleteNodesLater deletes, in the background, the nodes that the crashed process of c has left in the coordination
-// service. Otherwise proxies would keep calling it, and its successor would have to wait for its session to expire.
-func (a *Agent) deleteNodesLater(c *child) {
-	s := c.server
+// deleteNodesInBackground deletes, in the background, the nodes that the crashed process of c has left in the
+// coordination service. Otherwise proxies would keep calling it, and its successor would have to wait for its session
+// to expire.
+func (a *Agent) deleteNodesInBackground(c *child) {
+	s := c.serverSpec
 	a.watchers.Go(func() {
 		ctx, cancel := context.WithTimeout(a.watchCtx, nodeCleanupTimeout)
 		defer cancel()
 		if err := a.deleteNodes(ctx, &s); err != nil {
-			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.label(), err))
+			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.logName(), err))
 		}
-		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.plan.recordCleanup(c, time.Now())) })
+		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.scheduler.recordCleanup(c, time.Now())) })
 	})
 }
 
 // deleteNodes deletes the nodes of a server from the coordination service. Any goroutine may call it.
-func (a *Agent) deleteNodes(ctx context.Context, s *server) error {
+func (a *Agent) deleteNodes(ctx context.Context, s *serverSpec) error {
 	c := a.coordinator.Load()
 	if c == nil {
 		return nil
@@ -489,7 +490,7 @@ func (a *Agent) saveState() {
 		// Do not record that the children stop with the agent, or the next agent would not start them again.
 		return
 	}
-	err := a.state.save(savedState{Boot: a.bootID, Children: a.plan.children, Former: a.plan.ports.formerPorts})
+	err := a.state.save(savedState{Boot: a.bootID, Children: a.scheduler.children, Former: a.scheduler.ports.formerPorts})
 	if err != nil {
 		a.Log.Error(err.Error())
 	}
@@ -507,7 +508,7 @@ func (a *Agent) adoptChildren() error {
 	if err != nil {
 		// The state file is unreadable, so the previous agent's children continue without an agent. Their ports are in use,
 		// so new children get others.
-		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.setAside())
+		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.renameUnreadable())
 	}
 	kept := ""
 	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.usesCoordinationService(c.Cluster) }) {
@@ -516,7 +517,7 @@ func (a *Agent) adoptChildren() error {
 		}
 	}
 	for _, f := range left.Former {
-		a.plan.ports.rememberFormer(f)
+		a.scheduler.ports.rememberLastUser(f)
 	}
 	sameBoot := left.Boot == a.bootID
 	for _, c := range left.Children {
@@ -524,7 +525,7 @@ func (a *Agent) adoptChildren() error {
 			a.Log.Error("the state file has an invalid child", "kept", kept)
 			continue
 		}
-		var p *process
+		var p *childProcess
 		if sameBoot && len(c.Args) > 0 {
 			p = findProcess(c)
 		}
@@ -533,23 +534,23 @@ func (a *Agent) adoptChildren() error {
 			c.PID, c.StartTime = p.pid, p.startTime
 			a.watchProcess(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
-			a.executeActions(a.plan.adopt(c, true, time.Now()))
-			if c.State != Stopping && (a.isOutdated(&c.server) || c.Port == a.Gateway) {
-				a.Log.Info(c.label() + " is restarted, because the options for servers have changed")
-				a.executeActions(a.plan.restart(c, time.Now()))
+			a.executeActions(a.scheduler.adopt(c, true, time.Now()))
+			if c.State != Stopping && (a.isOutdated(&c.serverSpec) || c.Port == a.Gateway) {
+				a.Log.Info(c.logName() + " is restarted, because the options for servers have changed")
+				a.executeActions(a.scheduler.restart(c, time.Now()))
 			}
 		case !a.usesCoordinationService(c.Cluster):
 			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
-				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
+				c.logName(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
-			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted")
+			a.Log.Info(c.logName() + " has ended and is not started again: the machine was booted")
 			a.releaseDirectory(c)
-			a.plan.ports.rememberFormer(formerPort{Program: c.Program, Name: c.Name, Port: c.Port})
+			a.scheduler.ports.rememberLastUser(releasedPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
-			a.plan.resume(c, time.Now())
+			a.scheduler.resume(c, time.Now())
 		default:
-			a.executeActions(a.plan.adopt(c, false, time.Now()))
+			a.executeActions(a.scheduler.adopt(c, false, time.Now()))
 		}
 	}
 	return nil
@@ -557,7 +558,7 @@ func (a *Agent) adoptChildren() error {
 
 // isValidChild reports whether c, which comes from a state file, is a server that the agent may start.
 func (a *Agent) isValidChild(c *child) bool {
-	return c != nil && c.Type != "" && a.Programs[c.Program] == c.Type && checkName(c.Name) == nil
+	return c != nil && c.Type != "" && a.Programs[c.Program] == c.Type && checkClusterName(c.Name) == nil
 }
 
 // isPortFree reports whether a server could listen on port at the address bind.

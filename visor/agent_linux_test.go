@@ -145,7 +145,7 @@ func TestServerThatEndsInOrderIsLetGo(t *testing.T) {
 }
 
 func TestGivesUp(t *testing.T) {
-	m := newMachine(t, settings{}, func(a *Agent) { a.plan.backoff = backoff{1, 1, 1, 1, 1} })
+	m := newMachine(t, settings{}, func(a *Agent) { a.scheduler.backoff = backoffDelays{1, 1, 1, 1, 1} })
 	if code := m.start("crash", 1); code != 0 {
 		t.Fatal(code)
 	}
@@ -186,7 +186,7 @@ func TestRestartServer(t *testing.T) {
 }
 
 func TestDeafServerIsKilled(t *testing.T) {
-	m := newMachine(t, settings{}, func(a *Agent) { a.plan.stopGrace = 100 * time.Millisecond })
+	m := newMachine(t, settings{}, func(a *Agent) { a.scheduler.stopGrace = 100 * time.Millisecond })
 	m.start("deaf", 1)
 	c := m.child()
 	served(t, c.Port)
@@ -265,7 +265,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 }
 
 func TestOutput(t *testing.T) {
-	m := newMachine(t, settings{}, func(a *Agent) { a.plan.backoff[0] = time.Hour })
+	m := newMachine(t, settings{}, func(a *Agent) { a.scheduler.backoff[0] = time.Hour })
 	m.start("chatty", 1)
 	c := m.child()
 	served(t, c.Port)
@@ -281,7 +281,7 @@ func TestOutput(t *testing.T) {
 
 func TestLogDir(t *testing.T) {
 	dir := t.TempDir()
-	m := newMachine(t, settings{LogDir: dir}, func(a *Agent) { a.plan.backoff = backoff{1, 1, 1, 1, 1} })
+	m := newMachine(t, settings{LogDir: dir}, func(a *Agent) { a.scheduler.backoff = backoffDelays{1, 1, 1, 1, 1} })
 	m.start("crash", 1)
 	port := m.child().Port
 	eventually(t, "it is given up", func() bool { return m.child().State == Failed })

@@ -72,11 +72,11 @@ func (a *Agent) newServer() *rpc.Server {
 	}
 	s.Handle(MethodStart, code(a.handleStart))
 	s.Handle(MethodStop, code(a.handleStop))
-	s.Handle(MethodStopServer, code(a.serverHandler(func(c *child) []action {
-		return a.plan.remove(c, time.Now())
+	s.Handle(MethodStopServer, code(a.newSingleServerHandler(func(c *child) []childAction {
+		return a.scheduler.retireChild(c, time.Now())
 	}, func(*child) bool { return true })))
-	s.Handle(MethodRestartServer, code(a.serverHandler(func(c *child) []action {
-		return a.plan.restart(c, time.Now())
+	s.Handle(MethodRestartServer, code(a.newSingleServerHandler(func(c *child) []childAction {
+		return a.scheduler.restart(c, time.Now())
 	}, func(c *child) bool { return c.State == Running })))
 	s.Handle(MethodList, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		args := mpack.NewReader(req.Params)
@@ -84,7 +84,7 @@ func (a *Agent) newServer() *rpc.Server {
 			return out, err
 		}
 		var list []Child
-		if !a.runOnLoop(ctx, func() { list = a.plan.list() }) {
+		if !a.runOnLoop(ctx, func() { list = a.scheduler.list() }) {
 			return out, errAgentStopping
 		}
 		out = mpack.AppendArrayHeader(out, len(list))
@@ -93,7 +93,7 @@ func (a *Agent) newServer() *rpc.Server {
 		}
 		return out, nil
 	})
-	s.Handle(supervised.MethodCheck, a.handleCheck)
+	s.Handle(supervised.MethodCheck, a.handleCheckDirectories)
 	if a.Wanted != nil {
 		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.reservePorts)
 	}
@@ -125,7 +125,7 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 	}
 	result := -1
 	a.runOnLoop(ctx, func() {
-		if err := a.startTarget(target, number, &o); err != nil {
+		if err := a.validateAndStartServers(target, number, &o); err != nil {
 			a.logRejected(err)
 			return
 		}
@@ -136,9 +136,9 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 
 // logRejected logs err as the reason why a call is not executed.
 func (a *Agent) logRejected(err error) {
-	var refused *refusedError
+	var refused *startRefusedError
 	if !errors.As(err, &refused) {
-		refused = &refusedError{lines: []string{err.Error()}}
+		refused = &startRefusedError{lines: []string{err.Error()}}
 	}
 	for _, line := range refused.lines {
 		a.Log.Error(line)
@@ -149,18 +149,18 @@ func (a *Agent) logRejected(err error) {
 // logged.
 var errStart = errors.New("not all processes could be started")
 
-// startTarget validates the arguments of the RPC method start, and then starts servers for target, a program/name,
-// until the given number of them runs.
-func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error {
+// validateAndStartServers validates the arguments of the RPC method start, and then starts servers for target, a
+// program/name, until the given number of them runs.
+func (a *Agent) validateAndStartServers(target string, number uint32, o *StartOptions) error {
 	program, name, ok := parseTarget(target)
 	if !ok {
-		return refusedf("cannot parse %s", activity.Visible(target, maxQuotedLength))
+		return startRefusedf("cannot parse %s", activity.Visible(target, maxQuotedLength))
 	}
 	typ, known := a.Programs[program]
 	if !known {
-		return refusedf("%s is no server that this agent can start", activity.Visible(program, maxQuotedLength))
+		return startRefusedf("%s is no server that this agent can start", activity.Visible(program, maxQuotedLength))
 	}
-	if err := checkName(name); err != nil {
+	if err := checkClusterName(name); err != nil {
 		return err
 	}
 	if err := o.check(); err != nil {
@@ -173,16 +173,16 @@ func (a *Agent) startTarget(target string, number uint32, o *StartOptions) error
 		return errAgentStopping
 	}
 	if a.Wanted.Has(typ, name) {
-		return errWantedModel(name)
+		return errManagedModel(name)
 	}
-	return a.startServers(server{Program: program, Type: typ, Name: name}, int(number), o)
+	return a.startServers(serverSpec{Program: program, Type: typ, Name: name}, int(number), o)
 }
 
 // startServers starts servers until this machine has n servers of the same cluster as template. Each is a copy of
 // template with its own address.
-func (a *Agent) startServers(template server, n int, o *StartOptions) error {
-	if a.Programs[template.Program] != template.Type || checkName(template.Name) != nil {
-		return refusedf("%s is no server that this agent can start", activity.Visible(template.label(), maxQuotedLength))
+func (a *Agent) startServers(template serverSpec, n int, o *StartOptions) error {
+	if a.Programs[template.Program] != template.Type || checkClusterName(template.Name) != nil {
+		return startRefusedf("%s is no server that this agent can start", activity.Visible(template.logName(), maxQuotedLength))
 	}
 
 	// host is the address with which the servers register, and bind the one on which they listen.
@@ -198,10 +198,10 @@ func (a *Agent) startServers(template server, n int, o *StartOptions) error {
 		bind = a.DefaultBind
 	}
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, template.Program, template.Name))
-	template.Host, template.Cluster, template.Options = host, parseCoordinationAddress(a.Where), o.serverOptions()
-	actions, err := a.plan.start(template.Program, template.Name, n,
+	template.Host, template.Cluster, template.Options = host, parseCoordinationAddress(a.Where), o.storedOptions()
+	actions, err := a.scheduler.start(template.Program, template.Name, n,
 		func(port int) bool { return port != a.Gateway && isPortFree(bind, port) },
-		func(port int) server {
+		func(port int) serverSpec {
 			template.Port = port
 			return template
 		})
@@ -232,7 +232,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	program, name, ok := parseTarget(target)
 	of := func(c *child) bool { return c.Program == program && c.Name == name }
 	if a.Wanted.Has(a.Programs[program], name) {
-		a.logRejected(errWantedModel(name))
+		a.logRejected(errManagedModel(name))
 		return -1, nil
 	}
 	failures := 0
@@ -243,7 +243,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 			a.Log.Info(activity.Visible(name, maxQuotedLength) + " is not in children.")
 			return
 		}
-		failures = a.executeActions(a.plan.stop(of, time.Now()))
+		failures = a.executeActions(a.scheduler.stop(of, time.Now()))
 	}) {
 		return -1, nil
 	}
@@ -253,10 +253,10 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	return 0, a.awaitAll(ctx, ends)
 }
 
-// serverHandler returns a handler for an RPC method whose argument is the id of one server. The handler executes the
-// actions that the function do returns for that server, and waits until its process has ended or was restarted. The
-// call succeeds if the function done then reports true.
-func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
+// newSingleServerHandler returns a handler for an RPC method whose argument is the id of one server. The handler
+// executes the actions that the function do returns for that server, and waits until its process has ended or was
+// restarted. The call succeeds if the function done then reports true.
+func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
 	return func(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 		if n != 1 {
 			return 0, mpack.ErrLength
@@ -269,7 +269,7 @@ func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) 
 		var c *child
 		var ends []chan struct{}
 		a.runOnLoop(ctx, func() {
-			c = a.plan.find(id)
+			c = a.scheduler.find(id)
 			if c == nil || a.closing {
 				a.Log.Info(activity.Visible(id, maxQuotedLength) + " is not in children.")
 				return
@@ -298,7 +298,7 @@ func (a *Agent) serverHandler(do func(*child) []action, done func(*child) bool) 
 // process has ended or was restarted.
 func (a *Agent) addWaiters(match func(*child) bool) []chan struct{} {
 	var ends []chan struct{}
-	for _, c := range a.plan.children {
+	for _, c := range a.scheduler.children {
 		if match(c) {
 			end := make(chan struct{})
 			a.waiters[c] = append(a.waiters[c], end)
@@ -333,7 +333,7 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 		return nil
 	}
 	if err != nil {
-		return a.fail(err.Error(), err)
+		return a.logFatalError(err.Error(), err)
 	}
 
 	path := coord.SupervisorPath(a.identity())
@@ -354,7 +354,7 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 		beside.Go(func() { a.Connected(ctx, c) })
 	}
 	if a.Wanted != nil {
-		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), reconciledAgent{a}) })
+		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), reconcilerAdapter{a}) })
 	}
 	presence := coord.NewPresence(c, a.Log)
 	defer func() {

@@ -27,15 +27,15 @@ type serverOptions struct {
 	Mixer               string `json:"mixer"`
 }
 
-// serverOptions returns the part of o that is stored with each server.
-func (o *StartOptions) serverOptions() serverOptions {
+// storedOptions returns the part of o that is stored with each server.
+func (o *StartOptions) storedOptions() serverOptions {
 	return serverOptions{
 		o.BindInterface, o.Threads, o.Timeout, o.ZooKeeperTimeout, o.InterconnectTimeout,
 		o.DataDir, o.LogDir, o.LogConfig, o.Intervals, o.IntervalSec, o.IntervalCount, o.Mixer,
 	}
 }
 
-// startOptions converts the stored options back to StartOptions. It is the inverse of StartOptions.serverOptions.
+// startOptions converts the stored options back to StartOptions. It is the inverse of StartOptions.storedOptions.
 func (s *serverOptions) startOptions() *StartOptions {
 	return &StartOptions{
 		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
@@ -46,7 +46,7 @@ func (s *serverOptions) startOptions() *StartOptions {
 }
 
 // commandLine returns the command line with which the agent would start s now.
-func (o *Options) commandLine(s *server) []string {
+func (o *Options) commandLine(s *serverSpec) []string {
 	var more []string
 	if s.Options.BindInterface == "" && o.DefaultBind != "" {
 		more = []string{"-b", o.DefaultBind}
@@ -58,7 +58,7 @@ func (o *Options) commandLine(s *server) []string {
 	if o.Wanted != nil {
 		more = append(more, o.Wanted.Options...)
 		if i := slices.Index(more, "--sync"); i >= 0 && !s.hasJournal() {
-			o.Log.Warn("--sync does not apply to " + s.label() + ", because servers with " + start.Mixer + " keep nothing on disk")
+			o.Log.Warn("--sync does not apply to " + s.logName() + ", because servers with " + start.Mixer + " keep nothing on disk")
 			more = slices.Delete(more, i, i+2)
 		}
 		if s.Wanted {
@@ -72,15 +72,15 @@ func (o *Options) commandLine(s *server) []string {
 	if o.FileMode != files.Private {
 		more = append(more, "--file_mode", fmt.Sprintf("%04o", o.FileMode))
 	}
-	return start.arguments(s.Program, s.Name, s.Port, o.Where, more)
+	return start.serverArgs(s.Program, s.Name, s.Port, o.Where, more)
 }
 
 // hasJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state directory.
-func (s *server) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
+func (s *serverSpec) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
 // isOutdated reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with other
 // options than it would get now, and can be restarted without losing data.
-func (o *Options) isOutdated(s *server) bool {
+func (o *Options) isOutdated(s *serverSpec) bool {
 	if o.Wanted == nil || !s.hasJournal() || !o.usesCoordinationService(s.Cluster) {
 		return false
 	}
@@ -96,9 +96,9 @@ func (o *Options) isOutdated(s *server) bool {
 	})
 }
 
-// parseOptions recovers the options of s from its command line, because version 1 of the state file has nothing else.
-// ok is false if the command line does not fit s.
-func parseOptions(s *server) (_ serverOptions, ok bool) {
+// parseOptionsFromArgs recovers the options of s from its command line, because version 1 of the state file has nothing
+// else. ok is false if the command line does not fit s.
+func parseOptionsFromArgs(s *serverSpec) (_ serverOptions, ok bool) {
 	o := DefaultStartOptions()
 	texts := map[string]*string{"-B": &o.BindInterface, "-d": &o.DataDir, "-l": &o.LogDir, "-g": &o.LogConfig, "-x": &o.Mixer}
 	numbers := map[string]*int{
@@ -128,7 +128,7 @@ func parseOptions(s *server) (_ serverOptions, ok bool) {
 		}
 		o.Intervals = o.Intervals || option == "-s"
 	}
-	return o.serverOptions(), true
+	return o.storedOptions(), true
 }
 
 // coordinationAddress identifies the coordination service of a server.

@@ -14,7 +14,7 @@ import (
 func TestOptionsForAllServers(t *testing.T) {
 	o := Options{FileMode: 0o600, Log: slog.New(slog.DiscardHandler), Wanted: &wanted.Reconciler{Options: []string{"--memory", "1", "--sync", "always"}}}
 	start := DefaultStartOptions()
-	s := &server{Program: "jubastat", Type: "stat", Name: "old", Options: start.serverOptions()}
+	s := &serverSpec{Program: "jubastat", Type: "stat", Name: "old", Options: start.storedOptions()}
 	if s.Args = o.commandLine(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.isOutdated(s) {
 		t.Errorf("%q, outdated: %t", s.Args, o.isOutdated(s))
 	}
@@ -41,7 +41,7 @@ func TestThreadsOfServers(t *testing.T) {
 	for processors, want := range map[int]int{1: 2, 2: 2, 3: 3, 16: 16} {
 		runtime.GOMAXPROCS(processors)
 		for isWanted, want := range map[bool]int{true: want, false: start.Threads} {
-			s := &server{Program: "jubastat", Type: "stat", Name: "m", Options: start.serverOptions(), Wanted: isWanted}
+			s := &serverSpec{Program: "jubastat", Type: "stat", Name: "m", Options: start.storedOptions(), Wanted: isWanted}
 			if got := strings.Join(o.commandLine(s), " "); !strings.Contains(got, fmt.Sprintf(" -c %d ", want)) {
 				t.Errorf("%d processors, wanted: %t: %s", processors, isWanted, got)
 			}

@@ -58,17 +58,17 @@ func (a *Agent) releaseDirectory(c *child) {
 	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir()
 	switch {
 	case own && c.EndedCleanly:
-		a.deleteLater(func() error { return os.RemoveAll(dir) })
+		a.deleteInBackground(func() error { return os.RemoveAll(dir) })
 	case own && strings.HasSuffix(dir, assignedDirSuffix):
-		a.setDirectoryAside(c)
+		a.keepDirectoryAsBackup(c)
 	default:
-		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it", c.label(), dir))
+		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it", c.logName(), dir))
 	}
 }
 
-// setDirectoryAside renames the state directory of c so that it is kept as a backup, and prunes older backups for the
-// same address.
-func (a *Agent) setDirectoryAside(c *child) {
+// keepDirectoryAsBackup renames the state directory of c so that it is kept as a backup, and prunes older backups for
+// the same address.
+func (a *Agent) keepDirectoryAsBackup(c *child) {
 	dir := c.Directory.Dir
 	kept := strings.TrimSuffix(dir, assignedDirSuffix) + retention.Suffix
 	err := os.Rename(dir, kept)
@@ -77,17 +77,17 @@ func (a *Agent) setDirectoryAside(c *child) {
 		return
 	}
 	if err != nil {
-		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.label(), dir, err))
+		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it: %v", c.logName(), dir, err))
 		return
 	}
-	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.label(), kept, retention.Rule))
+	a.Log.Warn(fmt.Sprintf("the model of %s stays in %s %s", c.logName(), kept, retention.Rule))
 
 	copies := retention.Copies(filepath.Join(filepath.Dir(dir), c.id()+"_"), retention.Suffix)
-	a.deleteLater(func() error { return retention.Prune(retention.EndingWith(copies, kept), retention.DirSize) })
+	a.deleteInBackground(func() error { return retention.Prune(retention.EndingWith(copies, kept), retention.DirSize) })
 }
 
-// deleteLater calls remove in the background, because deleting files could block the agent's loop for long.
-func (a *Agent) deleteLater(remove func() error) {
+// deleteInBackground calls remove in the background, because deleting files could block the agent's loop for long.
+func (a *Agent) deleteInBackground(remove func() error) {
 	a.watchers.Go(func() {
 		if err := remove(); err != nil {
 			a.Log.Warn(err.Error())
@@ -95,9 +95,9 @@ func (a *Agent) deleteLater(remove func() error) {
 	})
 }
 
-// handleCheck serves the RPC method supervised.MethodCheck. Its result says why servers could not use their state
-// directories, or is empty. Any goroutine may call it.
-func (a *Agent) handleCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+// handleCheckDirectories serves the RPC method supervised.MethodCheck. Its result says why servers could not use their
+// state directories, or is empty. Any goroutine may call it.
+func (a *Agent) handleCheckDirectories(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
 	if err := a.checkDirectories(); err != nil {
 		problem = err.Error()

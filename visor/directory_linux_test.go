@@ -66,7 +66,7 @@ func TestDirectoryLastsFromStartToStop(t *testing.T) {
 func TestRebootsLeaveFewDirectories(t *testing.T) {
 	a := &Agent{Options: Options{StateDir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
 	reboot := func(day, size int, suffix string) string {
-		c := &child{server: server{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: 9199}}
+		c := &child{serverSpec: serverSpec{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: 9199}}
 		c.Options.Mixer = "linear_mixer"
 		a.assignDirectory(c, noon.AddDate(0, 0, day))
 		c.Directory.Dir = strings.TrimSuffix(c.Directory.Dir, assignedDirSuffix) + suffix

@@ -5,8 +5,8 @@
 // [Agent] is the supervisor, and [Options] configures it. [StartOptions] and [Child] are
 // the arguments and results of its methods, whose format is in wire.go.
 //
-// All decisions are made by a plan (plan.go), a state machine without I/O or a clock. Run's
-// goroutine owns the plan: it feeds it events, executes the actions that it returns, and saves
+// All decisions are made by a childScheduler (plan.go), a state machine without I/O or a clock. Run's
+// goroutine owns the scheduler: it feeds it events, executes the actions that it returns, and saves
 // the state. RPC handlers and the goroutines that watch processes send functions to that goroutine.
 //
 // This package is an implementation detail of Jubatus, and is not meant for other programs.

@@ -18,7 +18,7 @@ func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) 
 		used := a.usedPorts()
 
 		var idle []int
-		for _, port := range firewall.ServerPorts(a.Port, a.plan.ports.capacity) {
+		for _, port := range firewall.ServerPorts(a.Port, a.scheduler.ports.capacity) {
 			if slices.Contains(used, port) {
 				continue
 			}
@@ -41,7 +41,7 @@ func (a *Agent) usedPorts() []int {
 	if a.Gateway > 0 {
 		used = append(used, a.Gateway)
 	}
-	for _, c := range a.plan.children {
+	for _, c := range a.scheduler.children {
 		used = append(used, c.Port)
 	}
 

@@ -179,7 +179,7 @@ func listens(port int) bool {
 // gone reports whether a process has ended, even if its parent has not reaped
 // it.
 func gone(pid int) bool {
-	fields, err := readStat(pid)
+	fields, err := readProcStat(pid)
 	return err != nil || fields[0] == "Z"
 }
 

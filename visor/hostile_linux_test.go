@@ -100,7 +100,7 @@ func TestCallsThatAreNone(t *testing.T) {
 // TestEverythingAtOnce has several controllers, and servers that crash.
 func TestEverythingAtOnce(t *testing.T) {
 	need.Long(t)
-	m := newMachine(t, settings{}, func(a *Agent) { a.plan.backoff = backoff{1, 1, 1, 1, 1} })
+	m := newMachine(t, settings{}, func(a *Agent) { a.scheduler.backoff = backoffDelays{1, 1, 1, 1, 1} })
 	var all sync.WaitGroup
 	for worker := range 4 {
 		all.Go(func() {

@@ -22,15 +22,15 @@ var (
 // metricsTimeout is how long a scrape waits for Run's goroutine to count the children.
 const metricsTimeout = time.Second
 
-// newCollector returns a collector for the agent's metrics.
-func (a *Agent) newCollector() metrics.Collector {
+// newMetricsCollector returns a collector for the agent's metrics.
+func (a *Agent) newMetricsCollector() metrics.Collector {
 	session := coord.Metrics(a.currentCoordinator)
 	return func(set metrics.Set) {
 		ctx, cancel := context.WithTimeout(context.Background(), metricsTimeout)
 		defer cancel()
 		n := make(map[State]int)
 		count := func() {
-			for _, c := range a.plan.children {
+			for _, c := range a.scheduler.children {
 				n[c.reportedState(time.Now())]++
 			}
 		}

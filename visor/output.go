@@ -25,7 +25,7 @@ const (
 )
 
 // logPath returns the file in dir for the output of s.
-func logPath(dir string, s *server) string {
+func logPath(dir string, s *serverSpec) string {
 	return filepath.Join(dir, fmt.Sprintf("%s.%s.%d.log", s.Program, s.Name, s.Port))
 }
 
@@ -56,7 +56,7 @@ type outputFollower struct {
 	buffer [32 << 10]byte
 }
 
-func openFollower(path string, line func(string)) (*outputFollower, error) {
+func openOutputFollower(path string, line func(string)) (*outputFollower, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("follow output: %w", err)
@@ -75,7 +75,7 @@ func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 		case <-ctx.Done():
 			return nil
 		case <-ended:
-			if err := o.read(); err != nil {
+			if err := o.readNewLines(); err != nil {
 				return err
 			}
 			if len(o.partialLine) > 0 {
@@ -83,15 +83,15 @@ func (o *outputFollower) run(ctx context.Context, ended <-chan struct{}) error {
 			}
 			return o.f.Truncate(0)
 		case <-time.After(time.Until(next)):
-			if err := o.read(); err != nil {
+			if err := o.readNewLines(); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// read emits all new complete lines, and frees the disk space of what it has read.
-func (o *outputFollower) read() error {
+// readNewLines emits all new complete lines, and frees the disk space of what it has read.
+func (o *outputFollower) readNewLines() error {
 	before := o.offset
 	for {
 		n, err := o.f.ReadAt(o.buffer[:], o.offset)

@@ -40,17 +40,18 @@ func (a *Agent) newOverview() *overview.Node {
 		},
 		Figures: func(ctx context.Context, f *activity.Figures) {
 			f.Active = a.checkConnected() == nil
-			f.Children = a.children(ctx)
+			f.Children = a.childSummaries(ctx)
 		},
 	})
 }
 
-// children returns the address and state of each child, for "jubatus top" and the web page. Any goroutine may call it.
-func (a *Agent) children(ctx context.Context) []activity.Child {
+// childSummaries returns the address and state of each child, for "jubatus top" and the web page. Any goroutine may
+// call it.
+func (a *Agent) childSummaries(ctx context.Context) []activity.Child {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	var list []Child
-	a.runOnLoop(ctx, func() { list = a.plan.list() })
+	a.runOnLoop(ctx, func() { list = a.scheduler.list() })
 	children, names := make([]activity.Child, len(list)), a.Wanted.Names()
 	for i, c := range list {
 		children[i] = activity.Child{Server: c.Type + "/" + names.Model(c.Type, c.Name), State: string(c.State)}

@@ -11,7 +11,7 @@ func resumeMany(n, processors int) *testPlan {
 	p.ports = newPortPool(9198, n)
 	p.pace = newRestartPacer(processors)
 	for i := range n {
-		p.resume(&child{server: server{Program: "jubastat", Port: 9199 + i}}, noon)
+		p.resume(&child{serverSpec: serverSpec{Program: "jubastat", Port: 9199 + i}}, noon)
 	}
 	return p
 }
@@ -20,8 +20,8 @@ func resumeMany(n, processors int) *testPlan {
 // of all restarts, and the time until the last one.
 func (p *testPlan) restartAll(t *testing.T, began time.Time) (burst, all int, took time.Duration) {
 	t.Helper()
-	for now := began; !now.IsZero(); now = p.nextTick() {
-		actions := p.tick(now)
+	for now := began; !now.IsZero(); now = p.nextDueTime() {
+		actions := p.takeDueActions(now)
 		if len(actions) == 0 {
 			t.Fatalf("the plan has asked for a tick after %v, but does nothing", now.Sub(began))
 		}
@@ -65,7 +65,7 @@ func TestWaitingSavesNoRestarts(t *testing.T) {
 	for _, c := range p.children {
 		p.fall(c, crash, after(2*time.Hour))
 	}
-	if burst, all, _ := p.restartAll(t, p.nextTick()); burst != restartBurst || all != 40 {
+	if burst, all, _ := p.restartAll(t, p.nextDueTime()); burst != restartBurst || all != 40 {
 		t.Errorf("%d of %d crashed children start at once", burst, all)
 	}
 }
@@ -88,7 +88,7 @@ func TestStopsArePaced(t *testing.T) {
 		began := after(time.Hour)
 		signaled := map[*child]time.Time{}
 		var took time.Duration
-		record := func(actions []action, now time.Time) {
+		record := func(actions []childAction, now time.Time) {
 			for _, a := range actions {
 				at, wasSignaled := signaled[a.child]
 				switch {
@@ -106,8 +106,8 @@ func TestStopsArePaced(t *testing.T) {
 		record(p.stop(everything, began), began)
 		record(p.stop(everything, began), began) // which changes nothing
 		burst := len(signaled)
-		for now := p.nextTick(); !now.IsZero(); now = p.nextTick() {
-			record(p.tick(now), now)
+		for now := p.nextDueTime(); !now.IsZero(); now = p.nextDueTime() {
+			record(p.takeDueActions(now), now)
 		}
 
 		if burst != min(test.children, restartBurst) || took != test.took || len(p.children) > 0 {

@@ -27,15 +27,16 @@ const (
 	handoverGrace = 6 * time.Hour
 )
 
-// backoff has the delays before a crashed child is restarted, one for each number of its crashes within crashWindow.
-type backoff [maxCrashes]time.Duration
+// backoffDelays has the delays before a crashed child is restarted, one for each number of its crashes within
+// crashWindow.
+type backoffDelays [maxCrashes]time.Duration
 
-var defaultBackoff = backoff{
+var defaultBackoff = backoffDelays{
 	100 * time.Millisecond, time.Second, 3 * time.Second, 6 * time.Second, 12 * time.Second,
 }
 
-// server has the program, address and options with which the agent starts a server's process.
-type server struct {
+// serverSpec has the program, address and options with which the agent starts a server's process.
+type serverSpec struct {
 	Program string `json:"program"`
 	Type    string `json:"type"`
 	Name    string `json:"name"`
@@ -57,7 +58,7 @@ type server struct {
 
 // child is a server that the agent supervises, with the state of its current or last process.
 type child struct {
-	server
+	serverSpec
 	State State `json:"state"`
 
 	// PID is 0 while there is no process.
@@ -131,8 +132,8 @@ const (
 	releaseFiles                   // dispose of the output file and state directory of a dropped child
 )
 
-// An action is something that the agent must do with a child, such as starting or signaling its process.
-type action struct {
+// A childAction is something that the agent must do with a child, such as starting or signaling its process.
+type childAction struct {
 	kind  actionKind
 	child *child
 }
@@ -145,14 +146,14 @@ type exitInfo struct {
 	output outputTail
 }
 
-// plan is the state machine that decides when children are started, restarted and stopped. Its methods take events and
-// return actions for the agent to execute. They do no I/O and use no clock.
-type plan struct {
+// childScheduler is the state machine that decides when children are started, restarted and stopped. Its methods take
+// events and return actions for the agent to execute. They do no I/O and use no clock.
+type childScheduler struct {
 	ports portPool
 
 	// stopGrace is the time between the request to stop and SIGKILL.
 	stopGrace time.Duration
-	backoff   backoff
+	backoff   backoffDelays
 	pace      restartPacer
 
 	// restartsSuspended is set until the other machines can reach this one. No child is restarted meanwhile.
@@ -162,19 +163,19 @@ type plan struct {
 	children []*child
 }
 
-// refusedError contains the reasons why a request to start servers is refused, as lines for the log.
-type refusedError struct{ lines []string }
+// startRefusedError contains the reasons why a request to start servers is refused, as lines for the log.
+type startRefusedError struct{ lines []string }
 
-func (e *refusedError) Error() string { return fmt.Sprint(e.lines) }
+func (e *startRefusedError) Error() string { return fmt.Sprint(e.lines) }
 
-func refusedf(format string, args ...any) *refusedError {
-	return &refusedError{lines: []string{fmt.Sprintf(format, args...)}}
+func startRefusedf(format string, args ...any) *startRefusedError {
+	return &startRefusedError{lines: []string{fmt.Sprintf(format, args...)}}
 }
 
 // start increases the number of servers with program and name to n, and replaces failed ones. The function usable
 // reports whether a port is free of other processes, and newServer returns the server to start on a port.
-func (p *plan) start(program, name string, n int, usable func(port int) bool, newServer func(port int) server) ([]action, error) {
-	var actions []action
+func (p *childScheduler) start(program, name string, n int, usable func(port int) bool, newServer func(port int) serverSpec) ([]childAction, error) {
+	var actions []childAction
 	live, failed := 0, 0
 	for _, c := range p.children {
 		switch {
@@ -189,15 +190,15 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, ne
 	remaining := max(p.ports.capacity-len(p.children), 0) + failed
 	switch {
 	case need < 0:
-		return nil, refusedf("%d %s already running at this machine.", live, name)
+		return nil, startRefusedf("%d %s already running at this machine.", live, name)
 	case need > remaining:
-		return nil, &refusedError{lines: []string{
+		return nil, &startRefusedError{lines: []string{
 			fmt.Sprintf("cannot spawn more than %d processes.", p.ports.capacity),
 			fmt.Sprintf("currently remaining %d while %d requested.", remaining, need),
 		}}
 	}
 
-	// Work on a copy, so that the plan is unchanged if there are too few ports.
+	// Work on a copy, so that p is unchanged if there are too few ports.
 	next := *p
 	next.children, next.ports = slices.Clone(p.children), p.ports.clone()
 	for _, c := range p.children {
@@ -207,12 +208,12 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, ne
 	}
 	var fresh []*child
 	for range need {
-		port, ok := next.ports.takeFor(program, name, usable)
+		port, ok := next.ports.takeForCluster(program, name, usable)
 		if !ok {
-			return nil, refusedf("no port is free for %d of %d processes.", need-len(fresh), need)
+			return nil, startRefusedf("no port is free for %d of %d processes.", need-len(fresh), need)
 		}
 		next.ports.markUsed(port)
-		c := &child{server: newServer(port), State: Backoff}
+		c := &child{serverSpec: newServer(port), State: Backoff}
 		c.Retry = c.Wanted && len(fresh) < failed
 		fresh = append(fresh, c)
 	}
@@ -220,7 +221,7 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, ne
 	*p = next
 	for _, c := range fresh {
 		p.children = append(p.children, c)
-		actions = append(actions, action{spawn, c})
+		actions = append(actions, childAction{spawn, c})
 	}
 	return actions, nil
 }
@@ -239,10 +240,10 @@ func inheritDirectories(fresh, replaced []*child) {
 
 // assignOtherPort gives another port to c, which has no process, because the machine's gateway needs its current port.
 // The server still finds its state directory.
-func (p *plan) assignOtherPort(c *child, usable func(port int) bool) error {
-	port, ok := p.ports.takeFor(c.Program, c.Name, usable)
+func (p *childScheduler) assignOtherPort(c *child, usable func(port int) bool) error {
+	port, ok := p.ports.takeForCluster(c.Program, c.Name, usable)
 	if !ok {
-		return fmt.Errorf("%s must leave its port to the gateway, but no other is free", c.label())
+		return fmt.Errorf("%s must leave its port to the gateway, but no other is free", c.logName())
 	}
 	p.ports.markUsed(port)
 	c.Port = port
@@ -250,14 +251,14 @@ func (p *plan) assignOtherPort(c *child, usable func(port int) bool) error {
 }
 
 // recordSpawn records that a child's process was started.
-func (p *plan) recordSpawn(c *child, pid int, startTime uint64, now time.Time) {
+func (p *childScheduler) recordSpawn(c *child, pid int, startTime uint64, now time.Time) {
 	c.State, c.PID, c.StartTime, c.Started, c.Due = Running, pid, startTime, now, time.Time{}
 	c.Adopted = false
 }
 
 // recordStartFailure records that the process of c could not be started. If c has never run, it is removed. Otherwise
 // the failure counts as a crash.
-func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []action {
+func (p *childScheduler) recordStartFailure(c *child, reason string, now time.Time) []childAction {
 	if c.Started.IsZero() {
 		return p.dropChild(c)
 	}
@@ -266,7 +267,7 @@ func (p *plan) recordStartFailure(c *child, reason string, now time.Time) []acti
 }
 
 // recordExit records that the process of c has ended, and returns the actions that follow.
-func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
+func (p *childScheduler) recordExit(c *child, how exitInfo, now time.Time) []childAction {
 	c.PID, c.StartTime = 0, 0
 	c.EndedCleanly = how.exitedZero
 	if now.Sub(c.Started) >= minStableRunTime {
@@ -290,11 +291,11 @@ func (p *plan) recordExit(c *child, how exitInfo, now time.Time) []action {
 	if !asked {
 		p.recordCrash(c, how.text, now)
 	}
-	return []action{{cleanNodes, c}}
+	return []childAction{{cleanNodes, c}}
 }
 
 // recordCrash schedules a restart of c, or marks it as failed if it has crashed too often.
-func (p *plan) recordCrash(c *child, reason string, now time.Time) {
+func (p *childScheduler) recordCrash(c *child, reason string, now time.Time) {
 	c.Error = reason
 	c.Crashes = append(recentCrashes(c.Crashes, now), now)
 	if len(c.Crashes) > maxCrashes {
@@ -311,13 +312,13 @@ func recentCrashes(crashes []time.Time, now time.Time) []time.Time {
 }
 
 // scheduleFreshStart makes c due to start at once, and forgets its crashes and restarts.
-func (p *plan) scheduleFreshStart(c *child, now time.Time) {
+func (p *childScheduler) scheduleFreshStart(c *child, now time.Time) {
 	c.State, c.Again, c.Due, c.Crashes, c.Restarts, c.Error = Backoff, false, now, nil, -1, ""
 	c.Leaves = false
 }
 
 // recordCleanup records that the coordination nodes of a child's ended process were deleted.
-func (p *plan) recordCleanup(c *child, now time.Time) []action {
+func (p *childScheduler) recordCleanup(c *child, now time.Time) []childAction {
 	c.Cleaning = false
 	switch {
 	case c.State != Stopping:
@@ -330,46 +331,48 @@ func (p *plan) recordCleanup(c *child, now time.Time) []action {
 	}
 }
 
-// awaitsRestart reports whether c is in backoff, and nothing but its delay keeps it from being restarted.
-func (p *plan) awaitsRestart(c *child) bool {
+// isAwaitingRestart reports whether c is in backoff, and nothing but its delay keeps it from being restarted.
+func (p *childScheduler) isAwaitingRestart(c *child) bool {
 	scheduled := c.State == Backoff && !c.Due.IsZero()
 	return scheduled && !p.restartsSuspended && !c.Cleaning
 }
 
-// awaitsStopSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many
+// isAwaitingStopSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many
 // children are staggered.
-func (c *child) awaitsStopSignal() bool { return c.State == Stopping && c.PID != 0 && !c.Due.IsZero() }
+func (c *child) isAwaitingStopSignal() bool {
+	return c.State == Stopping && c.PID != 0 && !c.Due.IsZero()
+}
 
-// tick returns the actions that are due.
-func (p *plan) tick(now time.Time) []action {
-	var actions []action
+// takeDueActions returns the actions that are due.
+func (p *childScheduler) takeDueActions(now time.Time) []childAction {
+	var actions []childAction
 	for _, c := range p.children {
 		switch {
-		case p.awaitsRestart(c) && !now.Before(p.pace.earliestRestart(c.Due)):
+		case p.isAwaitingRestart(c) && !now.Before(p.pace.earliestRestart(c.Due)):
 			p.pace.recordRestart(now)
 			c.Restarts++
 			c.Due = time.Time{}
-			actions = append(actions, action{spawn, c})
-		case c.awaitsStopSignal() && !now.Before(c.Due):
+			actions = append(actions, childAction{spawn, c})
+		case c.isAwaitingStopSignal() && !now.Before(c.Due):
 			c.Due = time.Time{}
-			actions = append(actions, action{terminate, c})
+			actions = append(actions, childAction{terminate, c})
 		case c.State == Stopping && c.PID != 0 && !c.Deadline.IsZero() && !now.Before(c.Deadline):
 			c.Deadline = time.Time{}
-			actions = append(actions, action{kill, c})
+			actions = append(actions, childAction{kill, c})
 		}
 	}
 	return actions
 }
 
-// nextTick returns when tick must be called next, or the zero time if nothing is scheduled.
-func (p *plan) nextTick() time.Time {
+// nextDueTime returns when takeDueActions must be called next, or the zero time if nothing is scheduled.
+func (p *childScheduler) nextDueTime() time.Time {
 	var first time.Time
 	for _, c := range p.children {
 		at := time.Time{}
 		switch {
-		case p.awaitsRestart(c):
+		case p.isAwaitingRestart(c):
 			at = p.pace.earliestRestart(c.Due)
-		case c.awaitsStopSignal():
+		case c.isAwaitingStopSignal():
 			at = c.Due
 		case c.State == Stopping && c.PID != 0:
 			at = c.Deadline
@@ -383,15 +386,15 @@ func (p *plan) nextTick() time.Time {
 
 // stop stops the children for which match reports true. They stay members of their clusters, which expect them back
 // with their state directories. Each child is dropped from p.children when its process has ended.
-func (p *plan) stop(match func(*child) bool, now time.Time) []action {
-	var actions []action
+func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAction {
+	var actions []childAction
 	preceding := 0
 	for _, c := range slices.Clone(p.children) {
 		switch {
 		case !match(c):
 		case c.State == Stopping:
 			c.Again = false
-			if c.Deadline.After(now.Add(p.stopGrace)) && !c.awaitsStopSignal() {
+			if c.Deadline.After(now.Add(p.stopGrace)) && !c.isAwaitingStopSignal() {
 				c.Deadline = now.Add(p.stopGrace)
 			}
 		case c.PID != 0:
@@ -401,7 +404,7 @@ func (p *plan) stop(match func(*child) bool, now time.Time) []action {
 			if delay > 0 {
 				c.Due = now.Add(delay)
 			} else {
-				actions = append(actions, action{terminate, c})
+				actions = append(actions, childAction{terminate, c})
 			}
 		case c.Cleaning:
 			// The child has no process, but its nodes are still being deleted. recordCleanup drops it afterwards.
@@ -413,8 +416,8 @@ func (p *plan) stop(match func(*child) bool, now time.Time) []action {
 	return actions
 }
 
-// remove stops the child c and makes it leave its cluster for good.
-func (p *plan) remove(c *child, now time.Time) []action {
+// retireChild stops the child c and makes it leave its cluster for good.
+func (p *childScheduler) retireChild(c *child, now time.Time) []childAction {
 	c.Leaves = true
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
@@ -430,13 +433,13 @@ func (p *plan) remove(c *child, now time.Time) []action {
 
 // restart stops a child's process and starts it again. A child without a process is
 // started at once.
-func (p *plan) restart(c *child, now time.Time) []action {
+func (p *childScheduler) restart(c *child, now time.Time) []childAction {
 	switch {
 	case c.State == Stopping:
 		c.Again = true
 	case c.PID != 0:
 		c.State, c.Again, c.Deadline = Stopping, true, now.Add(p.stopGrace)
-		return []action{{terminate, c}}
+		return []childAction{{terminate, c}}
 	case c.Cleaning:
 		c.State, c.Again = Stopping, true
 	default:
@@ -446,7 +449,7 @@ func (p *plan) restart(c *child, now time.Time) []action {
 }
 
 // adopt takes over c from the previous agent. alive says whether its process is running.
-func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
+func (p *childScheduler) adopt(c *child, alive bool, now time.Time) []childAction {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.Adopted = true
@@ -460,7 +463,7 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 	switch {
 	case alive && c.State == Stopping:
 		c.Deadline = now.Add(p.stopGrace)
-		return []action{{terminate, c}}
+		return []childAction{{terminate, c}}
 	case alive:
 		c.State = Running
 		return nil
@@ -482,7 +485,7 @@ func (c *child) makeTimesMonotonic(now time.Time) {
 }
 
 // resume schedules an immediate start of c, a child whose process ended with the previous agent.
-func (p *plan) resume(c *child, now time.Time) {
+func (p *childScheduler) resume(c *child, now time.Time) {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.PID, c.StartTime = 0, 0
@@ -490,15 +493,15 @@ func (p *plan) resume(c *child, now time.Time) {
 }
 
 // dropChild removes c from p.children, and frees its port. It returns the action that disposes of the child's files.
-func (p *plan) dropChild(c *child) []action {
+func (p *childScheduler) dropChild(c *child) []childAction {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.put(c.Port)
-	p.ports.rememberFormer(formerPort{c.Program, c.Name, c.Port, c.Leaves})
-	return []action{{releaseFiles, c}}
+	p.ports.rememberLastUser(releasedPort{c.Program, c.Name, c.Port, c.Leaves})
+	return []childAction{{releaseFiles, c}}
 }
 
 // find returns the child whose ip_port is id, or nil.
-func (p *plan) find(id string) *child {
+func (p *childScheduler) find(id string) *child {
 	for _, c := range p.children {
 		if c.id() == id {
 			return c
@@ -508,7 +511,7 @@ func (p *plan) find(id string) *child {
 }
 
 // list returns all children.
-func (p *plan) list() []Child {
+func (p *childScheduler) list() []Child {
 	list := make([]Child, 0, len(p.children))
 	for _, c := range p.children {
 		list = append(list, Child{

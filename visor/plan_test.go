@@ -26,23 +26,23 @@ var (
 
 // testPlan is a plan whose actions are carried out by the test.
 type testPlan struct {
-	plan
+	childScheduler
 	pid int
 }
 
 func newTestPlan() *testPlan {
-	return &testPlan{plan: plan{ports: newPortPool(9198, maxChildren), stopGrace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
+	return &testPlan{childScheduler: childScheduler{ports: newPortPool(9198, maxChildren), stopGrace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
 }
 
 func (p *testPlan) startN(program, name string, n int, at time.Time) error {
-	actions, err := p.start(program, name, n, always, func(port int) server {
-		return server{Program: program, Type: program[4:], Name: name, Host: "10.0.0.1", Port: port, Args: []string{program}}
+	actions, err := p.start(program, name, n, always, func(port int) serverSpec {
+		return serverSpec{Program: program, Type: program[4:], Name: name, Host: "10.0.0.1", Port: port, Args: []string{program}}
 	})
 	p.spawnAll(actions, at)
 	return err
 }
 
-func (p *testPlan) spawnAll(actions []action, at time.Time) {
+func (p *testPlan) spawnAll(actions []childAction, at time.Time) {
 	for _, a := range actions {
 		if a.kind == spawn {
 			p.pid++
@@ -76,7 +76,7 @@ func (p *testPlan) expect(t *testing.T, want ...string) {
 	}
 }
 
-func verbs(actions []action) []actionKind {
+func verbs(actions []childAction) []actionKind {
 	var all []actionKind
 	for _, a := range actions {
 		all = append(all, a.kind)
@@ -99,7 +99,7 @@ func TestStartIsATarget(t *testing.T) {
 		}
 		p.expect(t, step.want...)
 	}
-	var refused *refusedError
+	var refused *startRefusedError
 	if err := p.startN("jubastat", "a", 2, noon); !errors.As(err, &refused) || refused.lines[0] != "3 a already running at this machine." {
 		t.Errorf("fewer than there are: %v", err)
 	}
@@ -118,11 +118,11 @@ func TestStartIsATarget(t *testing.T) {
 }
 
 func TestCapacityBeyondTheSparePorts(t *testing.T) {
-	p := &testPlan{plan: plan{ports: newPortPool(9198, 100)}}
+	p := &testPlan{childScheduler: childScheduler{ports: newPortPool(9198, 100)}}
 	if err := p.startN("jubastat", "a", 100, noon); err != nil || p.children[99].Port != 9298 {
 		t.Fatalf("%q, %v", p.states(), err)
 	}
-	if err := p.startN("jubastat", "b", 1, noon); !errors.As(err, new(*refusedError)) {
+	if err := p.startN("jubastat", "b", 1, noon); !errors.As(err, new(*startRefusedError)) {
 		t.Errorf("one more: %v", err)
 	}
 }
@@ -152,7 +152,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 	}
 	start("a", 3)
 	start("b", 1)
-	p.remove(p.children[0], noon)
+	p.retireChild(p.children[0], noon)
 	p.stop(func(*child) bool { return true }, noon)
 	for _, c := range slices.Backward(slices.Clone(p.children)) {
 		p.fall(c, end, noon)
@@ -161,7 +161,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 	former := p.ports.formerPorts
 	p = newTestPlan() // the next agent
 	for _, f := range former {
-		p.ports.rememberFormer(f)
+		p.ports.rememberLastUser(f)
 	}
 	start("new", 1)
 	start("b", 1)
@@ -208,20 +208,20 @@ func TestBackoff(t *testing.T) {
 	c, now := p.children[0], noon
 	for i, wait := range defaultBackoff {
 		p.fall(c, crash, now)
-		if c.State != Backoff || !p.nextTick().Equal(now.Add(wait)) {
-			t.Fatalf("death %d: %s until %v", i+1, c.State, p.nextTick().Sub(now))
+		if c.State != Backoff || !p.nextDueTime().Equal(now.Add(wait)) {
+			t.Fatalf("death %d: %s until %v", i+1, c.State, p.nextDueTime().Sub(now))
 		}
-		if early := p.tick(now.Add(wait - 1)); early != nil {
+		if early := p.takeDueActions(now.Add(wait - 1)); early != nil {
 			t.Fatalf("death %d: started too early", i+1)
 		}
 		now = now.Add(wait)
-		p.spawnAll(p.tick(now), now)
+		p.spawnAll(p.takeDueActions(now), now)
 		if c.State != Running || c.Restarts != i+1 || c.Error != crash.text {
 			t.Fatalf("death %d: %+v", i+1, c)
 		}
 	}
 	p.fall(c, crash, now)
-	if c.State != Failed || c.PID != 0 || !p.nextTick().IsZero() {
+	if c.State != Failed || c.PID != 0 || !p.nextDueTime().IsZero() {
 		t.Fatalf("the sixth: %+v", c)
 	}
 	if list := p.list(); list[0].State != Failed || list[0].Error != crash.text || list[0].Restarts != 5 {
@@ -243,7 +243,7 @@ func TestDeathsAreForgotten(t *testing.T) {
 	for i := range 50 {
 		now = now.Add(13 * time.Second)
 		p.fall(c, crash, now)
-		p.spawnAll(p.tick(c.Due), c.Due)
+		p.spawnAll(p.takeDueActions(c.Due), c.Due)
 		if c.State != Running {
 			t.Fatalf("death %d of one in 13 seconds: %s", i, c.State)
 		}
@@ -269,7 +269,7 @@ func TestEndsThatAreNotMended(t *testing.T) {
 			t.Fatal(err)
 		}
 		do(p, p.children[0])
-		if len(p.children) != 0 || len(p.tick(after(time.Hour))) != 0 {
+		if len(p.children) != 0 || len(p.takeDueActions(after(time.Hour))) != 0 {
 			t.Errorf("%s: %q", name, p.states())
 		}
 	}
@@ -287,16 +287,16 @@ func TestStopKills(t *testing.T) {
 	}
 	p.fall(p.children[0], end, after(time.Second))
 	p.expect(t, "9200 stopping 102")
-	if next := p.nextTick(); !next.Equal(after(p.stopGrace)) {
+	if next := p.nextDueTime(); !next.Equal(after(p.stopGrace)) {
 		t.Errorf("next at %v", next)
 	}
-	if got := p.tick(after(p.stopGrace - 1)); got != nil {
+	if got := p.takeDueActions(after(p.stopGrace - 1)); got != nil {
 		t.Errorf("too early: %v", got)
 	}
-	if got := verbs(p.tick(after(p.stopGrace))); !slices.Equal(got, []actionKind{kill}) {
+	if got := verbs(p.takeDueActions(after(p.stopGrace))); !slices.Equal(got, []actionKind{kill}) {
 		t.Errorf("at the end of the grace period: %v", got)
 	}
-	if got := p.tick(after(2 * p.stopGrace)); got != nil {
+	if got := p.takeDueActions(after(2 * p.stopGrace)); got != nil {
 		t.Errorf("killed twice: %v", got)
 	}
 	p.fall(p.children[0], crash, after(p.stopGrace))
@@ -318,7 +318,7 @@ func TestRestart(t *testing.T) {
 	for _, how := range []exitInfo{end, crash} {
 		p.restart(c, noon)
 		p.fall(c, how, noon)
-		p.spawnAll(p.tick(noon), noon)
+		p.spawnAll(p.takeDueActions(noon), noon)
 		if c.State != Running || c.Restarts != 0 || c.Error != "" || len(c.Crashes) != 0 {
 			t.Errorf("after %v: %+v", how, c)
 		}
@@ -326,7 +326,7 @@ func TestRestart(t *testing.T) {
 	// A child that was given up is started again.
 	c.State, c.PID, c.Crashes = Failed, 0, []time.Time{noon}
 	p.restart(c, noon)
-	p.spawnAll(p.tick(noon), noon)
+	p.spawnAll(p.takeDueActions(noon), noon)
 	if c.State != Running || c.Port != 9200 {
 		t.Errorf("after it was given up: %+v", c)
 	}
@@ -334,7 +334,7 @@ func TestRestart(t *testing.T) {
 
 func TestUnspawned(t *testing.T) {
 	p := newTestPlan()
-	actions, err := p.start("jubastat", "a", 1, always, func(port int) server { return server{Program: "jubastat", Name: "a", Port: port} })
+	actions, err := p.start("jubastat", "a", 1, always, func(port int) serverSpec { return serverSpec{Program: "jubastat", Name: "a", Port: port} })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -346,7 +346,7 @@ func TestUnspawned(t *testing.T) {
 	}
 	c := p.children[0]
 	p.fall(c, crash, noon)
-	p.tick(c.Due)
+	p.takeDueActions(c.Due)
 	p.recordStartFailure(c, "no memory", noon)
 	if c.State != Backoff || c.Error != "no memory" || len(c.Crashes) != 2 {
 		t.Errorf("later: %+v", c)
@@ -371,7 +371,7 @@ func TestAdopt(t *testing.T) {
 		{Stopping, true, false, "9203 running 101", []actionKind{cleanNodes}},
 	} {
 		p := newTestPlan()
-		c := &child{server: server{Program: "jubastat", Name: "a", Port: 9203}, State: test.state, Again: test.again}
+		c := &child{serverSpec: serverSpec{Program: "jubastat", Name: "a", Port: 9203}, State: test.state, Again: test.again}
 		if test.alive {
 			c.PID = 7
 		}
@@ -382,7 +382,7 @@ func TestAdopt(t *testing.T) {
 		if slices.Contains(test.verbs, cleanNodes) {
 			p.recordCleanup(c, noon)
 		}
-		p.spawnAll(p.tick(after(time.Second)), after(time.Second))
+		p.spawnAll(p.takeDueActions(after(time.Second)), after(time.Second))
 		if got := strings.Join(p.states(), ";"); got != test.want {
 			t.Errorf("%s, alive %v: %q, want %q", test.state, test.alive, got, test.want)
 		}
@@ -395,7 +395,7 @@ func TestAdopt(t *testing.T) {
 func TestTimesFromTheFutureAreNotAdopted(t *testing.T) {
 	p := newTestPlan()
 	tomorrow := after(24 * time.Hour)
-	c := &child{server: server{Program: "jubastat", Name: "a", Port: 9199}, State: Running, Started: tomorrow, PID: 7}
+	c := &child{serverSpec: serverSpec{Program: "jubastat", Name: "a", Port: 9199}, State: Running, Started: tomorrow, PID: 7}
 	c.Crashes = slices.Repeat([]time.Time{tomorrow}, maxCrashes)
 	p.adopt(c, true, noon)
 	if !c.Started.Equal(noon) {
@@ -415,8 +415,8 @@ func TestPlanHolds(t *testing.T) {
 		p, now := newTestPlan(), noon
 		cleaning := map[*child]bool{}
 		spawns := map[*child][]time.Time{}
-		var carry func(actions []action)
-		carry = func(actions []action) {
+		var carry func(actions []childAction)
+		carry = func(actions []childAction) {
 			for _, a := range actions {
 				c := a.child
 				switch a.kind {
@@ -466,8 +466,8 @@ func TestPlanHolds(t *testing.T) {
 				taken := rapid.IntRange(9190, 9220).Draw(t, "taken")
 				actions, err := p.start("jubastat", name, rapid.IntRange(0, 18).Draw(t, "n"),
 					func(port int) bool { return port != taken },
-					func(port int) server {
-						return server{Program: "jubastat", Name: name, Host: "h", Port: port}
+					func(port int) serverSpec {
+						return serverSpec{Program: "jubastat", Name: name, Host: "h", Port: port}
 					})
 				if err != nil && actions != nil {
 					t.Fatal("refused, and done")
@@ -495,7 +495,7 @@ func TestPlanHolds(t *testing.T) {
 			},
 			"wait": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(0, 70_000).Draw(t, "ms")) * time.Millisecond)
-				carry(p.tick(now))
+				carry(p.takeDueActions(now))
 			},
 			"": func(t *rapid.T) {
 				ports := map[int]int{}
@@ -532,9 +532,9 @@ func TestPlanHolds(t *testing.T) {
 
 func TestRetryCountsAsFailed(t *testing.T) {
 	p := newTestPlan()
-	model := server{Program: "jubastat", Name: "a", Port: 9199, Wanted: true}
-	p.adopt(&child{server: model, State: Failed}, false, noon)
-	actions, err := p.start(model.Program, model.Name, 1, always, func(int) server { return model })
+	model := serverSpec{Program: "jubastat", Name: "a", Port: 9199, Wanted: true}
+	p.adopt(&child{serverSpec: model, State: Failed}, false, noon)
+	actions, err := p.start(model.Program, model.Name, 1, always, func(int) serverSpec { return model })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -551,7 +551,7 @@ func TestRetryCountsAsFailed(t *testing.T) {
 	p.fall(c, crash, after(time.Second))
 	expect(time.Second, Failed)
 
-	p.spawnAll(p.tick(after(2*time.Second)), after(2*time.Second))
+	p.spawnAll(p.takeDueActions(after(2*time.Second)), after(2*time.Second))
 	expect(3*time.Second, Failed)
 	expect(2*time.Second+minStableRunTime, Running)
 	p.fall(c, crash, after(time.Hour))

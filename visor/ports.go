@@ -22,7 +22,7 @@ type portPool struct {
 	spare []int
 
 	// formerPorts records which cluster has last used an unassigned port. It has at most one entry for each port.
-	formerPorts []formerPort
+	formerPorts []releasedPort
 }
 
 func newPortPool(agent, capacity int) portPool {
@@ -64,7 +64,7 @@ func (p *portPool) put(port int) {
 // markUsed records that a child has a port.
 func (p *portPool) markUsed(port int) {
 	p.remove(port)
-	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f formerPort) bool { return f.Port == port })
+	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f releasedPort) bool { return f.Port == port })
 }
 
 // remove removes a port from the free ones.
@@ -74,18 +74,18 @@ func (p *portPool) remove(port int) {
 	p.spare = slices.DeleteFunc(p.spare, is)
 }
 
-// formerPort records which cluster's server last used a port that is now unassigned.
-type formerPort struct {
+// releasedPort records which cluster's server last used a port that is now unassigned.
+type releasedPort struct {
 	Program string `json:"program"`
 	Name    string `json:"name"`
 	Port    int    `json:"port"`
 	Left    bool   `json:"left,omitempty"` // the server has left its cluster
 }
 
-// rememberFormer records which cluster has last used f.Port. It does nothing if that port is not in the pool.
-func (p *portPool) rememberFormer(f formerPort) {
+// rememberLastUser records which cluster has last used f.Port. It does nothing if that port is not in the pool.
+func (p *portPool) rememberLastUser(f releasedPort) {
 	if p.isFree(f.Port) {
-		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old formerPort) bool { return old.Port == f.Port }), f)
+		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old releasedPort) bool { return old.Port == f.Port }), f)
 	}
 }
 
@@ -93,22 +93,22 @@ func (p *portPool) isFree(port int) bool {
 	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
 }
 
-// takeFor removes and returns a port for a server with program and name. It prefers ports that the cluster has used
-// before, because clients know them and state directories are named after them. Among those, lower ports come first,
-// and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had, and then
-// any port.
-func (p *portPool) takeFor(program, name string, usable func(port int) bool) (int, bool) {
-	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
+// takeForCluster removes and returns a port for a server with program and name. It prefers ports that the cluster has
+// used before, because clients know them and state directories are named after them. Among those, lower ports come
+// first, and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had,
+// and then any port.
+func (p *portPool) takeForCluster(program, name string, usable func(port int) bool) (int, bool) {
+	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b releasedPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {
-			if f == (formerPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
+			if f == (releasedPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
 				p.remove(f.Port)
 				return f.Port, true
 			}
 		}
 	}
 	port, ok := p.takeNext(func(port int) bool {
-		return port <= p.lastRegularPort && !slices.ContainsFunc(p.formerPorts, func(f formerPort) bool { return f.Port == port }) && usable(port)
+		return port <= p.lastRegularPort && !slices.ContainsFunc(p.formerPorts, func(f releasedPort) bool { return f.Port == port }) && usable(port)
 	})
 	if ok {
 		return port, true

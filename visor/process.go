@@ -16,9 +16,9 @@ import (
 // processPollPeriod is how often a process is polled on systems without pidfds.
 const processPollPeriod = 50 * time.Millisecond
 
-// process is the process of a child. If a previous agent started it, this agent is
+// childProcess is the process of a child. If a previous agent started it, this agent is
 // not its parent.
-type process struct {
+type childProcess struct {
 	pid       int
 	startTime uint64
 
@@ -37,16 +37,16 @@ type process struct {
 
 // startProcess starts a server in a session of its own, so that signals to the agent's
 // session do not reach it.
-func startProcess(executable string, s *server, env []string, out *os.File) (*process, error) {
+func startProcess(executable string, s *serverSpec, env []string, out *os.File) (*childProcess, error) {
 	cmd := &exec.Cmd{
 		Path: executable, Args: s.Args, Env: env,
 		Stdout: out, Stderr: out,
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", s.label(), err)
+		return nil, fmt.Errorf("start %s: %w", s.logName(), err)
 	}
-	p := &process{pid: cmd.Process.Pid, cmd: cmd, pidfd: openPidfd(cmd.Process.Pid)}
+	p := &childProcess{pid: cmd.Process.Pid, cmd: cmd, pidfd: openPidfd(cmd.Process.Pid)}
 	// The start time is certainly that of this process, because its id cannot be reused until the agent has reaped it.
 	p.startTime, _ = startTime(p.pid)
 	return p, nil
@@ -54,11 +54,11 @@ func startProcess(executable string, s *server, env []string, out *os.File) (*pr
 
 // findProcess returns the process that a previous agent started for c, or nil if it has ended. It checks the start time
 // and the command line, because another process may have the id now.
-func findProcess(c *child) *process {
+func findProcess(c *child) *childProcess {
 	pid := c.PID
 	if pid == 0 {
 		// The previous agent ended before it recorded the process id, so search by the command line.
-		pid = searchProcess(c.Args)
+		pid = findProcessByArgs(c.Args)
 	}
 	if pid <= 0 {
 		return nil
@@ -66,7 +66,7 @@ func findProcess(c *child) *process {
 
 	// Open the pidfd before the checks. Otherwise the id could be reused in between, and the pidfd would refer to
 	// another process.
-	p := &process{pid: pid, pidfd: openPidfd(pid)}
+	p := &childProcess{pid: pid, pidfd: openPidfd(pid)}
 	startTime, err := startTime(pid)
 	if err != nil || c.PID != 0 && startTime != c.StartTime || !runsCommand(pid, c.Args) {
 		p.release()
@@ -78,7 +78,7 @@ func findProcess(c *child) *process {
 
 // wait waits until the process has ended or ctx is done, and returns how it has
 // ended. It must be called only once.
-func (p *process) wait(ctx context.Context) (exitInfo, error) {
+func (p *childProcess) wait(ctx context.Context) (exitInfo, error) {
 	if p.pidfd != nil {
 		if err := p.pidfd.wait(ctx); err != nil {
 			return exitInfo{}, err
@@ -99,7 +99,7 @@ func (p *process) wait(ctx context.Context) (exitInfo, error) {
 
 // poll reports whether the process has ended, and how. It reaps a child of this agent.
 // Cmd.Wait is of no use here: it cannot be canceled, and a child may outlive its agent.
-func (p *process) poll() (how exitInfo, ended bool) {
+func (p *childProcess) poll() (how exitInfo, ended bool) {
 	if p.cmd == nil {
 		return exitInfo{text: "ended; the exit status is unknown"}, !isAlive(p.pid, p.startTime)
 	}
@@ -116,11 +116,11 @@ func (p *process) poll() (how exitInfo, ended bool) {
 	if err != nil {
 		return exitInfo{text: "wait: " + err.Error()}, true
 	}
-	return exitOf(status), true
+	return exitInfoFromStatus(status), true
 }
 
-// exitOf describes the status of a process that has ended, in the words of os.ProcessState.
-func exitOf(status syscall.WaitStatus) exitInfo {
+// exitInfoFromStatus describes the status of a process that has ended, in the words of os.ProcessState.
+func exitInfoFromStatus(status syscall.WaitStatus) exitInfo {
 	if status.Exited() {
 		return exitInfo{exitedZero: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
 	}
@@ -133,7 +133,7 @@ func exitOf(status syscall.WaitStatus) exitInfo {
 }
 
 // signal sends a signal. It is no error if the process has ended.
-func (p *process) signal(s syscall.Signal) error {
+func (p *childProcess) signal(s syscall.Signal) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -154,7 +154,7 @@ func (p *process) signal(s syscall.Signal) error {
 }
 
 // release frees the agent's handles of the process, which may continue to run.
-func (p *process) release() {
+func (p *childProcess) release() {
 	if p.pidfd != nil {
 		p.pidfd.close()
 	}

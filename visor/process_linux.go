@@ -72,8 +72,8 @@ func (s *pidfd) signal(sig syscall.Signal) error {
 
 func (s *pidfd) close() { s.f.Close() }
 
-// readStat returns the fields of /proc/PID/stat that follow the name of the process: state, parent, and so on.
-func readStat(pid int) ([]string, error) {
+// readProcStat returns the fields of /proc/PID/stat that follow the name of the process: state, parent, and so on.
+func readProcStat(pid int) ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func readStat(pid int) ([]string, error) {
 
 // startTime returns when a process was started, in clock ticks since the boot.
 func startTime(pid int) (uint64, error) {
-	fields, err := readStat(pid)
+	fields, err := readProcStat(pid)
 	if err != nil {
 		return 0, err
 	}
@@ -97,13 +97,13 @@ func startTime(pid int) (uint64, error) {
 
 // isAlive reports whether process pid is running and was started at startTime.
 func isAlive(pid int, startTime uint64) bool {
-	fields, err := readStat(pid)
+	fields, err := readProcStat(pid)
 	return err == nil && fields[0] != "Z" && fields[0] != "X" && fields[19] == strconv.FormatUint(startTime, 10)
 }
 
 // runsCommand reports whether process pid is running, belongs to this user, and has the command line args.
 func runsCommand(pid int, args []string) bool {
-	fields, err := readStat(pid)
+	fields, err := readProcStat(pid)
 	if err != nil || fields[0] == "Z" || fields[0] == "X" {
 		return false
 	}
@@ -118,9 +118,9 @@ func runsCommand(pid int, args []string) bool {
 	return err == nil && len(text) > 0 && slices.Equal(strings.Split(string(text[:len(text)-1]), "\x00"), args)
 }
 
-// searchProcess returns the id of this user's process with the command line args, or 0. It ignores other network
+// findProcessByArgs returns the id of this user's process with the command line args, or 0. It ignores other network
 // namespaces, where a container can run the same command line for another agent.
-func searchProcess(args []string) int {
+func findProcessByArgs(args []string) int {
 	own := networkNamespace("/proc/self")
 	for _, entry := range files.Glob("/proc", "[0-9]*") {
 		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runsCommand(pid, args) && networkNamespace(entry) == own {

@@ -25,11 +25,11 @@ func TestSearchStaysInItsNetwork(t *testing.T) {
 		return cmd
 	}
 	elsewhere := start(&syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET})
-	if pid := searchProcess(elsewhere.Args); pid != 0 {
+	if pid := findProcessByArgs(elsewhere.Args); pid != 0 {
 		t.Errorf("search finds %d in another network", pid)
 	}
 	here := start(nil)
-	if pid := searchProcess(here.Args); pid != here.Process.Pid {
+	if pid := findProcessByArgs(here.Args); pid != here.Process.Pid {
 		t.Errorf("search = %d, want %d", pid, here.Process.Pid)
 	}
 }

@@ -26,7 +26,7 @@ func startTime(int) (uint64, error) { return 0, errUnsupported }
 
 func isAlive(int, uint64) bool       { return false }
 func runsCommand(int, []string) bool { return false }
-func searchProcess([]string) int     { return 0 }
+func findProcessByArgs([]string) int { return 0 }
 func bootID() string                 { return "" }
 
 func discardPrefix(*os.File, int64) error { return errUnsupported }

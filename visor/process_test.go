@@ -12,7 +12,7 @@ import (
 )
 
 // runScript starts a shell as a child. If polled is set, it has no pidfd, as on systems other than Linux.
-func runScript(t *testing.T, script string, polled bool) *process {
+func runScript(t *testing.T, script string, polled bool) *childProcess {
 	t.Helper()
 	need.Tools(t, "sh")
 	sh, err := exec.LookPath("sh")
@@ -20,7 +20,7 @@ func runScript(t *testing.T, script string, polled bool) *process {
 		t.Fatal(err)
 	}
 
-	p, err := startProcess(sh, &server{Args: []string{"sh", "-c", script}}, nil, os.Stderr)
+	p, err := startProcess(sh, &serverSpec{Args: []string{"sh", "-c", script}}, nil, os.Stderr)
 	if err != nil {
 		t.Fatal(err)
 	}

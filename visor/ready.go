@@ -20,28 +20,28 @@ const resumeReadyTimeout = 5 * time.Minute
 // checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
 // one. Any goroutine may call it.
 func (a *Agent) checkReady() error {
-	if err := a.checkResumed(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
+	if err := a.checkInitialServersReady(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
 		return err
 	}
 	return a.Wanted.Gateway.Ready()
 }
 
-// checkResumed returns an error until the agent is connected and, with Options.Resume, its servers have all been active
-// once. The servers of challenger models, which answer no clients, do not count.
-func (a *Agent) checkResumed() error {
+// checkInitialServersReady returns an error until the agent is connected and, with Options.Resume, its servers have all
+// been active once. The servers of challenger models, which answer no clients, do not count.
+func (a *Agent) checkInitialServersReady() error {
 	if err := a.checkConnected(); err != nil || !a.Resume || a.resumedServersReady.Load() {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(a.watchCtx, listTimeout)
 	defer cancel()
-	var starting []server
+	var starting []serverSpec
 	var held bool
 	view, names := a.view.Load(), a.Wanted.Names()
 	if view == nil || !a.runOnLoop(ctx, func() {
-		held = a.plan.restartsSuspended
-		for _, c := range a.plan.children {
-			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.createdAt) < resumeReadyTimeout {
-				starting = append(starting, c.server)
+		held = a.scheduler.restartsSuspended
+		for _, c := range a.scheduler.children {
+			if c.State != Failed && c.State != Stopping && !names.Challenges(c.serverSpec.Type, c.serverSpec.Name) && time.Since(a.createdAt) < resumeReadyTimeout {
+				starting = append(starting, c.serverSpec)
 			}
 		}
 	}) {
@@ -69,7 +69,7 @@ func (a *Agent) checkResumed() error {
 }
 
 // confirmReady returns an error until s itself has reported once that it is ready. Any goroutine may call it.
-func (a *Agent) confirmReady(ctx context.Context, s server) error {
+func (a *Agent) confirmReady(ctx context.Context, s serverSpec) error {
 	// Remember which servers have reported that they are ready, because the timeout of one readiness check may be too
 	// short to ask all servers.
 	if _, done := a.readyPorts.Load(s.Port); done {
@@ -82,7 +82,7 @@ func (a *Agent) confirmReady(ctx context.Context, s server) error {
 	if a.Advertise && s.Options.BindInterface == "" {
 		local.Host = cmp.Or(a.DefaultBind, "127.0.0.1")
 	}
-	if err := askReady(ctx, local.Addr()); err != nil {
+	if err := callReadyz(ctx, local.Addr()); err != nil {
 		return err
 	}
 
@@ -92,8 +92,9 @@ func (a *Agent) confirmReady(ctx context.Context, s server) error {
 
 var errUnready = errors.New("its /readyz has the reason")
 
-// askReady calls the route /readyz, which needs no TLS. A server without HTTP counts as ready once it rejects the request.
-func askReady(ctx context.Context, addr string) error {
+// callReadyz calls the route /readyz, which needs no TLS. A server without HTTP counts as ready once it rejects the
+// request.
+func callReadyz(ctx context.Context, addr string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
 	if err != nil {
 		return err

@@ -133,7 +133,7 @@ func TestServerThatDoesNotAnswerIsNotReady(t *testing.T) {
 	for _, addr := range []string{silent.Addr().String(), closed.Addr()} {
 		ctx, cancel := context.WithTimeout(t.Context(), listTimeout)
 		defer cancel()
-		if askReady(ctx, addr) == nil {
+		if callReadyz(ctx, addr) == nil {
 			t.Errorf("%s counts as ready", addr)
 		}
 	}

@@ -17,10 +17,10 @@ const (
 )
 
 // id returns the identity with which the server registers.
-func (s *server) id() string { return coord.Identity{Host: s.Host, Port: s.Port}.String() }
+func (s *serverSpec) id() string { return coord.Identity{Host: s.Host, Port: s.Port}.String() }
 
-// label returns the name of the server for the log.
-func (s *server) label() string { return s.Program + "/" + s.Name + ":" + strconv.Itoa(s.Port) }
+// logName returns the name of the server for the log.
+func (s *serverSpec) logName() string { return s.Program + "/" + s.Name + ":" + strconv.Itoa(s.Port) }
 
 // parseTarget splits a target of the form program/name. If it has no slash, both program and name are the whole target.
 func parseTarget(target string) (program, name string, ok bool) {
@@ -32,8 +32,8 @@ func parseTarget(target string) (program, name string, ok bool) {
 	return program, name, ok
 }
 
-// checkName returns an error unless name is valid both as a node in the coordination service and in file names.
-func checkName(name string) error {
+// checkClusterName returns an error unless name is valid both as a node in the coordination service and in file names.
+func checkClusterName(name string) error {
 	if !coord.ValidName(name) || len(name) > maxClusterNameLength {
 		return fmt.Errorf("%q cannot be the name of a cluster", name)
 	}
@@ -67,9 +67,9 @@ func (o *StartOptions) check() error {
 	return nil
 }
 
-// arguments returns the command line of a server. The list where has the options for the coordination service, and the
+// serverArgs returns the command line of a server. The list where has the options for the coordination service, and the
 // list more has those that the agent adds to o.
-func (o *StartOptions) arguments(program, name string, port int, where, more []string) []string {
+func (o *StartOptions) serverArgs(program, name string, port int, where, more []string) []string {
 	args := append([]string{program}, where...)
 	args = append(args,
 		"-n", name,

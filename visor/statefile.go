@@ -40,9 +40,9 @@ type savedState struct {
 	Boot string `json:"boot"`
 
 	// Where has the children's options for the coordination service. Only version 1 uses it.
-	Where    []string     `json:"where,omitempty"`
-	Children []*child     `json:"children"`
-	Former   []formerPort `json:"former_ports,omitempty"`
+	Where    []string       `json:"where,omitempty"`
+	Children []*child       `json:"children"`
+	Former   []releasedPort `json:"former_ports,omitempty"`
 }
 
 // load reads the state that the previous agent saved. A missing file is not an
@@ -83,7 +83,7 @@ func decodeState(text []byte) (r savedState, err error) {
 		}
 		var ok bool
 		c.Cluster = parseCoordinationAddress(r.Where)
-		if c.Options, ok = parseOptions(&c.server); !ok {
+		if c.Options, ok = parseOptionsFromArgs(&c.serverSpec); !ok {
 			r.Children[i] = nil
 		}
 	}
@@ -105,8 +105,8 @@ func (f *stateFile) backUp() (string, error) {
 	return path, nil
 }
 
-// setAside renames a file that cannot be read and returns its new name.
-func (f *stateFile) setAside() string {
+// renameUnreadable renames a file that cannot be read and returns its new name.
+func (f *stateFile) renameUnreadable() string {
 	path := f.path + ".bad"
 	if os.Rename(f.path, path) != nil {
 		return f.path

@@ -21,7 +21,7 @@ func TestStateFileVersion1(t *testing.T) {
 	same := Options{DefaultBind: "127.0.0.1", FileMode: files.Private, Where: []string{
 		"--tls", dir + "/tls", "--cluster", "127.0.0.1:23400", "--coord_dir", dir + "/coordination", "--coord_slot", "127.0.0.1:23400",
 	}}
-	s := &old.Children[0].server
+	s := &old.Children[0].serverSpec
 	if diff := cmp.Diff(s.Args, same.commandLine(s)); diff != "" || !same.usesCoordinationService(s.Cluster) {
 		t.Errorf("the server belongs to %+v, and its command line changes by %q", s.Cluster, diff)
 	}
@@ -41,9 +41,9 @@ func TestParseOptions(t *testing.T) {
 		LogConfig: "/g", Intervals: true, IntervalSec: 7, IntervalCount: 8, Mixer: "skip_mixer",
 	}
 	for _, o := range []StartOptions{o, DefaultStartOptions()} {
-		s := server{Name: "-c", Port: 9200}
-		s.Args = o.arguments("jubastat", s.Name, s.Port, []string{"--cluster", "a:1", "--insecure"}, []string{"--file_mode", "0644"})
-		if got, ok := parseOptions(&s); !ok || got != o.serverOptions() {
+		s := serverSpec{Name: "-c", Port: 9200}
+		s.Args = o.serverArgs("jubastat", s.Name, s.Port, []string{"--cluster", "a:1", "--insecure"}, []string{"--file_mode", "0644"})
+		if got, ok := parseOptionsFromArgs(&s); !ok || got != o.storedOptions() {
 			t.Errorf("%q: %+v, %v", s.Args, got, ok)
 		}
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
-// reconciledAgent adapts an Agent to the interface that its wanted.Reconciler drives. Any goroutine may call its
+// reconcilerAdapter adapts an Agent to the interface that its wanted.Reconciler drives. Any goroutine may call its
 // methods.
-type reconciledAgent struct{ *Agent }
+type reconcilerAdapter struct{ *Agent }
 
 // Servers implements wanted.Agent.
-func (a reconciledAgent) Servers(ctx context.Context) (all []wanted.Server, err error) {
+func (a reconcilerAdapter) Servers(ctx context.Context) (all []wanted.Server, err error) {
 	if !a.runOnLoop(ctx, func() {
-		for _, c := range a.plan.children {
+		for _, c := range a.scheduler.children {
 			all = append(all, wanted.Server{
 				Type: c.Type, Name: c.Name, ID: c.id(), Wanted: c.Wanted,
 				Stopping: c.State == Stopping, Failed: c.State == Failed, Age: time.Since(c.Started),
@@ -30,33 +30,33 @@ func (a reconciledAgent) Servers(ctx context.Context) (all []wanted.Server, err 
 }
 
 // Do implements wanted.Agent.
-func (a reconciledAgent) Do(ctx context.Context, s wanted.Step) error {
+func (a reconcilerAdapter) Do(ctx context.Context, s wanted.Step) error {
 	err := errAgentStopping
 	a.runOnLoop(ctx, func() {
-		c := a.plan.find(s.ID)
+		c := a.scheduler.find(s.ID)
 		switch {
 		case a.closing:
 			return
 		case s.Verb == wanted.Start:
 			o := DefaultStartOptions()
 			o.DataDir = a.Wanted.DataDir
-			err = a.startServers(server{Program: "juba" + s.Type, Type: s.Type, Name: s.Name, Wanted: true}, s.Count, &o)
+			err = a.startServers(serverSpec{Program: "juba" + s.Type, Type: s.Type, Name: s.Name, Wanted: true}, s.Count, &o)
 			return
 		case c == nil:
 			// The server has ended since the step was planned, so there is nothing to stop.
 		case s.Verb == wanted.Retire:
-			a.Log.Info(c.label() + " is no longer needed, and leaves its cluster")
-			a.executeActions(a.plan.remove(c, time.Now()))
+			a.Log.Info(c.logName() + " is no longer needed, and leaves its cluster")
+			a.executeActions(a.scheduler.retireChild(c, time.Now()))
 		default:
-			a.Log.Info(c.label() + " is stopped, because its model is changed or deleted")
-			a.executeActions(a.plan.stop(func(other *child) bool { return other == c }, time.Now()))
+			a.Log.Info(c.logName() + " is stopped, because its model is changed or deleted")
+			a.executeActions(a.scheduler.stop(func(other *child) bool { return other == c }, time.Now()))
 		}
 		err = nil
 	})
 	return err
 }
 
-// errWantedModel returns the error for a call of start or stop for a model that "jubatus model" manages.
-func errWantedModel(name string) error {
+// errManagedModel returns the error for a call of start or stop for a model that "jubatus model" manages.
+func errManagedModel(name string) error {
 	return fmt.Errorf("the servers of %s are started and stopped by \"jubatus model\"", name)
 }

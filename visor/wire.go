@@ -198,8 +198,8 @@ type Child struct {
 	Output string
 }
 
-// listedChild is a Child on the wire, a map of strings to strings.
-type listedChild struct {
+// wireChild is a Child on the wire, a map of strings to strings.
+type wireChild struct {
 	Program  string `msgpack:"program"`
 	Type     string `msgpack:"type"`
 	Name     string `msgpack:"name"`
@@ -216,7 +216,7 @@ type listedChild struct {
 
 // append appends the encoded child.
 func (c Child) append(b []byte) []byte {
-	return plain.Append(b, listedChild{
+	return plain.Append(b, wireChild{
 		Program:  c.Program,
 		Type:     c.Type,
 		Name:     c.Name,
@@ -265,14 +265,14 @@ func (c *Child) read(r *mpack.Reader) error {
 		if err != nil {
 			return err
 		}
-		if err := c.set(key, value); err != nil {
+		if err := c.setField(key, value); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 	}
 	return nil
 }
 
-func (c *Child) set(key, value string) (err error) {
+func (c *Child) setField(key, value string) (err error) {
 	switch key {
 	case "program":
 		c.Program = value
