@@ -58,7 +58,7 @@ func AddConfig(ctx context.Context, c Coordinator, typ, name string, text []byte
 func ReadConfig(ctx context.Context, c Coordinator, typ, name string) ([]byte, error) {
 	node, err := c.Get(ctx, ConfigPath(typ, name))
 	if err != nil {
-		return nil, configError(err, typ, name)
+		return nil, configReadError(err, typ, name)
 	}
 	return node.Data, nil
 }
@@ -70,7 +70,7 @@ func DeleteConfig(ctx context.Context, c Coordinator, typ, name string) error {
 	return withConfigLock(ctx, c, typ, name, func() error {
 		path := ConfigPath(typ, name)
 		if _, err := c.Get(ctx, path); err != nil {
-			return configError(err, typ, name)
+			return configReadError(err, typ, name)
 		}
 		if err := c.Delete(ctx, path); err != nil {
 			return fmt.Errorf("failed to remove config from zookeeper: %s: %w", path, err)
@@ -101,20 +101,20 @@ func ListConfigs(ctx context.Context, c Coordinator) ([]StoredConfig, error) {
 	return all, nil
 }
 
-// textError is an error with a fixed text, on which users' scripts depend. It wraps its cause without adding that
+// fixedTextError is an error with a fixed text, on which users' scripts depend. It wraps its cause without adding that
 // cause's text.
-type textError struct {
+type fixedTextError struct {
 	text  string
 	cause error
 }
 
-func (e *textError) Error() string { return e.text }
-func (e *textError) Unwrap() error { return e.cause }
+func (e *fixedTextError) Error() string { return e.text }
+func (e *fixedTextError) Unwrap() error { return e.cause }
 
-func configError(err error, typ, name string) error {
+func configReadError(err error, typ, name string) error {
 	path := ConfigPath(typ, name)
 	if errors.Is(err, ErrNoNode) {
-		return &textError{"config does not exist: " + path, err}
+		return &fixedTextError{"config does not exist: " + path, err}
 	}
 	return fmt.Errorf("reading %s: %w", path, err)
 }
@@ -127,7 +127,7 @@ func withConfigLock(ctx context.Context, c Coordinator, typ, name string, f func
 	locked, err := lock.Lock(ctx, ConfigLockLimit)
 	switch {
 	case errors.Is(err, ErrNoNode):
-		return &textError{"ZooKeeper node does not exist: " + dir, err}
+		return &fixedTextError{"ZooKeeper node does not exist: " + dir, err}
 	case err != nil:
 		return err
 	case !locked:

@@ -49,7 +49,7 @@ func NodePath(typ, name string, id Identity) string {
 }
 
 // isServerNode reports whether path, the path of an ephemeral node, is a NodePath.
-func isServerNode(path string) bool { return strings.HasSuffix(parent(path), "/nodes") }
+func isServerNode(path string) bool { return strings.HasSuffix(parentPath(path), "/nodes") }
 
 // ActivesPath returns the directory of a cluster's active servers: those whose model is up to date, so that they may
 // get calls.
@@ -97,11 +97,11 @@ func isClusterChild(path, suffix string) bool {
 // nodeKindForLog returns what log lines call the ephemeral node at path, as in "actor created: PATH". It returns "" for
 // nodes of the ring, which are not logged.
 func nodeKindForLog(path string) string {
-	dir := parent(path)
+	dir := parentPath(path)
 	switch {
 	case dir == Supervisors:
 		return "supervisor"
-	case parent(dir) == Proxies:
+	case parentPath(dir) == Proxies:
 		return "proxy"
 	case isServerNode(path):
 		return "actor"
@@ -153,13 +153,13 @@ func CreateDirs(ctx context.Context, c Coordinator, paths ...string) error {
 	return nil
 }
 
-// parent returns the parent directory of a path.
-func parent(path string) string {
+// parentPath returns the parent directory of a path.
+func parentPath(path string) string {
 	return cmp.Or(path[:max(0, strings.LastIndexByte(path, '/'))], "/")
 }
 
-// parents returns all directories above a path, from the root down.
-func parents(path string) []string {
+// ancestorPaths returns all directories above a path, from the root down.
+func ancestorPaths(path string) []string {
 	var dirs []string
 	for i := 1; i < len(path); i++ {
 		if path[i] == '/' {

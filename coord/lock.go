@@ -189,7 +189,7 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 	// suffix "~" sorts after every sequence number, so it stands for a node that would be created now.
 	if limit <= 0 {
 		names, err := l.c.Children(ctx, l.dir)
-		if before, _ := predecessor(prefix+"~", names); err != nil || before != "" {
+		if before, _ := blockingPredecessor(prefix+"~", names); err != nil || before != "" {
 			return false, err
 		}
 	}
@@ -213,16 +213,16 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 // errLockNodeDeleted ends an attempt to get a lock, because another process has deleted the attempt's node.
 var errLockNodeDeleted = errors.New("the node of this attempt was deleted")
 
-// awaitTurn waits until no other node excludes the node named own, which was created in session. It reports false after
-// limit.
-func (l *Lock) awaitTurn(ctx context.Context, own, session string, limit time.Duration) (bool, error) {
+// awaitTurn waits until no other node excludes the node named ourNode, which was created in session. It reports false
+// after limit.
+func (l *Lock) awaitTurn(ctx context.Context, ourNode, session string, limit time.Duration) (bool, error) {
 	timeout, waiting := time.After(limit), false
 	for {
 		names, err := l.c.Children(ctx, l.dir)
 		if err != nil {
 			return false, err
 		}
-		before, present := predecessor(own, names)
+		before, present := blockingPredecessor(ourNode, names)
 		switch {
 		case l.c.Session().ID != session:
 			return false, ErrNoSession
@@ -310,17 +310,17 @@ func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
 	return nil
 }
 
-// predecessor returns the node in names that this process's node, own, has to wait for, or "" if there is none. That is
-// the nearest node with a smaller number that excludes own. A writer is excluded by all nodes, and a reader only by
-// writers. present reports whether own is in names.
-func predecessor(own string, names []string) (before string, present bool) {
-	number, _ := sequenceNumber(own)
+// blockingPredecessor returns the node in names that this process's node, ourNode, has to wait for, or "" if there is
+// none. That is the nearest node with a smaller number that excludes ourNode. A writer is excluded by all nodes, and a
+// reader only by writers. present reports whether ourNode is in names.
+func blockingPredecessor(ourNode string, names []string) (before string, present bool) {
+	number, _ := sequenceNumber(ourNode)
 	nearest := ""
 	for _, name := range names {
-		present = present || name == own
+		present = present || name == ourNode
 		other, ok := sequenceNumber(name)
 		if ok && nearest < other && other < number &&
-			(strings.HasPrefix(own, writePrefix) || strings.HasPrefix(name, writePrefix)) {
+			(strings.HasPrefix(ourNode, writePrefix) || strings.HasPrefix(name, writePrefix)) {
 			before, nearest = name, other
 		}
 	}

@@ -61,7 +61,7 @@ func (l *Losses) run(ctx context.Context) {
 			// If this process's session has changed, there was probably an outage. The servers may have lost their
 			// sessions too, and will register again, so they do not count as lost.
 			if id := l.c.Session().ID; id == session {
-				l.record(lostBetween(before, now, nodes), nodes)
+				l.recordLostServers(serversLostBetween(before, now, nodes), nodes)
 			} else {
 				session = id
 			}
@@ -73,15 +73,15 @@ func (l *Losses) run(ctx context.Context) {
 	}
 }
 
-// lostBetween returns the servers that have lost their sessions between two lists of active servers: they are in the
-// list before, but neither in the list now nor among the registered servers in nodes.
-func lostBetween(before, now, nodes []Identity) []Identity {
+// serversLostBetween returns the servers that have lost their sessions between two lists of active servers: they are in
+// the list before, but neither in the list now nor among the registered servers in nodes.
+func serversLostBetween(before, now, nodes []Identity) []Identity {
 	return slices.DeleteFunc(slices.Clone(before), func(id Identity) bool {
 		return slices.Contains(now, id) || slices.Contains(nodes, id)
 	})
 }
 
-func (l *Losses) record(lost, nodes []Identity) {
+func (l *Losses) recordLostServers(lost, nodes []Identity) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range lost {

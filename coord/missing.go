@@ -5,9 +5,9 @@ import "sync"
 // maxMissingDirs is how many missing directories are cached.
 const maxMissingDirs = 1024
 
-// A missingCache remembers directories that do not exist. It is cleared whenever the parent of any of them changes. The
-// zero value is ready to use.
-type missingCache struct {
+// A missingDirCache remembers directories that do not exist. It is cleared whenever the parent of any of them changes.
+// The zero value is ready to use.
+type missingDirCache struct {
 	mu   sync.RWMutex
 	dirs map[string]bool
 
@@ -21,19 +21,19 @@ type missingCache struct {
 
 // has reports whether dir is known to be missing. It also returns how often the cache has been cleared so far, which
 // the caller passes to add after it has read dir.
-func (m *missingCache) has(dir string) (known bool, changes int) {
+func (m *missingDirCache) has(dir string) (known bool, changes int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.dirs[dir], m.clearCount
 }
 
-// add records that dir is missing. changes is the count that missingCache.has returned before dir was read. If the
+// add records that dir is missing. changes is the count that missingDirCache.has returned before dir was read. If the
 // cache has been cleared since, dir may exist now, and nothing is recorded. If add returns true, the caller must begin
 // to watch the parent of dir, and call invalidate at every change.
-func (m *missingCache) add(dir string, changes int) (watch bool) {
+func (m *missingDirCache) add(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if above := parent(dir); !m.watchedParents[above] {
+	if above := parentPath(dir); !m.watchedParents[above] {
 		if m.watchedParents == nil {
 			m.dirs, m.watchedParents = map[string]bool{}, map[string]bool{}
 		}
@@ -53,7 +53,7 @@ func (m *missingCache) add(dir string, changes int) (watch bool) {
 }
 
 // invalidate clears the cache after a change.
-func (m *missingCache) invalidate() {
+func (m *missingDirCache) invalidate() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.dirs)

@@ -39,18 +39,18 @@ type Presence struct {
 	wg   sync.WaitGroup
 
 	mu    sync.Mutex
-	nodes []*ownNode // in the order added
+	nodes []*managedNode // in the order added
 	locks []*Lock
 
-	// ownSessionIDs lists all sessions that this process has had. Only run uses it.
-	ownSessionIDs []string
+	// allSessionIDs lists all sessions that this process has had. Only run uses it.
+	allSessionIDs []string
 
 	// lastFailure is the failure that was last logged. Only run uses it.
 	lastFailure string
 }
 
-// ownNode is a node that a Presence keeps in the tree or still has to delete.
-type ownNode struct {
+// managedNode is a node that a Presence keeps in the tree or still has to delete.
+type managedNode struct {
 	path string
 
 	// data is the content with which the node is created. Presence.mu guards it and the next three fields.
@@ -103,7 +103,7 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 // must have expired. If the path is kept already, the new data is used from the
 // next session on.
 func (p *Presence) Keep(path string, data []byte) <-chan struct{} {
-	return p.startKeeping(path, data, nil)
+	return p.addManagedNode(path, data, nil)
 }
 
 // Drop deletes a node that Keep or Add has created, and stops restoring it. It does not wait: the channel is closed
@@ -132,7 +132,7 @@ func (p *Presence) Has(path string) bool {
 // Add is like Keep, but waits until the node exists. If it returns an error, the node is dropped.
 func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 	failed := make(chan error, 1)
-	err := p.awaitSettled(ctx, p.startKeeping(path, data, failed), failed)
+	err := p.awaitCreatedOrDeleted(ctx, p.addManagedNode(path, data, failed), failed)
 	if err != nil {
 		p.Drop(path)
 		return fmt.Errorf("registering %s: %w", path, err)
@@ -143,7 +143,7 @@ func (p *Presence) Add(ctx context.Context, path string, data []byte) error {
 // Remove is like Drop, but waits until the node is deleted. If it fails, the node
 // will be deleted as soon as the service answers.
 func (p *Presence) Remove(ctx context.Context, path string) error {
-	if err := p.awaitSettled(ctx, p.Drop(path), nil); err != nil {
+	if err := p.awaitCreatedOrDeleted(ctx, p.Drop(path), nil); err != nil {
 		return fmt.Errorf("removing %s: %w", path, err)
 	}
 	return nil
@@ -181,14 +181,14 @@ func (p *Presence) Close(ctx context.Context) {
 	}
 }
 
-// startKeeping adds the node at path to those that should exist, and returns a channel as Keep does. The channel
+// addManagedNode adds the node at path to those that should exist, and returns a channel as Keep does. The channel
 // failed, if not nil, receives the first failure.
-func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-chan struct{} {
+func (p *Presence) addManagedNode(path string, data []byte, failed chan error) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := p.find(path)
 	if n == nil {
-		n = &ownNode{path: path, settled: make(chan struct{})}
+		n = &managedNode{path: path, settled: make(chan struct{})}
 	}
 	n.data, n.createErrors = data, failed
 	return p.setShouldExist(n, true)
@@ -196,20 +196,20 @@ func (p *Presence) startKeeping(path string, data []byte, failed chan error) <-c
 
 // setShouldExist changes whether n should exist, and returns the channel that is closed once n has been created or
 // deleted accordingly. The caller holds p.mu.
-func (p *Presence) setShouldExist(n *ownNode, wanted bool) <-chan struct{} {
+func (p *Presence) setShouldExist(n *managedNode, wanted bool) <-chan struct{} {
 	if n.shouldExist == wanted {
 		return n.settled
 	}
 	closeOnce(n.settled)
 	n.shouldExist, n.settled = wanted, make(chan struct{})
-	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
+	p.nodes = slices.DeleteFunc(p.nodes, func(other *managedNode) bool { return other == n })
 	if wanted {
 		p.nodes = append(p.nodes, n)
 	} else {
 		// Deletions go first, so that a node that cannot be created does not delay them.
 		p.nodes = slices.Insert(p.nodes, 0, n)
 	}
-	p.notify()
+	p.wakeUpdater()
 	return n.settled
 }
 
@@ -220,17 +220,17 @@ func closeOnce(c chan struct{}) {
 	}
 }
 
-func (p *Presence) find(path string) *ownNode {
-	i := slices.IndexFunc(p.nodes, func(n *ownNode) bool { return n.path == path })
+func (p *Presence) find(path string) *managedNode {
+	i := slices.IndexFunc(p.nodes, func(n *managedNode) bool { return n.path == path })
 	if i < 0 {
 		return nil
 	}
 	return p.nodes[i]
 }
 
-// awaitSettled waits until settled is closed. It returns an error if failed receives one, or if ctx or the presence
-// ends first.
-func (p *Presence) awaitSettled(ctx context.Context, settled <-chan struct{}, failed <-chan error) error {
+// awaitCreatedOrDeleted waits until settled is closed. It returns an error if failed receives one, or if ctx or the
+// presence ends first.
+func (p *Presence) awaitCreatedOrDeleted(ctx context.Context, settled <-chan struct{}, failed <-chan error) error {
 	select {
 	case <-settled:
 		return nil
@@ -243,5 +243,5 @@ func (p *Presence) awaitSettled(ctx context.Context, settled <-chan struct{}, fa
 	}
 }
 
-// notify wakes the goroutine that creates and deletes the nodes of p.
-func (p *Presence) notify() { wait.Wake(p.wake) }
+// wakeUpdater wakes the goroutine that creates and deletes the nodes of p.
+func (p *Presence) wakeUpdater() { wait.Wake(p.wake) }

@@ -39,8 +39,8 @@ func (p *Presence) updateTree() bool {
 		// Nothing can be done without a valid session. No retry is needed, because run wakes when the session changes.
 		return true
 	}
-	if !slices.Contains(p.ownSessionIDs, session.ID) {
-		p.ownSessionIDs = append(p.ownSessionIDs, session.ID)
+	if !slices.Contains(p.allSessionIDs, session.ID) {
+		p.allSessionIDs = append(p.allSessionIDs, session.ID)
 	}
 	p.mu.Lock()
 	nodes, locks := slices.Clone(p.nodes), slices.Clone(p.locks)
@@ -53,7 +53,7 @@ func (p *Presence) updateTree() bool {
 	}
 	p.lastFailure = ""
 	for _, l := range locks {
-		if err := p.updateLock(l); err != nil {
+		if err := p.reacquireReadLock(l); err != nil {
 			p.log.Debug("a read lock is not held again yet", "error", err)
 			return false
 		}
@@ -62,7 +62,7 @@ func (p *Presence) updateTree() bool {
 }
 
 // updateNode makes one attempt to create, delete or check a node.
-func (p *Presence) updateNode(n *ownNode, session Session) error {
+func (p *Presence) updateNode(n *managedNode, session Session) error {
 	ctx, cancel := context.WithTimeout(p.ctx, attemptTimeout)
 	defer cancel()
 	p.mu.Lock()
@@ -85,12 +85,12 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 			return p.createNode(ctx, n, data, session)
 		}
 	}
-	p.markSettled(n, true)
+	p.recordNodeExists(n, true)
 	return nil
 }
 
-// markSettled records whether n now exists, and wakes the callers that wait for that.
-func (p *Presence) markSettled(n *ownNode, exists bool) {
+// recordNodeExists records whether n now exists, and wakes the callers that wait for that.
+func (p *Presence) recordNodeExists(n *managedNode, exists bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n.shouldExist != exists {
@@ -105,16 +105,16 @@ func (p *Presence) markSettled(n *ownNode, exists bool) {
 }
 
 // forgetNode removes a node from the list. The caller holds the lock.
-func (p *Presence) forgetNode(n *ownNode) {
+func (p *Presence) forgetNode(n *managedNode) {
 	closeOnce(n.settled)
 	if n.unwatch != nil {
 		n.unwatch()
 	}
-	p.nodes = slices.DeleteFunc(p.nodes, func(other *ownNode) bool { return other == n })
+	p.nodes = slices.DeleteFunc(p.nodes, func(other *managedNode) bool { return other == n })
 }
 
 // deleteNode deletes a node, unless it was deleted with its session.
-func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) error {
+func (p *Presence) deleteNode(ctx context.Context, n *managedNode, session string) error {
 	if n.createAttemptSession == session {
 		if err := p.c.Delete(ctx, n.path); err != nil {
 			return err
@@ -124,12 +124,12 @@ func (p *Presence) deleteNode(ctx context.Context, n *ownNode, session string) e
 		p.log.Info(title + " removed: " + n.path)
 	}
 	n.createdInSession, n.createAttemptSession = "", ""
-	p.markSettled(n, false)
+	p.recordNodeExists(n, false)
 	return nil
 }
 
 // createNode creates a node in the current session.
-func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, session Session) error {
+func (p *Presence) createNode(ctx context.Context, n *managedNode, data []byte, session Session) error {
 	// Record the attempt first: the node may be created even if the answer is lost, and must then be deleted.
 	n.createAttemptSession = session.ID
 	for created := false; !created; {
@@ -143,7 +143,7 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 			}
 			created = true
 		case errors.Is(err, ErrNoNode):
-			err = CreateDirs(ctx, p.c, parents(n.path)...)
+			err = CreateDirs(ctx, p.c, ancestorPaths(n.path)...)
 		case errors.Is(err, ErrExists):
 			created, err = p.resolveExistingNode(ctx, n, session)
 		}
@@ -158,7 +158,7 @@ func (p *Presence) createNode(ctx context.Context, n *ownNode, data []byte, sess
 	}
 	n.createdInSession, n.occupiedSince = session.ID, time.Time{}
 	p.watchNode(n)
-	p.markSettled(n, true)
+	p.recordNodeExists(n, true)
 	return nil
 }
 
@@ -168,7 +168,7 @@ var errOccupied = errors.New("there is a node of an earlier process")
 
 // resolveExistingNode reports whether the node that already exists at n's path belongs to session. If the node belongs
 // to a session that must have expired, it deletes the node.
-func (p *Presence) resolveExistingNode(ctx context.Context, n *ownNode, session Session) (ours bool, err error) {
+func (p *Presence) resolveExistingNode(ctx context.Context, n *managedNode, session Session) (ours bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case errors.Is(err, ErrNoNode):
@@ -186,7 +186,7 @@ func (p *Presence) resolveExistingNode(ctx context.Context, n *ownNode, session 
 		p.log.Info("waiting for the node of an earlier process with this identity", "path", n.path)
 	}
 	timeout := cmp.Or(session.Timeout, defaultSessionTimeout)
-	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.ownSessionIDs, node.Owner) {
+	if time.Since(n.occupiedSince) < timeout && !slices.Contains(p.allSessionIDs, node.Owner) {
 		n.createAttemptSession = ""
 		return false, errOccupied
 	}
@@ -197,7 +197,7 @@ func (p *Presence) resolveExistingNode(ctx context.Context, n *ownNode, session 
 
 // needsRestore reports whether n must be created again, because another process has deleted or replaced it. It also
 // sends the path of a deleted node to the channel of Deleted.
-func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, err error) {
+func (p *Presence) needsRestore(ctx context.Context, n *managedNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case err == nil && node.Owner == n.createdInSession:
@@ -232,7 +232,7 @@ func (p *Presence) needsRestore(ctx context.Context, n *ownNode) (restore bool, 
 }
 
 // watchNode starts a watch that sets n.mayHaveChanged whenever the node may have changed. It does nothing if n has one.
-func (p *Presence) watchNode(n *ownNode) {
+func (p *Presence) watchNode(n *managedNode) {
 	if n.unwatch != nil {
 		return
 	}
@@ -242,14 +242,14 @@ func (p *Presence) watchNode(n *ownNode) {
 	p.wg.Go(func() {
 		wait.Each(ctx, changes, func() {
 			n.mayHaveChanged.Store(true)
-			p.notify()
+			p.wakeUpdater()
 		})
 	})
 }
 
 // reportFailure sends the failure of an attempt to the caller that waits for it, or logs
 // it. Temporary failures are only logged at debug level.
-func (p *Presence) reportFailure(n *ownNode, err error) {
+func (p *Presence) reportFailure(n *managedNode, err error) {
 	if p.ctx.Err() != nil {
 		return
 	}
@@ -275,8 +275,8 @@ func (p *Presence) reportFailure(n *ownNode, err error) {
 	}
 }
 
-// updateLock gets a read lock again if it was lost with its session.
-func (p *Presence) updateLock(l *Lock) error {
+// reacquireReadLock gets a read lock again if it was lost with its session.
+func (p *Presence) reacquireReadLock(l *Lock) error {
 	ctx, cancel := context.WithTimeout(p.ctx, attemptTimeout)
 	defer cancel()
 	ok, err := l.TryRLock(ctx)

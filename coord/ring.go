@@ -56,7 +56,7 @@ func (r *Ring) Len() int { return len(r.hashes) }
 // the key's MD5, and returns the result. It appends fewer than n if the ring has fewer servers.
 func (r *Ring) Successors(dst []Identity, key []byte, n int) []Identity {
 	first := len(dst)
-	start := r.firstIndex(key)
+	start := r.firstIndexAtOrAfter(key)
 	for i := 0; i < len(r.owners) && len(dst)-first < n; i++ {
 		owner := r.owners[(start+i)%len(r.owners)]
 		if !slices.Contains(dst[first:], owner) {
@@ -66,9 +66,9 @@ func (r *Ring) Successors(dst []Identity, key []byte, n int) []Identity {
 	return dst
 }
 
-// firstIndex returns the index of the first entry at or after the key's MD5, or the
+// firstIndexAtOrAfter returns the index of the first entry at or after the key's MD5, or the
 // number of entries if there is none.
-func (r *Ring) firstIndex(key []byte) int {
+func (r *Ring) firstIndexAtOrAfter(key []byte) int {
 	sum := md5.Sum(key)
 	var text [2 * md5.Size]byte
 	hex.Encode(text[:], sum[:])

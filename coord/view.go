@@ -66,14 +66,14 @@ type View struct {
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
-	mu      sync.RWMutex
-	entries map[string]*entry // by path
-	closed  bool
+	mu     sync.RWMutex
+	dirs   map[string]*cachedDir // by path
+	closed bool
 
-	missing missingCache
+	missing missingDirCache
 
 	// emptySnapshot is the snapshot for any directory that is missing.
-	emptySnapshot *snapshot
+	emptySnapshot *dirSnapshot
 
 	sessionMu sync.Mutex
 
@@ -85,11 +85,11 @@ type View struct {
 	graceUntil time.Time
 }
 
-// entry is the cached state of one directory.
-type entry struct {
+// cachedDir is the cached state of one directory.
+type cachedDir struct {
 	path   string
 	isRing bool
-	state  atomic.Pointer[snapshot]
+	state  atomic.Pointer[dirSnapshot]
 
 	// readWhileEmpty is set if a caller has read the directory while it was empty, since the last check whether its
 	// cache can be dropped.
@@ -99,8 +99,8 @@ type entry struct {
 // obsoleteCheckPeriod is how often a view checks whether an empty directory still needs its watch.
 const obsoleteCheckPeriod = 5 * time.Second
 
-// snapshot is the content of a directory at one time. It is immutable.
-type snapshot struct {
+// dirSnapshot is the content of a directory at one time. It is immutable.
+type dirSnapshot struct {
 	// names has the names of the directory's nodes, and nodes has the identities among them. Both are empty for a ring.
 	names []string
 	nodes []Identity
@@ -113,20 +113,20 @@ type snapshot struct {
 	hasDepartedNodes bool
 }
 
-func (s *snapshot) isEmpty() bool { return len(s.names) == 0 && len(s.ringEntries) == 0 }
+func (s *dirSnapshot) isEmpty() bool { return len(s.names) == 0 && len(s.ringEntries) == 0 }
 
 // NewView returns an empty view, which must be closed.
 func NewView(c Coordinator, logger *slog.Logger) *View {
 	ctx, stop := context.WithCancel(context.Background())
 	v := &View{
 		c: c, log: logger, ctx: ctx, stop: stop,
-		entries:       map[string]*entry{},
-		emptySnapshot: &snapshot{ring: NewRing(nil)},
+		dirs:          map[string]*cachedDir{},
+		emptySnapshot: &dirSnapshot{ring: NewRing(nil)},
 		session:       c.Session(),
 	}
 	// Follow the session, so that an outage is noticed even if no directory is read meanwhile. The view then keeps
 	// vanished nodes for a while.
-	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateGrace(c.Session()) }) })
+	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.updateOutageGracePeriod(c.Session()) }) })
 	return v
 }
 
@@ -166,9 +166,9 @@ func (v *View) Close() {
 
 // getSnapshot returns the cached state of a directory. If there is none it reads the
 // directory, and caches it from then on.
-func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapshot, error) {
+func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSnapshot, error) {
 	v.mu.RLock()
-	e := v.entries[path]
+	e := v.dirs[path]
 	v.mu.RUnlock()
 	if e != nil {
 		s := e.state.Load()
@@ -177,7 +177,7 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 		}
 		return s, nil
 	}
-	dir := parent(path)
+	dir := parentPath(path)
 	known, changes := v.missing.has(dir)
 	if known {
 		return v.emptySnapshot, nil
@@ -190,14 +190,14 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
 	}
-	s, err := v.fetch(ctx, path, ring, &snapshot{})
+	s, err := v.fetchSnapshot(ctx, path, ring, &dirSnapshot{})
 	if err != nil {
 		return nil, err
 	}
 	if s.isEmpty() {
 		_, err := v.c.Get(ctx, dir)
 		if errors.Is(err, ErrNoNode) && v.missing.add(dir, changes) {
-			v.watchForMissing(parent(dir))
+			v.watchParentOfMissing(parentPath(dir))
 		}
 		if err != nil {
 			// Do not cache or watch a directory whose parent is missing or unreadable, because clients can send any number of
@@ -210,19 +210,19 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*snapsh
 	if v.closed {
 		return nil, ErrClosed
 	}
-	if e := v.entries[path]; e != nil {
+	if e := v.dirs[path]; e != nil {
 		return e.state.Load(), nil
 	}
-	e = &entry{path: path, isRing: ring}
+	e = &cachedDir{path: path, isRing: ring}
 	e.state.Store(s)
-	v.entries[path] = e
-	v.wg.Go(func() { v.followEntry(e) })
+	v.dirs[path] = e
+	v.wg.Go(func() { v.followDir(e) })
 	return s, nil
 }
 
-// watchForMissing watches dir, the parent of directories that are cached as missing, and clears that cache whenever dir
-// changes.
-func (v *View) watchForMissing(dir string) {
+// watchParentOfMissing watches dir, the parent of directories that are cached as missing, and clears that cache
+// whenever dir changes.
+func (v *View) watchParentOfMissing(dir string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.closed {
@@ -232,10 +232,10 @@ func (v *View) watchForMissing(dir string) {
 	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.invalidate) })
 }
 
-// fetch reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that the
-// snapshot old already has are not read again.
-func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot) (*snapshot, error) {
-	s := &snapshot{}
+// fetchSnapshot reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that
+// the snapshot old already has are not read again.
+func (v *View) fetchSnapshot(ctx context.Context, path string, ring bool, old *dirSnapshot) (*dirSnapshot, error) {
+	s := &dirSnapshot{}
 	var err error
 	if ring {
 		if s.ringEntries, err = fetchRing(ctx, v.c, path, old.ringEntries); err != nil {
@@ -251,9 +251,9 @@ func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot)
 	return s, nil
 }
 
-// followEntry watches the directory of e and keeps e up to date. It drops e from the cache once the directory's parent
+// followDir watches the directory of e and keeps e up to date. It drops e from the cache once the directory's parent
 // is gone and no caller reads it.
-func (v *View) followEntry(e *entry) {
+func (v *View) followDir(e *cachedDir) {
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
 	changes := v.c.Watch(ctx, e.path)
@@ -268,8 +268,8 @@ func (v *View) followEntry(e *entry) {
 		case <-ctx.Done():
 			return
 		case <-idle:
-			if v.isObsolete(e) {
-				v.dropEntry(e)
+			if v.canDropDir(e) {
+				v.dropDir(e)
 				return
 			}
 			continue
@@ -277,37 +277,37 @@ func (v *View) followEntry(e *entry) {
 		case <-again:
 		}
 		again = nil
-		if delay := v.refreshEntry(e); delay > 0 {
+		if delay := v.refreshDir(e); delay > 0 {
 			again = time.After(delay)
 		}
 	}
 }
 
-// isObsolete reports whether the empty entry e is no longer read and its parent directory is gone, as after the
+// canDropDir reports whether the empty directory e is no longer read and its parent is gone, as after the
 // deletion of a model.
-func (v *View) isObsolete(e *entry) bool {
+func (v *View) canDropDir(e *cachedDir) bool {
 	if e.readWhileEmpty.Swap(false) {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
 	defer cancel()
-	_, err := v.c.Get(ctx, parent(e.path))
+	_, err := v.c.Get(ctx, parentPath(e.path))
 	return errors.Is(err, ErrNoNode)
 }
 
-func (v *View) dropEntry(e *entry) {
+func (v *View) dropDir(e *cachedDir) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	delete(v.entries, e.path)
+	delete(v.dirs, e.path)
 }
 
-// refreshEntry reads the directory of e again. It returns the delay after which that must be repeated even if nothing
+// refreshDir reads the directory of e again. It returns the delay after which that must be repeated even if nothing
 // changes, or 0.
-func (v *View) refreshEntry(e *entry) time.Duration {
+func (v *View) refreshDir(e *cachedDir) time.Duration {
 	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
 	defer cancel()
 	old := e.state.Load()
-	s, err := v.fetch(ctx, e.path, e.isRing, old)
+	s, err := v.fetchSnapshot(ctx, e.path, e.isRing, old)
 	if err != nil {
 		if v.ctx.Err() == nil {
 			v.log.Debug("using the last known nodes", "path", e.path, "error", err)
@@ -315,7 +315,7 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 		return retryPause
 	}
 	// Check the session after the read, since an outage may have begun during it.
-	grace := v.updateGrace(v.c.Session())
+	grace := v.updateOutageGracePeriod(v.c.Session())
 	if grace > 0 {
 		s = s.merge(old)
 	}
@@ -327,14 +327,14 @@ func (v *View) refreshEntry(e *entry) time.Duration {
 }
 
 // merge returns a snapshot with the nodes of both s and old.
-func (s *snapshot) merge(old *snapshot) *snapshot {
+func (s *dirSnapshot) merge(old *dirSnapshot) *dirSnapshot {
 	if s.ring != nil {
 		hashes := maps.Clone(old.ringEntries)
 		maps.Copy(hashes, s.ringEntries)
 		if len(hashes) == len(s.ringEntries) {
 			return s
 		}
-		return &snapshot{ringEntries: hashes, ring: NewRing(hashes), hasDepartedNodes: true}
+		return &dirSnapshot{ringEntries: hashes, ring: NewRing(hashes), hasDepartedNodes: true}
 	}
 	names := slices.Concat(old.names, s.names)
 	slices.Sort(names)
@@ -342,14 +342,14 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 	if len(names) == len(s.names) {
 		return s
 	}
-	return &snapshot{names: names, nodes: parseIdentities(names), hasDepartedNodes: true}
+	return &dirSnapshot{names: names, nodes: parseIdentities(names), hasDepartedNodes: true}
 }
 
-// updateGrace records the current state of the session, and returns what remains of the grace period, in which nodes
-// that have left the tree stay in the view. The period begins when this process's session is lost or not valid, and
-// again when it recovers. The service was then probably unavailable to all processes, which need time to register
-// again.
-func (v *View) updateGrace(now Session) time.Duration {
+// updateOutageGracePeriod records the current state of the session, and returns what remains of the grace period, in
+// which nodes that have left the tree stay in the view. The period begins when this process's session is lost or not
+// valid, and again when it recovers. The service was then probably unavailable to all processes, which need time to
+// register again.
+func (v *View) updateOutageGracePeriod(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()
 	if v.session.ID != "" && (now.ID != v.session.ID || !v.session.Valid) || !now.Valid {
