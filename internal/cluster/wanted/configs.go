@@ -282,8 +282,8 @@ func unreferencedConfigs(names []string, r Record, current int64) (garbage []str
 		number, _, _ := strings.Cut(name, "-")
 		replaces, err := strconv.ParseInt(number, 10, 64)
 
-		// A node's name begins with the version of the record that its writer replaces. If that is the current version,
-		// the write may still be in flight, so the node stays.
+		// A configuration node's name begins with the version of the stored Record that its writer replaces. If that is
+		// the current version, the write may still be in flight, so the node stays.
 		if err == nil && replaces < current && !referenced[configsPath+"/"+name] {
 			garbage = append(garbage, name)
 		}

@@ -80,15 +80,15 @@ func (d Departure) isOnHost(addr string) bool {
 	return err == nil && host == d.Host
 }
 
-// Members returns the ids of the servers in the roster of m that were on the departing machine and are not registered.
-// The result all is true if the roster has no other servers.
+// Members returns the ids of the members in the manifest m that were on the departing machine and are not registered.
+// The result all is true if m has no other members.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
 	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isOnHost(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
-// removableMembers returns the ids of the unregistered servers of the departing machine that the roster of m can
-// drop. It returns none if they are the whole roster, because the model would then start again empty.
+// removableMembers returns the ids of the departing machine's unregistered servers that can be dropped from the
+// manifest m. It returns none if they are all its members, because the model would then start again empty.
 func (d Departure) removableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
@@ -108,8 +108,8 @@ func (r *reconcileLoop) reportDrained(ctx context.Context, record Record) error 
 	// has exited without handing over its data.
 	for model, m := range record.Models {
 
-		// This machine is not drained while it has archived versions of a model. It keeps them until the machines with
-		// that model's servers have copied them.
+		// This machine cannot be removed while it has archived versions of a model. It keeps them until the machines
+		// with that model's servers have copied them.
 		if m.Versions.ID != "" && r.History != nil && r.History.Holds(m.Versions.ID) {
 			return nil
 		}

@@ -30,14 +30,13 @@ type Holdings struct {
 	Reports health.Reports
 }
 
-// offlineMembersOn returns the ids of the servers in the roster that are on machine and have no session.
+// offlineMembersOn returns the ids of the model's members that are on machine and have no session.
 func (h Holdings) offlineMembersOn(machine Machine) []string {
 	elsewhere := func(id string) bool { return !machine.Hosts(h.Manifest.Roster[id].Address) }
 	return slices.DeleteFunc(h.Manifest.Away(h.Registered), elsewhere)
 }
 
-// countFaultyOfflineMembers counts the servers in the roster that have no session and are on a degraded machine in
-// machines.
+// countFaultyOfflineMembers counts the model's members that have no session and are on a degraded machine in machines.
 func (h Holdings) countFaultyOfflineMembers(machines []Machine) (n int) {
 	for _, machine := range machines {
 		if machine.Degraded {
@@ -61,8 +60,8 @@ func (h Holdings) Dispensable(machine Machine) bool {
 		case h.Reports.Shared(r):
 			unknown = slices.DeleteFunc(unknown, func(id string) bool { return id == r.ID })
 		case r.Acknowledged != nil:
-			// The server has updates that no other server has. So it is indispensable, even if the roster no longer
-			// lists it.
+			// The server has updates that no other server has. So it is indispensable, even if the manifest no longer
+			// lists it as a member.
 			return false
 		}
 	}

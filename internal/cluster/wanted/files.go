@@ -20,7 +20,7 @@ type Files string
 // abandonedFileAge is the age at which an uploaded file is deleted if no Model.Source has ever referred to it.
 const abandonedFileAge = time.Hour
 
-// Path returns the path of the source file with the given name.
+// Path returns the path of the model file or backup with the given name.
 func (f Files) Path(file string) string { return filepath.Join(string(f), filepath.Base(file)) }
 
 func (f Files) createDir() error { return files.MkdirAll(string(f)) }

@@ -59,12 +59,11 @@ type machineOverview struct {
 type serverCounts struct {
 	registered, active int
 
-	// awayFor maps the id of each member of the roster that has no session to how long that has been so.
+	// awayFor maps the id of each member of the model that has no session to how long that has been so.
 	awayFor map[string]time.Duration
 }
 
-// isAllActive reports whether the model has exactly n servers, all of them active, and every server in its roster has a
-// session.
+// isAllActive reports whether the model has exactly n servers, all of them active, and no member without a session.
 func (c serverCounts) isAllActive(n int) bool {
 	return c.registered == n && c.active == n && len(c.awayFor) == 0
 }
@@ -169,8 +168,8 @@ func (m *Model) removeSurplusServers(leaving map[string]Departure) {
 // hand over its data. A server moves to another machine in two steps: one is added, and later the surplus one is
 // removed.
 //
-// A machine that was replaced stays in the result until the roster has forgotten its servers. If it returns before
-// that, these servers may have the only copy of the model.
+// A machine that was replaced stays in the result until its servers have been dropped from the model's manifest. If it
+// returns before that, these servers may have the only copy of the model.
 func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
@@ -275,9 +274,9 @@ func (f machineOverview) shouldReplaceMachine(m Model, c serverCounts, absentFor
 	return false
 }
 
-// replacedMemberIDs returns the ids of the servers that the roster of m should drop, because they have been away for at
-// least minAway and other servers have taken their place. It returns none if the flag uncovered is set, which means
-// that the running servers may lack some of the model's data.
+// replacedMemberIDs returns the ids of the members that should be dropped from the manifest of m, because they have had
+// no session for at least minAway and other servers have taken their place. It returns none if the flag uncovered is
+// set, which means that the running servers may lack some of the model's data.
 func replacedMemberIDs(m Model, c serverCounts, uncovered bool, minAway time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil

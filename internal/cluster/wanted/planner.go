@@ -305,8 +305,8 @@ func (p *planner) doIfUnchanged(ctx context.Context, name string, m Model, do fu
 	return do()
 }
 
-// removeMembers removes from the roster in store the servers that the function ids returns, except for those that have
-// registered again.
+// removeMembers drops the servers that the function ids returns from the members of the manifest in store, except for
+// those that have registered again.
 func (p *planner) removeMembers(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		for _, id := range ids(m, registered) {

@@ -487,7 +487,7 @@ func (r *reconcileLoop) findModelsWithUnfinishedHandover(ctx context.Context, re
 		disks := r.Disks(m.Type, name)
 		here := func(id string) bool { return slices.Contains(disks, id) }
 
-		// The cached roster may be old, so confirm that the stored roster still lists the server.
+		// The cached list of members may be old, so confirm that the stored manifest still lists the server.
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.awayFor)), here) {
 			away, failed := readStoppedMembers(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, localServers)
 			names[name] = slices.ContainsFunc(away, here)

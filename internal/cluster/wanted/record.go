@@ -204,7 +204,7 @@ type Source struct {
 	Error string `json:"error,omitempty"`
 }
 
-// isRollback reports whether the source is loaded for a rollback, or as the first version of a new model.
+// isRollback reports whether the file is loaded for a rollback, or as the first archived version of a new model.
 func (s Source) isRollback() bool { return s.Rollback || s.Version != 0 }
 
 // Paused reports whether no server of the model may run now.

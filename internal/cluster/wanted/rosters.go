@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	// rosterPollPeriod is how often the roster of a model is read while a server in that roster has no session.
+	// rosterPollPeriod is how often a model's list of members is read while one of them has no session.
 	rosterPollPeriod = 2 * reconcilePeriod
-	// modelsPerRosterPoll limits how often rosters are polled: the interval grows by one rosterPollPeriod for each
-	// modelsPerRosterPoll models. Otherwise, the absence of a machine with a hundred servers would cost each other
-	// machine hundreds of requests a second.
+	// modelsPerRosterPoll limits how often the models' lists of members are polled: the interval grows by one
+	// rosterPollPeriod for each modelsPerRosterPoll models. Otherwise, the absence of a machine with a hundred servers
+	// would cost each other machine hundreds of requests a second.
 	modelsPerRosterPoll = 32
 )
 
@@ -26,19 +26,18 @@ type rosterCache struct {
 	c    coord.Coordinator
 	view *coord.View
 
-	// byModelID has the roster that was last read for each model.
+	// byModelID has the members that were last read for each model.
 	byModelID map[string]cachedRoster
 }
 
 // cachedRoster is what was last read about the members of a model.
 type cachedRoster struct {
-	// readAt is when the roster was read. registered and active are the model's servers that were registered and active
-	// then, according to the cached coord.View.
+	// readAt is when the members were read. registered and active are the model's servers that were registered and
+	// active then, according to the cached coord.View.
 	readAt             time.Time
 	registered, active []coord.Identity
 
-	// awaySince maps the id of each server in the roster that has no session to the time at which that was first
-	// noticed.
+	// awaySince maps the id of each member that has no session to the time at which that was first noticed.
 	awaySince map[string]time.Time
 
 	// servers has the registrations of the model's servers, as read together with manifest.
@@ -55,12 +54,13 @@ func (rs *rosterCache) retainModels(r Record) {
 	maps.DeleteFunc(rs.byModelID, func(id string, _ cachedRoster) bool { return !exists[id] })
 }
 
-// maxAge returns how long a cached roster stays valid while a server in it has no session.
+// maxAge returns how long a model's cached list of members stays valid while one of them has no session.
 func (rs *rosterCache) maxAge() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
-// countServers counts the servers of m, whose cluster is name. It reads the roster only if that may have changed.
+// countServers counts the servers of m, whose cluster is name. It reads the model's manifest only if its members may
+// have changed.
 func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, now time.Time) (serverCounts, error) {
 	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
 	if err != nil {
@@ -95,7 +95,8 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	return c, nil
 }
 
-// hasCopiesOfOfflineRows reports whether the running servers have copies of all rows of the members that are away.
+// hasCopiesOfOfflineRows reports whether the running servers have copies of all rows of the members that have no
+// session.
 func (r cachedRoster) hasCopiesOfOfflineRows() bool {
 	return r.manifest.Dispensable(r.manifest.Away(r.servers))
 }

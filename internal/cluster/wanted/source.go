@@ -44,7 +44,7 @@ type Stager interface {
 	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 }
 
-// Importer is implemented by a History that can archive a source file as a version.
+// Importer is implemented by a History that can archive an uploaded model file as a version.
 type Importer interface {
 	// Import adds the file of s, which is on this machine, as a version to the history with the given id.
 	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
@@ -63,8 +63,8 @@ const (
 	holdConfirmTimeout = 15 * time.Second
 )
 
-// runFileLoads loads the source files that are on this machine into their models' servers, until ctx is done. While
-// there are none, it sleeps until reread signals a new record.
+// runFileLoads loads the model files and backups on this machine into their models' servers, until ctx is done. While
+// there are none, it sleeps until reread signals that the Record has been read again.
 func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
 
@@ -123,11 +123,10 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 	}
 }
 
-// errUnregistered means that a source file cannot be loaded yet, because some of the model's servers have not
-// registered.
+// errUnregistered means that a file cannot be loaded into a model yet, because some of its servers have not registered.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// isLoadWaitingForServers reports whether the source file of m certainly cannot be loaded yet, because servers have not
+// isLoadWaitingForServers reports whether the file m.Source certainly cannot be loaded yet, because servers have not
 // registered. It uses the cached view, so that waiting for servers to start costs no requests.
 func (rec *Reconciler) isLoadWaitingForServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
@@ -191,8 +190,8 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 	return rec.finishFileLoad(ctx, s, m, failed)
 }
 
-// archiveSourceFile archives the source file of m as a version before the servers load it. It only logs a failure,
-// because a full disk must not prevent the load.
+// archiveSourceFile archives the file m.Source as a version before the servers load it. It only logs a failure, because
+// a full disk must not prevent the load.
 func (rec *Reconciler) archiveSourceFile(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
 	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
@@ -209,9 +208,9 @@ func (rec *Reconciler) archiveSourceFile(ctx context.Context, s manifest.Store, 
 	})
 }
 
-// beginModelReplacement starts to replace the running model of m by its source file: it sends the file to the servers
-// in advance if it can, makes them suspend client calls, and continues with the load. hold is the present value of the
-// manifest's Hold.
+// beginModelReplacement starts to replace the running model m by the file m.Source: it sends the file to the servers in
+// advance if it can, makes them suspend client calls, and continues with the load. hold is the current value of the
+// manifest's Hold, the file for which they have suspended calls, if any.
 func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Store, m Model, hold string) error {
 	file := m.Source.File
 
@@ -256,8 +255,8 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 	return rec.advanceFileLoad(ctx, s, begun)
 }
 
-// handleStagingFailure gives up the source file of m, because sending it to the servers in advance has failed with
-// stageErr. If the cause is a server that has stopped, it keeps the source for another attempt.
+// handleStagingFailure cancels the load of the file m.Source, because sending it to the servers in advance has failed
+// with stageErr. If the cause is a server that has stopped, it leaves the load for another attempt.
 func (rec *Reconciler) handleStagingFailure(ctx context.Context, s manifest.Store, m Model, stageErr error) error {
 	if ctx.Err() != nil || errors.Is(stageErr, rpc.ErrConnect) || errors.Is(stageErr, rpc.ErrClosed) {
 		return stageErr
@@ -268,8 +267,8 @@ func (rec *Reconciler) handleStagingFailure(ctx context.Context, s manifest.Stor
 	return rec.finishFileLoad(ctx, s, m, stageErr)
 }
 
-// loadSourceFile loads the source of m into its servers, which have suspended client calls, and then clears the
-// manifest's Hold, so that they resume. After a failure, pending reports whether Hold is still set.
+// loadSourceFile loads the file m.Source into the model's servers, which have suspended client calls, and then lets
+// them resume by clearing the manifest's Hold. After a failure, pending reports whether they are still suspended.
 func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
 	file := m.Source.File
 
@@ -452,7 +451,7 @@ func (rec *Reconciler) awaitServersConfirmHold(ctx context.Context, s manifest.S
 // updateModelIfSameSource applies change to the model called name in the stored record. It changes nothing if that
 // model's ID or source differs from those in before, the entry that the caller has worked from.
 func updateModelIfSameSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
-	// If ctx has ended, the caller's work on the source may be incomplete, so its result must not be recorded.
+	// If ctx has ended, the caller's load or export may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {
 		return err
 	}
