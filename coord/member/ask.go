@@ -51,7 +51,7 @@ func newSlotHTTPClient(certs *cert.Folder, insecure bool) *http.Client {
 type Process struct {
 	Program string    `json:"program"`
 	PID     int       `json:"pid"`
-	Since   time.Time `json:"since"` // when it began to host the slot
+	Since   time.Time `json:"since"` // when it became the member's host
 }
 
 // Ask fetches the state of the slots at addresses, and returns it by address. Each slot is asked directly, which also

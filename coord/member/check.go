@@ -186,7 +186,7 @@ func (s *Survey) diagnoseLostMajority() []Problem {
 			})
 		}
 	case len(stopped) > 0 && data > len(silent)+len(empty):
-		// Most slots still have their data, so do not advise a recovery.
+		// Most members still have their data, so do not advise a recovery.
 		problems = append(problems, Problem{noMajorityText, "repair what is named above"})
 	case data > 0:
 		lost := ""

@@ -35,8 +35,7 @@ func (s *Survey) SetVoters(ctx context.Context, n int) error {
 	})
 }
 
-// Chosen returns the slots that the ensemble has chosen itself, or nil if the
-// operator chooses them.
+// Chosen returns the addresses at which the ensemble has chosen to have members, or nil if the operator chooses them.
 func (s *Survey) Chosen() (slots []Slot) {
 	if s.Ensemble == nil || s.Ensemble.Voters == 0 {
 		return nil

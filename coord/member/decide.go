@@ -17,7 +17,7 @@ import (
 // An observedState is what a process has observed about its slot (its place for an etcd member) and about the other
 // slots. The next step is decided from it alone.
 type observedState struct {
-	// self is the address of this slot.
+	// self is the address of the local etcd member, whether or not it runs.
 	self string
 
 	// initialSlots has the sorted addresses in the cluster list that this process was started with.
@@ -42,7 +42,7 @@ type observedState struct {
 	// offeredSlots lists the addresses at which machines have volunteered to run a member of the ensemble.
 	offeredSlots []string
 
-	// lostSlots lists the slots that have had no running member for longer than Config.ReplaceAfter.
+	// lostSlots lists the addresses that should have a member, but have had no running one for Config.ReplaceAfter.
 	lostSlots []string
 }
 
@@ -56,7 +56,7 @@ const (
 	actionRun                                 // run the member from its data
 	actionSetAside                            // stop the member and move its data aside
 	actionDiscardMembership                   // stop the member, move its data aside and delete the membership file
-	actionStayClient                          // host no member in the slot, and only be a client of the ensemble
+	actionStayClient                          // run no member here, and only be a client of the ensemble
 )
 
 func (a slotAction) String() string {

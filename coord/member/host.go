@@ -57,8 +57,8 @@ type Config struct {
 	// there is more, members only accept small writes and deletions.
 	Quota int64
 
-	// Logger receives changes of the slots' states, and etcd's warnings. If it is
-	// nil, that is the default logger.
+	// Logger receives changes of the local members' states, and etcd's warnings. If it is nil, that is the default
+	// logger.
 	Logger *slog.Logger
 
 	// defragmentAfter is how long disk space must be unused before a member defragments. Zero means
@@ -98,7 +98,7 @@ type Host struct {
 	hostingFailure string
 }
 
-// hostedSlots returns the slots that this process hosts, or for which it is a standby.
+// hostedSlots returns a slotHost for each etcd member that this process runs, or waits to take over.
 func (h *Host) hostedSlots() []*slotHost {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -146,8 +146,8 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	return h, nil
 }
 
-// Local returns the client address of a slot of this machine, or "" if it has
-// none. It is the endpoint that processes on this machine should prefer.
+// Local returns the client address at which this machine can host an etcd member, or "" if there is none. It is the
+// endpoint that processes on this machine should prefer.
 func (h *Host) Local() string {
 	slots := h.hostedSlots()
 	if len(slots) == 0 {

@@ -14,14 +14,13 @@ import (
 	"time"
 )
 
-// This file finds the slots that belong to this machine.
+// This file finds the slots, the addresses for etcd members, that belong to this machine.
 
-// localSlotsTimeout is the timeout for finding the local slots. It includes the
-// resolution of host names, and waiting for a process that still has the slot's
-// old address.
+// localSlotsTimeout is the timeout for finding the addresses at which this machine can host etcd members. It includes
+// the resolution of host names, and waiting for a process that still uses a member's directory under an old address.
 const localSlotsTimeout = 2 * time.Second
 
-// SlotNone as Config.SlotFlag means that this process hosts no slot.
+// SlotNone as Config.SlotFlag means that this process hosts no etcd member.
 const SlotNone = "none"
 
 // localSlot is an address at which this machine may host an etcd member.
@@ -30,8 +29,8 @@ type localSlot struct {
 	listenAddr netip.Addr // the address that its member listens on
 }
 
-// localAddresses has what is needed to decide which slots are on this machine: its own IP addresses, and those of the
-// slots' hosts.
+// localAddresses has what is needed to decide which etcd members belong on this machine: its own IP addresses, and
+// those of the hosts in the cluster list.
 type localAddresses struct {
 	// interfaceAddrs has the addresses of this machine's interfaces.
 	interfaceAddrs []netip.Addr
@@ -193,7 +192,7 @@ func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error)
 // unlistedSlotsOnDisk returns the slots that are missing from c.Slots, but that this machine has hosted for the same
 // ensemble. That happens if a process is started with an outdated list.
 func (c *Config) unlistedSlotsOnDisk() (slots []Slot) {
-	// If the directory does not exist, this machine has hosted no slot.
+	// If the directory does not exist, this machine has never hosted a member.
 	entries, _ := os.ReadDir(c.Dir)
 	listed := sortedAddresses(c.Slots)
 	for _, entry := range entries {

@@ -20,7 +20,7 @@ const votersKey = etcd.EnsembleKeys + "voters"
 // These are the default and the largest number of voters of an ensemble that chooses its members itself.
 const (
 	defaultVoters = 3
-	maxVoters     = maxSlots - 2 // leaves room in a list of slots for all members and one more machine
+	maxVoters     = maxSlots - 2 // leaves room in a cluster list for all members and one more machine
 )
 
 // A desiredMembership lists the addresses at which an ensemble should have voters or a learner. Its fields

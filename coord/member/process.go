@@ -80,9 +80,8 @@ type launchSpec struct {
 	Peers map[ID]string `json:"peers,omitempty"`
 }
 
-// Main runs a member if this process was started for that, and then exits.
-// Otherwise it returns at once. Every program that hosts slots must call it
-// first.
+// Main runs an etcd member if this process was started for that, and then exits. Otherwise it returns at once. Every
+// program that calls Start must call Main first.
 func Main() {
 	if len(os.Args) == 0 || os.Args[0] != processName {
 		return

@@ -42,7 +42,7 @@ type Record struct {
 	Encrypted bool `json:"encrypted,omitempty"`
 
 	Ensemble ID `json:"ensemble"`
-	Member   ID `json:"member"` // this slot's member
+	Member   ID `json:"member"` // the id of the local member
 
 	// Token is a random value that the founder has chosen, and from which the ensemble's id is derived.
 	Token string `json:"token"`

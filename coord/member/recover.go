@@ -82,8 +82,7 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 	return slot.String(), nil
 }
 
-// requireLocalSlots returns the slots of this machine, or an error if there is
-// none.
+// requireLocalSlots returns the addresses at which this machine can host etcd members, or an error if there is none.
 func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 	local, err := c.localSlots(ctx)
 	if err == nil && len(local) == 0 {

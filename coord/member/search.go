@@ -18,8 +18,8 @@ import (
 // searching.
 
 const (
-	// minSearchPause and maxSearchPause are the shortest and the longest pause between two attempts to find this
-	// machine's slots.
+	// minSearchPause and maxSearchPause are the shortest and the longest pause between two attempts to find an address
+	// at which this machine can host an etcd member.
 	minSearchPause = 500 * time.Millisecond
 	maxSearchPause = 10 * time.Second
 

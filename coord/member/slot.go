@@ -96,7 +96,7 @@ type slotHost struct {
 	// set.
 	targetVoters int
 
-	// replaceAfter is how long a slot must be down before it is replaced.
+	// replaceAfter is how long a member must be down before another machine replaces it.
 	replaceAfter time.Duration
 
 	// ensembleClient points to the client with which the leader's process reads which machines volunteer for a member.
@@ -118,7 +118,8 @@ type slotHost struct {
 	// memberRunning is set while the member runs.
 	memberRunning atomic.Bool
 
-	// stateRequested is set if another slot has asked for this slot's state since the last decision.
+	// stateRequested is set if another process has fetched this slot's state since the last decision, which may mean
+	// that the ensemble wants a member here.
 	stateRequested atomic.Bool
 
 	// joinToken is the random value that identifies the slot's pending request to join an ensemble, or nil.
@@ -155,8 +156,8 @@ func (h *slotHost) run(ctx context.Context) {
 	}
 }
 
-// lockAndHost hosts the slot as soon as its lock is free. It returns an error if this process cannot host the slot, or
-// has to give up the lock and wait for it again.
+// lockAndHost waits for the lock on the member's directory, and then supervises the member. It returns an error if this
+// process cannot do that, or has to give up the lock and wait for it again.
 func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	if h.lock, err = h.folder.acquireLock(ctx); err != nil {
 		return err
@@ -181,8 +182,8 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 	return h.runReconcileLoop(ctx)
 }
 
-// runReconcileLoop observes the other slots, decides what to do with this one and does it, over and over, until the
-// context ends or the lock is lost.
+// runReconcileLoop repeatedly polls the other members, decides what to do with the local one, and does it, until the
+// context ends or the lock on its directory is lost.
 func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 	pause, last := minPause, ""
 	for {

@@ -231,9 +231,8 @@ func Addrs(slots []Slot) []string {
 	return addrs
 }
 
-// Advice returns a warning about a list with an even number of slots, or "".
-// Such an ensemble survives the loss of no more slots than one with a slot
-// less.
+// Advice returns a warning if slots has an even number of addresses, or "". Such an ensemble survives the loss of no
+// more members than one with a member less.
 func Advice(slots []Slot) string {
 	if n := len(slots); n%2 == 0 {
 		return fmt.Sprintf("a cluster list of %d slots survives the loss of %d, no more than one of %d: prefer an odd number",
