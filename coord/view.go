@@ -101,11 +101,13 @@ const obsoleteCheckPeriod = 5 * time.Second
 
 // dirSnapshot is the content of a directory at one time. It is immutable.
 type dirSnapshot struct {
-	// names has the names of the directory's nodes, and nodes has the identities among them. Both are empty for a ring.
+	// names has the names of the directory's nodes. nodes has those of them that have the form ip_port, parsed. Both
+	// are empty if the directory is a hash ring.
 	names []string
 	nodes []Identity
 
-	// ringEntries maps the entries of a ring to their servers. It and ring are only set for a ring.
+	// ringEntries maps the names of a hash ring's nodes to their servers. It and ring are only set if the directory is
+	// a hash ring.
 	ringEntries map[string]Identity
 	ring        *Ring
 

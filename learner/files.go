@@ -126,7 +126,8 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 		return nil, err
 	}
 
-	// Without Options.Prompt, the user has configured when the servers mix, so do not add a MIX.
+	// Skip the MIX before the save unless the servers share their updates promptly. Otherwise, the user has chosen when
+	// they mix, with --interval_sec and --interval_count.
 	scheduled := !n.opts.Prompt
 	// Rows stay on their owners, so a MIX would not add them to the saved files.
 	keepsRows := n.service.Divided && n.service.Ring
