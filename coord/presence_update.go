@@ -74,7 +74,7 @@ func (p *Presence) updateNode(n *managedNode, session Session) error {
 	case n.createdInSession != session.ID:
 		return p.createNode(ctx, n, data, session)
 	case n.mayHaveChanged.Swap(false):
-		restore, err := p.needsRestore(ctx, n)
+		restore, err := p.mustRecreateNode(ctx, n)
 		if err != nil {
 			n.mayHaveChanged.Store(true)
 			return err
@@ -145,7 +145,7 @@ func (p *Presence) createNode(ctx context.Context, n *managedNode, data []byte, 
 		case errors.Is(err, ErrNoNode):
 			err = CreateDirs(ctx, p.c, ancestorPaths(n.path)...)
 		case errors.Is(err, ErrExists):
-			created, err = p.resolveExistingNode(ctx, n, session)
+			created, err = p.adoptOrDeleteExistingNode(ctx, n, session)
 		}
 		if err != nil {
 			return err
@@ -166,9 +166,9 @@ func (p *Presence) createNode(ctx context.Context, n *managedNode, data []byte, 
 // process still has it, whose session may not have expired yet.
 var errOccupied = errors.New("there is a node of an earlier process")
 
-// resolveExistingNode reports whether the node that already exists at n's path belongs to session. If the node belongs
-// to a session that must have expired, it deletes the node.
-func (p *Presence) resolveExistingNode(ctx context.Context, n *managedNode, session Session) (ours bool, err error) {
+// adoptOrDeleteExistingNode reports whether the node that already exists at n's path belongs to session. If the node
+// belongs to a session that must have expired, it deletes the node.
+func (p *Presence) adoptOrDeleteExistingNode(ctx context.Context, n *managedNode, session Session) (ours bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case errors.Is(err, ErrNoNode):
@@ -195,9 +195,9 @@ func (p *Presence) resolveExistingNode(ctx context.Context, n *managedNode, sess
 	return false, p.c.Delete(ctx, n.path)
 }
 
-// needsRestore reports whether n must be created again, because another process has deleted or replaced it. It also
+// mustRecreateNode reports whether n must be created again, because another process has deleted or replaced it. It also
 // sends the path of a deleted node to the channel of Deleted.
-func (p *Presence) needsRestore(ctx context.Context, n *managedNode) (restore bool, err error) {
+func (p *Presence) mustRecreateNode(ctx context.Context, n *managedNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case err == nil && node.Owner == n.createdInSession:

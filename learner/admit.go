@@ -154,8 +154,8 @@ func (n *Node) replayProgressError(s *lifecycle.State) error {
 	return n.journal.Ready()
 }
 
-// isPrepared reports whether the node has its engine, its journal and its mixer.
-func (n *Node) isPrepared() bool { return n.life.State().Phase > lifecycle.Starting }
+// hasEngineAndJournal reports whether the node has its engine, its journal and its mixer.
+func (n *Node) hasEngineAndJournal() bool { return n.life.State().Phase > lifecycle.Starting }
 
 // checkReady returns nil if the node should receive calls, and otherwise the reason. A node that has only lost its
 // session is still ready.

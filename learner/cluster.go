@@ -169,13 +169,13 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 // createMixer creates the mixer of a node whose engine exists.
 func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
-		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fitsConfig, Divided: c.service.Divided,
+		Member: c.member, Life: n.life, Config: n.configText, Fits: n.isCompatibleConfig, Divided: c.service.Divided,
 		Find: n.files.findPath, Unpack: n.unpack, ConfigFor: n.configAfterLoading, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.read, Preserve: n.emptyForReplacement,
+		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.read, Preserve: n.clearKeepingPendingPredictions,
 		Watched: c.watchdog.Call,
 	}
 	if c.joinsRingOnlyWhenServing() {
-		server.Ring = c.ringEntries()
+		server.Ring = c.ringEntryPaths()
 	}
 	if c.handover != nil {
 		server.Quiesce = c.handover.Quiesce
@@ -209,8 +209,8 @@ func (c *cluster) archiveVersion(ctx context.Context, cause string, epoch uint64
 // those data.
 func (c *cluster) joinsRingOnlyWhenServing() bool { return c.member.Epochs && !c.service.Divided }
 
-// ringEntries returns the paths of the node's entries in the ring, if the service has one.
-func (c *cluster) ringEntries() (paths []string) {
+// ringEntryPaths returns the paths of the node's entries in the ring, if the service has one.
+func (c *cluster) ringEntryPaths() (paths []string) {
 	if c.service.Ring {
 		for _, v := range coord.VirtualNodes(c.self) {
 			paths = append(paths, coord.RingPath(c.Type, c.Name)+"/"+v)
@@ -243,7 +243,7 @@ func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.
 // finds the node among the servers may look for its keys.
 func (c *cluster) register(ctx context.Context) error {
 	if !c.joinsRingOnlyWhenServing() {
-		for _, path := range c.ringEntries() {
+		for _, path := range c.ringEntryPaths() {
 			if err := c.presence.Add(ctx, path, []byte(c.self.String())); err != nil {
 				return fmt.Errorf("Failed to register cht node: %w", err)
 			}
@@ -337,7 +337,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 	if c.coordinator.Session().Valid {
 		// Use a short timeout, because the coordination service may be stopping, too.
 		soon, cancel := context.WithTimeout(ctx, 2*time.Second)
-		for _, path := range c.ringEntries() {
+		for _, path := range c.ringEntryPaths() {
 			if err := c.presence.Remove(soon, path); err != nil {
 				c.Log.Warn("removing this server from the ring: " + err.Error())
 				break

@@ -111,7 +111,7 @@ func TestLargeModelsInClusters(t *testing.T) {
 	second.model.RLock()
 	want, name := second.engine.Pack(nil), second.version.Name
 	second.model.RUnlock()
-	store, err := storeOf(second.kill(t), second.opts.id())
+	store, err := storeOf(second.kill(t), second.opts.nodeID())
 	if err == nil {
 		err = store.Restore(t.Context())
 	}

@@ -30,7 +30,7 @@ import (
 func TestTree(t *testing.T) {
 	service := newService(t, perceptron)
 	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout, o.Foreign = 11, true })
-	own := "[" + a.opts.id() + "]"
+	own := "[" + a.opts.nodeID() + "]"
 	poll.Until(t, "the MIX that has made it active releases the lock", func() bool {
 		return children(t, service, "/jubatus/actors/classifier/test/master_lock") == "[]"
 	})
@@ -91,7 +91,7 @@ func TestStartWaitsForSession(t *testing.T) {
 			return &unconfirmed{Coordinator: service.Open()}, nil
 		}
 	})
-	if got := children(t, service, activesDir); got != "["+a.opts.id()+"]" {
+	if got := children(t, service, activesDir); got != "["+a.opts.nodeID()+"]" {
 		t.Errorf("active servers: %s", got)
 	}
 }
@@ -264,16 +264,16 @@ func TestDeletedNode(t *testing.T) {
 	a := startMember(t, service)
 	c := service.Open()
 	defer c.Close()
-	if err := c.Delete(t.Context(), activesDir+"/"+a.opts.id()); err != nil {
+	if err := c.Delete(t.Context(), activesDir+"/"+a.opts.nodeID()); err != nil {
 		t.Fatal(err)
 	}
 	poll.Until(t, "the entry returns", func() bool { return registered(t, service, a) })
 	a.must(t, "get_labels", "")
-	if err := c.Delete(t.Context(), nodesDir+"/"+a.opts.id()); err != nil {
+	if err := c.Delete(t.Context(), nodesDir+"/"+a.opts.nodeID()); err != nil {
 		t.Fatal(err)
 	}
 	a.wait(t)
-	a.log.inOrder(t, "My actor ["+nodesDir+"/"+a.opts.id()+"] was deleted, preparing for finish", "stopping mixer thread",
+	a.log.inOrder(t, "My actor ["+nodesDir+"/"+a.opts.nodeID()+"] was deleted, preparing for finish", "stopping mixer thread",
 		"leaving from the cluster test", "stopping RPC server")
 }
 
@@ -281,7 +281,7 @@ func TestDeletedNode(t *testing.T) {
 func registered(t *testing.T, service *coordtest.Fake, peers ...*running) bool {
 	for _, m := range peers {
 		for _, dir := range []string{nodesDir, activesDir} {
-			if !strings.Contains(children(t, service, dir), m.opts.id()) {
+			if !strings.Contains(children(t, service, dir), m.opts.nodeID()) {
 				return false
 			}
 		}
@@ -337,7 +337,7 @@ func TestHealedNodeCatchesUp(t *testing.T) {
 		a, b := startMember(t, service), startMember(t, service)
 		b.coordinator.Cut()
 		b.coordinator.Expire()
-		poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.id()) })
+		poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.nodeID()) })
 		a.train(t, "yes", "x", 1)
 		a.mix(t)
 		if got, want := a.labels(t)+b.labels(t), "[{yes 1}][]"; got != want {
@@ -435,7 +435,7 @@ func TestOldMaster(t *testing.T) {
 	if !ok || len(got) < 2 {
 		t.Fatalf("params %s", goldentest.Show(params))
 	}
-	if _, ok := got[0].(string); !ok || goldentest.Show(got[1]) != "["+a.opts.id()+"]" {
+	if _, ok := got[0].(string); !ok || goldentest.Show(got[1]) != "["+a.opts.nodeID()+"]" {
 		t.Errorf("params %s", goldentest.Show(params))
 	}
 }

@@ -116,7 +116,7 @@ func (n *Node) save(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.id()), path)
+	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.nodeID()), path)
 	return nil
 }
 
@@ -301,7 +301,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 // checkedModelReader returns a reader for the model in f, or an error if its type or configuration does not fit the node.
 func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
-	if err == nil && !n.fitsConfig(f.System.Config) {
+	if err == nil && !n.isCompatibleConfig(f.System.Config) {
 		// Check returns the original Jubatus's message for the mismatch.
 		err = f.Check(n.opts.Type, n.configText, n.config)
 	}
@@ -311,9 +311,9 @@ func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	return f.Model()
 }
 
-// loadsExactly reports whether loading f would give the node exactly the model in f. It would not if the engine
-// generates ids, because the engine keeps its own id counter, or if f has NaNs or infinities, which are dropped.
-func (n *Node) loadsExactly(f *modelfile.File) bool {
+// canLoadWithoutChanges reports whether loading f would give the node exactly the model in f. It would not if the
+// engine generates ids, because the engine keeps its own id counter, or if f has NaNs or infinities, which are dropped.
+func (n *Node) canLoadWithoutChanges(f *modelfile.File) bool {
 	model, err := f.Model()
 	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
 }
@@ -322,7 +322,7 @@ func (n *Node) loadsExactly(f *modelfile.File) bool {
 // f would not give the node exactly that model. It implements member.Server.Scratch.
 func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 	r, err := n.checkedModelReader(f)
-	if err != nil || !n.loadsExactly(f) {
+	if err != nil || !n.canLoadWithoutChanges(f) {
 		return nil, err
 	}
 	e, err := n.newEngine(n.config, false)

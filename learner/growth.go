@@ -134,7 +134,7 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 		before = all
 
 		changing := wait.Woken(g.updateSignal) || loading || g.roundsAtLastCheck != rounds || pause == fastSizeCheckPeriod
-		if changing || g.isRefusing() {
+		if changing || g.isRefusingUpdates() {
 			quiet = 0
 			continue
 		}
@@ -145,9 +145,11 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 	}
 }
 
-// isRefusing reports whether the limiter refuses updates now, because the model is full or the next MIX could make it
-// too large.
-func (g *sizeLimiter) isRefusing() bool { return g.fullError() != nil || g.awaitsMix.Load() }
+// isRefusingUpdates reports whether the limiter refuses updates now, because the model is full or the next MIX could
+// make it too large.
+func (g *sizeLimiter) isRefusingUpdates() bool {
+	return g.modelFullError() != nil || g.awaitsMix.Load()
+}
 
 // noteDeletion notes that a client has deleted or replaced data.
 func (g *sizeLimiter) noteDeletion() {
@@ -179,7 +181,7 @@ func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	if mixed && g.awaitsMix.Load() {
 		g.mayHaveShrunk.Store(true)
 	}
-	if g.sizeAfterMix(h.withGarbage, s) >= g.max && g.isCollectionUseful(h) {
+	if g.sizeAfterMix(h.withGarbage, s) >= g.max && g.shouldForceGC(h) {
 		g.mayHaveShrunk.Store(false)
 		began := time.Now()
 		collect()
@@ -220,8 +222,8 @@ func (g *sizeLimiter) noteReplaced() {
 	g.fullErr.Store(nil)
 }
 
-// fullError returns why the model is full, or nil.
-func (g *sizeLimiter) fullError() error {
+// modelFullError returns why the model is full, or nil.
+func (g *sizeLimiter) modelFullError() error {
 	if err := g.fullErr.Load(); err != nil {
 		return *err
 	}
@@ -234,10 +236,10 @@ func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
 
-// isCollectionUseful reports whether to force another garbage collection to measure the model: enough time must have
+// shouldForceGC reports whether to force another garbage collection to measure the model: enough time must have
 // passed since the last one, and the size may have changed. Otherwise, a server whose model is full would collect
 // constantly.
-func (g *sizeLimiter) isCollectionUseful(h heapSizes) bool {
+func (g *sizeLimiter) shouldForceGC(h heapSizes) bool {
 	since := time.Since(g.lastCollection.ended)
 	return since >= gcTimeDivisor*g.lastCollection.took &&
 		(h.withGarbage >= g.lastCollection.heapBytesAfter+g.max/8 || g.mayHaveShrunk.Load() || since >= maxCollectionInterval)
@@ -255,7 +257,7 @@ func (g *sizeLimiter) readHeap() heapSizes {
 // checkMayGrow is called before each update, and returns an error if the model must not grow.
 func (g *sizeLimiter) checkMayGrow() error {
 	wait.Wake(g.updateSignal)
-	if err := g.fullError(); err != nil || !g.awaitsMix.Load() {
+	if err := g.modelFullError(); err != nil || !g.awaitsMix.Load() {
 		return err
 	}
 	return lifecycle.Refusal(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
@@ -306,8 +308,8 @@ func (n *Node) mixState() mixState {
 	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, hasUnsharedUpdates: stats.Unshared > 0}
 }
 
-// isReplacing reports whether another model is being loaded.
-func (n *Node) isReplacing() bool {
+// isLoadingModel reports whether another model is being loaded.
+func (n *Node) isLoadingModel() bool {
 	c := n.cluster
 	replacedByCluster := c != nil && (!c.mixer.Active() || c.membership.Staging.Load())
 	if replacedByCluster || !n.files.loadLock.TryLock() {

@@ -38,7 +38,7 @@ func (n *Node) registerMethods() {
 	}
 	for i := range n.service.Methods {
 		m := &n.service.Methods[i]
-		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
+		register(m, n.mayEngineCallPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
 	for _, m := range positions.Methods(n.service) {
 		// get_positions does not occupy one of the server's threads, because it may wait for the coordination service.
@@ -139,10 +139,10 @@ func (n *Node) broadcastUpdateHandler(m *service.Method, alone rpc.Handler) rpc.
 	}
 }
 
-// callsPeers reports whether the engine's handlers may call other nodes, which is so for services that use the ring and
-// have handlers that lock the model themselves. Calls must then not wait for a thread, or two nodes that call each
-// other could deadlock.
-func (n *Node) callsPeers() bool {
+// mayEngineCallPeers reports whether the engine's handlers may call other nodes, which is so for services that use the
+// ring and have handlers that lock the model themselves. Calls must then not wait for a thread, or two nodes that call
+// each other could deadlock.
+func (n *Node) mayEngineCallPeers() bool {
 	if n.cluster == nil || !n.service.Ring {
 		return false
 	}

@@ -208,13 +208,13 @@ func (r *running) waitActive(t testing.TB, service *coordtest.Fake) {
 	t.Helper()
 	look := service.Open()
 	defer look.Close()
-	poll.Until(t, r.opts.id()+" is active and current", func() bool {
+	poll.Until(t, r.opts.nodeID()+" is active and current", func() bool {
 		_, err := look.Get(t.Context(), coord.ActivePath(r.opts.Type, r.opts.Name, r.cluster.self))
 		// The entry exists before the node has received the answer that says so.
 		return err == nil && r.status(t)["linear_mixer.is_obsolete"] == "0" && r.cluster.mixer.Active()
 	})
 	// Its first MIX could include some of the next updates.
-	poll.Until(t, r.opts.id()+" has mixed", func() bool { return r.log.count(".... mix done") > 0 })
+	poll.Until(t, r.opts.nodeID()+" has mixed", func() bool { return r.log.count(".... mix done") > 0 })
 }
 
 // stop stops the node gracefully. A second stop does nothing.
@@ -292,7 +292,7 @@ func (r *running) mix(t testing.TB) {
 func (r *running) status(t testing.TB) map[string]string {
 	t.Helper()
 	all := r.must(t, "get_status", "").(goldentest.Map)
-	if len(all) != 1 || all[0].Key != r.opts.id() {
+	if len(all) != 1 || all[0].Key != r.opts.nodeID() {
 		t.Fatalf("get_status = %v", all)
 	}
 	status := map[string]string{}

@@ -39,7 +39,7 @@ func (n *Node) layers(mode startMode) []layer {
 	if mode == startedInProcess {
 		beforeCalls = n.lateLabels.LearnBeforeCalls
 	}
-	noAnswer := noAnswerExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
+	noAnswer := emptyPredictionExplainer{model: &n.model, counter: n.capabilities.Counter, hasColumns: n.skew != nil}
 
 	return []layer{
 		// This layer is innermost, because it must only see the row updates that this node executes itself.
@@ -60,8 +60,8 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// These two layers read optional arguments at the end of a call. They are inside trialLayer, which first
 		// removes the trial.Request that a proxy may have appended.
-		forMethod("get_columns", n.skew.addSkewRemarks),
-		forMethod("predict", noAnswer.explain),
+		forMethod("get_columns", n.skew.addSkewWarningsToColumns),
+		forMethod("predict", noAnswer.wrapPredictHandler),
 
 		// trialLayer queries the model to score it against a challenger. It is inside the layer that records queries,
 		// or its own queries would count as those of clients.

@@ -124,7 +124,7 @@ func (n *Node) metrics() metrics.Collector {
 		if n.cluster != nil {
 			session(set)
 		}
-		if !n.isPrepared() {
+		if !n.hasEngineAndJournal() {
 			return
 		}
 		for m, value := range n.currentReport().metricValues() {

@@ -37,9 +37,9 @@ func (m *modelNames) watchOtherModels(ctx context.Context, c coord.Coordinator) 
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 
-// ownName returns the name by which users know the node's model. Until that has been read, it returns the cluster's
-// name.
-func (m *modelNames) ownName() string {
+// userFacingName returns the name by which users know the node's model. Until that has been read, it returns the
+// cluster's name.
+func (m *modelNames) userFacingName() string {
 	if name, known := m.others.Own(); known {
 		return name
 	}

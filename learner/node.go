@@ -151,7 +151,7 @@ func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
 		if _, ok := n.service.Method(method); ok || positions.Named(method) || method == attemptid.Discard.Name {
-			own = activity.Cluster{Type: n.service.Type, Name: n.names.ownName()}
+			own = activity.Cluster{Type: n.service.Type, Name: n.names.userFacingName()}
 		}
 		return own
 	}

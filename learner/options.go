@@ -149,8 +149,8 @@ type Options struct {
 	Predicted func(label string, value float64)
 }
 
-// id returns the node's identity.
-func (o *Options) id() string { return o.Addr + "_" + strconv.Itoa(o.Port) }
+// nodeID returns the node's identity.
+func (o *Options) nodeID() string { return o.Addr + "_" + strconv.Itoa(o.Port) }
 
 // New returns a node, to be started with Run or Open.
 func New(opts Options, factory engine.Factory) (*Node, error) {
@@ -175,13 +175,13 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newChangeCounters()}
 	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.storedEngine.Pack(b) }},
-		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
+		Prefix: filepath.Join(opts.DataDir, opts.nodeID()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replayToCheckpoint}
 	// Limit scratch memory to a quarter of all memory, which is twice the budget for requests.
 	n.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
-	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isReplacing, mixState: n.mixState, updateSignal: make(chan struct{}, 1)}
+	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isLoadingModel, mixState: n.mixState, updateSignal: make(chan struct{}, 1)}
 	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)

@@ -31,7 +31,7 @@ func (n *Node) newActivityOverview() *overview.Node {
 	if n.cluster != nil {
 		own := o.Cluster
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
-			return []activity.Cluster{{Type: own.Type, Name: n.names.ownName()}}, nil
+			return []activity.Cluster{{Type: own.Type, Name: n.names.userFacingName()}}, nil
 		}
 		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
 			return n.cluster.members(ctx, own)
@@ -64,7 +64,7 @@ func (c *cluster) lostServers() []activity.Loss {
 
 // mixStats returns what the mixer has done, if it exists yet.
 func (n *Node) mixStats() mix.Stats {
-	if !n.isPrepared() {
+	if !n.hasEngineAndJournal() {
 		return mix.Stats{}
 	}
 	return n.cluster.mixer.Stats()

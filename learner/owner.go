@@ -28,7 +28,7 @@ func (n *Node) newHandover() *handover.Handover {
 	}
 	return handover.New(handover.Server{
 		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsOwnerWithAllData,
-		Compare: n.collectFromOwners, Empty: n.isEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
+		Compare: n.fetchMissingDataFromPeers, Empty: n.isEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
@@ -42,8 +42,9 @@ func (n *Node) needsOwnerWithAllData(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
-// collectFromOwners fetches the data that this node lacks from the other nodes, and returns once they are on disk.
-func (n *Node) collectFromOwners(ctx context.Context) error {
+// fetchMissingDataFromPeers fetches the data that this node lacks from the other nodes, and returns once they are on
+// disk.
+func (n *Node) fetchMissingDataFromPeers(ctx context.Context) error {
 	// An engine that cannot compare its data with other nodes gets all of them through MIX, so there is nothing to
 	// fetch.
 	if n.replica.Rejoin.Compare != nil {

@@ -10,7 +10,7 @@ import (
 // newConsumerService returns the service that tracks the model's read positions in message topics. The node must have
 // its engine and its journal.
 func (n *Node) newConsumerService() *consumers.Service {
-	server := consumers.Server{ID: n.opts.id(), Run: n.tally.run, Model: n.replica, Stored: n.storedEngine, Journal: n.durable}
+	server := consumers.Server{ID: n.opts.nodeID(), Run: n.tally.run, Model: n.replica, Stored: n.storedEngine, Journal: n.durable}
 	if c := n.cluster; c != nil {
 		server.Cluster = &consumers.Cluster{
 			Member: c.member, Linear: c.Mixer == mix.LinearMixer, Wanted: c.Versions.Name, Certs: c.Access.Certs,
@@ -20,9 +20,9 @@ func (n *Node) newConsumerService() *consumers.Service {
 	return consumers.New(server)
 }
 
-// emptyForReplacement implements member.Server.Preserve. It calls empty to clear a model that is being replaced. The
-// predictions that wait for labels stay, and the positions in topics do not.
-func (n *Node) emptyForReplacement(empty func() error) error {
+// clearKeepingPendingPredictions implements member.Server.Preserve. It calls empty to clear a model that is being
+// replaced. The predictions that wait for labels stay, and the positions in topics do not.
+func (n *Node) clearKeepingPendingPredictions(empty func() error) error {
 	n.consumers.Forget()
 	return n.lateLabels.Preserve(empty)
 }

@@ -46,7 +46,7 @@ func (n *Node) logStartup() {
 		{"pid", strconv.Itoa(os.Getpid())},
 		{"user", procinfo.User()},
 		{"mode", mode},
-		{"timeout", n.timeoutText()},
+		{"timeout", n.idleTimeoutText()},
 		{"thread", strconv.Itoa(o.Threads)},
 		{"datadir", o.DataDir},
 		{"logdir", o.LogDir},
@@ -64,8 +64,8 @@ func (n *Node) logStartup() {
 	n.log.InfoContext(activity.Lines, b.String())
 }
 
-// timeoutText returns the timeout for idle connections in seconds.
-func (n *Node) timeoutText() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
+// idleTimeoutText returns the timeout for idle connections in seconds.
+func (n *Node) idleTimeoutText() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
 
 // dryRun builds all parts of the node for Test, but changes nothing in its cluster.
 func (n *Node) dryRun(ctx context.Context) error {
@@ -260,7 +260,7 @@ func (n *Node) buildEngine(text, source string, remote bool) error {
 }
 
 func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) {
-	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.versionBefore}
+	env := engine.Env{ID: n.opts.nodeID(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.versionBefore}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, n.cluster
 		env.Clears = func() uint64 { return n.version.Clears }

@@ -117,7 +117,7 @@ func (m *previousModels) convert(ctx context.Context, aside, dir string) (string
 	}
 
 	if child := m.opts.Checkpoint; child != nil {
-		err = child(ctx, dir, m.opts.id())
+		err = child(ctx, dir, m.opts.nodeID())
 	} else {
 		err = m.replay(ctx, dir)
 	}
@@ -131,9 +131,9 @@ func (m *previousModels) convert(ctx context.Context, aside, dir string) (string
 	return checkpoint.ModelPath(dir, list[0]), nil
 }
 
-// offlineEngine returns an empty engine that is not connected to the node, for conversions.
-func (n *Node) offlineEngine() (engine.Engine, error) {
-	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: slog.New(slog.DiscardHandler)}
+// newDetachedEngine returns an empty engine that is not connected to the node, for conversions.
+func (n *Node) newDetachedEngine() (engine.Engine, error) {
+	env := engine.Env{ID: n.opts.nodeID(), Now: n.opts.Now, Log: slog.New(slog.DiscardHandler)}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, engine.Alone{}
 	}
@@ -142,7 +142,7 @@ func (n *Node) offlineEngine() (engine.Engine, error) {
 
 // writeEmptyModel writes a model file with an empty model, and returns its path.
 func (n *Node) writeEmptyModel(path string) (string, error) {
-	e, err := n.offlineEngine()
+	e, err := n.newDetachedEngine()
 	if err != nil {
 		return "", err
 	}
@@ -155,7 +155,7 @@ func (n *Node) writeEmptyModel(path string) (string, error) {
 
 // replayToCheckpoint applies the journal in dir to its checkpoint, as Options.Checkpoint does in a child process.
 func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
-	e, err := n.offlineEngine()
+	e, err := n.newDetachedEngine()
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, 
 		return err
 	}
 	s := replica.Switch{Size: len(f.User), Keep: replica.Previous}
-	if n.loadsExactly(f) {
+	if n.canLoadWithoutChanges(f) {
 		s.File = filepath.Join(n.opts.State, stagedFile)
 		defer os.Remove(s.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
 		if err := n.writeStagedModel(s.File, f); err != nil {
@@ -169,7 +169,7 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)
 		defer os.Remove(path) //nolint:errcheck // the next start deletes what remains
-		if err := h.checkAcceptsFiles(); err != nil {
+		if err := h.checkAcceptsModelUploads(); err != nil {
 			return versions.Undo{}, err
 		}
 		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // from is zero for a user's file
@@ -190,8 +190,8 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 	return undo, nil
 }
 
-// checkAcceptsFiles returns an error unless the node serves, and can keep the model that a file would replace.
-func (h *versionHistory) checkAcceptsFiles() error {
+// checkAcceptsModelUploads returns an error unless the node serves, and can keep the model that a file would replace.
+func (h *versionHistory) checkAcceptsModelUploads() error {
 	if err := h.n.checkReady(); err != nil || h.n.durable != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (h *versionHistory) uploadPath(id string) string {
 // upload appends part to the model file that a command is uploading under id, and returns the id. An empty id begins a
 // new upload. It handles versions.MethodUpload.
 func (h *versionHistory) upload(id string, part []byte) (string, error) {
-	if err := h.checkAcceptsFiles(); err != nil {
+	if err := h.checkAcceptsModelUploads(); err != nil {
 		return "", err
 	}
 	flags := os.O_WRONLY | os.O_APPEND

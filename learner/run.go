@@ -249,7 +249,7 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	if r.serveErr == nil {
 		return nil
 	}
-	prepared := r.isPrepared()
+	prepared := r.hasEngineAndJournal()
 	if prepared {
 		r.log.Info("stopping RPC server")
 	}

@@ -62,9 +62,9 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// addSkewRemarks is the layer that adds to the result of get_columns, if the caller asks for it, how the queries differ
-// from the examples in each column.
-func (w *skewWatcher) addSkewRemarks(_ *service.Method, usual rpc.Handler) rpc.Handler {
+// addSkewWarningsToColumns is the layer that adds to the result of get_columns, if the caller asks for it, how the
+// queries differ from the examples in each column.
+func (w *skewWatcher) addSkewWarningsToColumns(_ *service.Method, usual rpc.Handler) rpc.Handler {
 	if w == nil {
 		return usual
 	}

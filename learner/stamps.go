@@ -87,7 +87,7 @@ func (n *Node) correctFutureTimestamps(ctx context.Context) {
 	n.model.RLock()
 	ahead := corrector.Ahead()
 	n.model.RUnlock()
-	if !ahead || !n.clockIsConfirmed(ctx) {
+	if !ahead || !n.doPeersConfirmClock(ctx) {
 		return
 	}
 
@@ -102,8 +102,8 @@ func (n *Node) correctFutureTimestamps(ctx context.Context) {
 	}
 }
 
-// clockIsConfirmed reports whether other nodes confirm that this node's clock is not behind.
-func (n *Node) clockIsConfirmed(ctx context.Context) bool {
+// doPeersConfirmClock reports whether other nodes confirm that this node's clock is not behind.
+func (n *Node) doPeersConfirmClock(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
 	defer cancel()
 	c := n.cluster

@@ -46,7 +46,7 @@ func (n *Node) newStore() *durable.Store {
 	}
 	o.Arrays = n.capabilities.PacksArrays
 	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Mixing != nil) {
-		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
+		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.nodeID()) }
 	}
 	return durable.New(o)
 }
@@ -89,7 +89,7 @@ func (n *Node) initialModelVersion(ctx context.Context) (version changes.Model, 
 	}
 
 	if !n.unshared.Supervised() {
-		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fitsConfig)
+		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.isCompatibleConfig)
 	}
 
 	// A node that starts with data of its own must take the epoch from an active server, because the low-water mark may
@@ -101,8 +101,8 @@ func (n *Node) initialModelVersion(ctx context.Context) (version changes.Model, 
 	return version, err
 }
 
-// fitsConfig reports whether the node can use a model that was learned with the configuration text config.
-func (n *Node) fitsConfig(config string) bool {
+// isCompatibleConfig reports whether the node can use a model that was learned with the configuration text config.
+func (n *Node) isCompatibleConfig(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
 }
 

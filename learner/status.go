@@ -18,7 +18,7 @@ func (n *Node) getStatus(c *engine.Call) error {
 	set := func(key, value string) { status[key] = value }
 	maps.Copy(status, n.currentReport().status)
 	n.status(set)
-	c.Out = wire.AppendStatus(c.Out, n.opts.id(), status)
+	c.Out = wire.AppendStatus(c.Out, n.opts.nodeID(), status)
 	return nil
 }
 
@@ -28,7 +28,7 @@ func (n *Node) status(set func(key, value string)) {
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
 	flag := func(key string, v bool) { number(key, int64(metrics.Flag(v))) }
 	set("type", o.Type)
-	set("timeout", n.timeoutText())
+	set("timeout", n.idleTimeoutText())
 	number("threadnum", int64(o.Threads))
 	set("datadir", o.DataDir)
 	set("logdir", o.LogDir)
@@ -49,7 +49,7 @@ func (n *Node) status(set func(key, value string)) {
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))
 	number("model_memory", n.sizeLimiter.size.Load())
 	number("max_model", o.MaxModel)
-	if n.sizeLimiter.fullError() != nil {
+	if n.sizeLimiter.modelFullError() != nil {
 		flag("model_full", true)
 	}
 	number("max_models", int64(n.files.Limit()))

@@ -47,7 +47,7 @@ var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": 
 // versionReport returns the metadata that are archived with a version of the present model: its configuration, its
 // epoch, its counts of updates and its quality.
 func (n *Node) versionReport() (r versions.Report, err error) {
-	if !n.isPrepared() {
+	if !n.hasEngineAndJournal() {
 		return r, n.checkReady()
 	}
 	if err := n.journal.Ready(); err != nil {

@@ -28,7 +28,7 @@ type trialHandlers struct {
 	consumers          *consumers.Service
 	now                func() time.Time
 	budget             scoringBudget
-	epochStart         epochStart
+	epochStart         epochStartCache
 
 	// These are the ordinary handlers of the four methods, to which a call is passed once its trial.Request has been
 	// removed.
@@ -62,7 +62,7 @@ func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
 		return interceptTrialCalls(m, usual, c.scoreAndLabel)
 	case "predict":
 		c.predict = usual
-		return interceptTrialCalls(m, usual, c.copyPrediction)
+		return interceptTrialCalls(m, usual, c.repeatPredictionOfOtherModel)
 	}
 	return usual
 }
@@ -185,9 +185,9 @@ func (c *trialHandlers) scoreAndLabel(ctx context.Context, req *rpc.Request, _ t
 	return c.label(ctx, req, report.Begin(out))
 }
 
-// epochStart remembers when the model's epoch began. An epoch's number is normally the timestamp of its start, but may
-// lie in the future if the clock that produced it was ahead.
-type epochStart struct {
+// epochStartCache remembers when the model's epoch began. An epoch's number is normally the timestamp of its start, but
+// may lie in the future if the clock that produced it was ahead.
+type epochStartCache struct {
 	mu    sync.Mutex
 	epoch uint64
 	began time.Time
@@ -195,7 +195,7 @@ type epochStart struct {
 
 // startOf returns when the given epoch began, which its number encodes. If that time is in the future, it returns the
 // time at which this was first noticed instead.
-func (s *epochStart) startOf(epoch uint64, now time.Time) time.Time {
+func (s *epochStartCache) startOf(epoch uint64, now time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -207,9 +207,9 @@ func (s *epochStart) startOf(epoch uint64, now time.Time) time.Time {
 	return s.began
 }
 
-// copyPrediction repeats a call of predict that the other model of the trial has answered. It stores the prediction
-// under the id of that model's prediction, so that one label can score both.
-func (c *trialHandlers) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+// repeatPredictionOfOtherModel repeats a call of predict that the other model of the trial has answered. It stores the
+// prediction under the id of that model's prediction, so that one label can score both.
+func (c *trialHandlers) repeatPredictionOfOtherModel(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	result, err := c.predict(ctx, req, nil)
 	if err != nil {
 		return nil, err

@@ -6,7 +6,7 @@ import (
 )
 
 func TestEpochFromTheFutureBeginsWhenItIsNoticed(t *testing.T) {
-	var start epochStart
+	var start epochStartCache
 	now := time.Unix(1e9, 0)
 	past, future := now.Add(-time.Hour), now.Add(24*time.Hour)
 	for i, c := range []struct{ number, now, want time.Time }{

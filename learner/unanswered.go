@@ -16,8 +16,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// noAnswerExplainer finds out why a model has no answer to a datum.
-type noAnswerExplainer struct {
+// emptyPredictionExplainer finds out why a model has no answer to a datum.
+type emptyPredictionExplainer struct {
 	model *sync.RWMutex
 
 	// counter is nil if the model does not count its examples.
@@ -28,23 +28,23 @@ type noAnswerExplainer struct {
 	hasColumns bool
 }
 
-// explain is the layer for predict that reports why the model has no answer, if the caller asks for that.
-func (u noAnswerExplainer) explain(m *service.Method, usual rpc.Handler) rpc.Handler {
+// wrapPredictHandler is the layer for predict that reports why the model has no answer, if the caller asks for that.
+func (u emptyPredictionExplainer) wrapPredictHandler(m *service.Method, usual rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		start := len(out)
 		out, err := usual(ctx, req, out)
-		if err != nil || !isUnanswered(out[start:]) || !optional.WantsRemarks(argumentsOf(req), 1) {
+		if err != nil || !isEmptyPrediction(out[start:]) || !optional.WantsRemarks(argumentsOf(req), 1) {
 			return out, err
 		}
 
 		prediction := mpack.Decode(new(mpack.NewReader(bytes.Clone(out[start:]))))
-		return optional.AppendWithRemark(out[:start], prediction, m, u.reason(argumentsOf(req))), nil
+		return optional.AppendWithRemark(out[:start], prediction, m, u.reasonForEmptyPrediction(argumentsOf(req))), nil
 	}
 }
 
-// isUnanswered reports whether prediction, an encoded result of predict, is [id, NaN], or [id, label, scores] without
-// scores.
-func isUnanswered(prediction []byte) bool {
+// isEmptyPrediction reports whether prediction, an encoded result of predict, is [id, NaN], or [id, label, scores]
+// without scores.
+func isEmptyPrediction(prediction []byte) bool {
 	r := mpack.NewReader(prediction)
 	d := mpack.Decode(&r)
 	fields := d.Array()
@@ -56,8 +56,8 @@ func isUnanswered(prediction []byte) bool {
 	return d.Array() == 0
 }
 
-// reason explains why the model has no answer to the datum in args, the arguments of predict.
-func (u noAnswerExplainer) reason(args mpack.Reader) string {
+// reasonForEmptyPrediction explains why the model has no answer to the datum in args, the arguments of predict.
+func (u emptyPredictionExplainer) reasonForEmptyPrediction(args mpack.Reader) string {
 	const untrained = "the model has learned no examples yet"
 	unknown := "the model knows none of the datum's keys (" + quoteFirstDatumKeys(args) + "), or their values are missing; get_columns lists the known keys"
 

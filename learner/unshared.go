@@ -21,7 +21,7 @@ func (n *Node) newUnsharedPersister() *unshared.Persister {
 			Complete: func() bool { return n.journal.Ready() == nil },
 			Fresh:    func() bool { return n.durable.Fresh() },
 			Updated:  func() bool { return n.updates.Load() > 0 },
-			Loaded:   n.files.lastLoaded, Load: n.loadOwnModelPart, Save: n.saveAs, Close: n.closeState,
+			Loaded:   n.files.lastLoaded, Load: n.loadInitialModel, Save: n.saveAs, Close: n.closeState,
 		},
 	})
 }
@@ -38,8 +38,8 @@ func (n *Node) useStateDirFromAgent(state *supervised.State) {
 	}
 }
 
-// loadOwnModelPart gives a starting node the model in the file at path.
-func (n *Node) loadOwnModelPart(path string) error {
+// loadInitialModel gives a starting node the model in the file at path.
+func (n *Node) loadInitialModel(path string) error {
 	f, err := modelfile.Read(path)
 	if err != nil {
 		return err

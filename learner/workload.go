@@ -49,7 +49,7 @@ func (n *Node) measureLoad(m *service.Method, next rpc.Handler) rpc.Handler {
 // workloadReport returns the node's load for proxies. It waits for no lock and no disk, because proxies would mistake a
 // slow answer for a failure.
 func (n *Node) workloadReport() workload.Report {
-	if !n.isPrepared() {
+	if !n.hasEngineAndJournal() {
 		return workload.Report{}
 	}
 	return workload.Report{

@@ -113,8 +113,8 @@ func (b *backend) currentCondition() serverCondition {
 	return c
 }
 
-// hasUnreportedMisses reports whether the server has missed updates and has not been told so yet.
-func (b *backend) hasUnreportedMisses() bool {
+// hasUnreportedMissedUpdates reports whether the server has missed updates and has not been told so yet.
+func (b *backend) hasUnreportedMissedUpdates() bool {
 	return b.missedUpdates.Load() != b.reportedMisses.Load()
 }
 
@@ -191,8 +191,8 @@ func (s *backendSet) retain(wanted func(coord.Identity) bool) {
 	}
 }
 
-// appendBusy appends the servers that have calls in flight to dst.
-func (s *backendSet) appendBusy(dst []*backend) []*backend {
+// appendServersWithCallsInFlight appends the servers that have calls in flight to dst.
+func (s *backendSet) appendServersWithCallsInFlight(dst []*backend) []*backend {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, b := range s.byID {
@@ -263,11 +263,11 @@ func (s *backendSet) startProbes(b *backend) {
 // probeIfSilent probes b if it has answered none of its calls for a while, and marks it as suspect or unreachable if it
 // does not answer the probe either.
 func (s *backendSet) probeIfSilent(b *backend, now time.Duration) {
-	calls, probe := b.flight.silentFor(now)
+	calls, probe := b.flight.timeWithoutAnswer(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
 		return
 	}
-	limit := silenceBeforeProbe(b.flight.lowestLatency())
+	limit := silenceBeforeProbe(b.flight.fastestMethodLatency())
 	if max(calls, probe) < limit {
 		return
 	}
@@ -292,9 +292,9 @@ func (s *backendSet) probeSoon(b *backend) {
 	s.startProbes(b)
 }
 
-// recordEnd updates the load, health and latency estimate of the server of the attempt a, which has ended with err or
-// nil.
-func (s *backendSet) recordEnd(c *call, a *attempt, err error) {
+// recordAttemptResult updates the load, health and latency estimate of the server of the attempt a, which has ended
+// with err or nil.
+func (s *backendSet) recordAttemptResult(c *call, a *attempt, err error) {
 	b := a.server
 	now := s.clock.now()
 	b.flight.end(c.class, now)
@@ -334,7 +334,7 @@ func (s *backendSet) markHealthy(b *backend, resetTimeouts bool) {
 // unneededProbeDuration.
 func (s *backendSet) probeUntilHealthy(b *backend) {
 	for n := 0; ; n++ {
-		pause, over := s.nextProbe(b)
+		pause, over := s.timeUntilNextProbe(b)
 		if over {
 			return
 		}
@@ -359,9 +359,9 @@ func (s *backendSet) probeUntilHealthy(b *backend) {
 	}
 }
 
-// nextProbe returns how long to wait before the next probe of b. The result over is true if b is not to be probed any
-// more.
-func (s *backendSet) nextProbe(b *backend) (wait time.Duration, over bool) {
+// timeUntilNextProbe returns how long to wait before the next probe of b. The result over is true if b is not to be
+// probed any more.
+func (s *backendSet) timeUntilNextProbe(b *backend) (wait time.Duration, over bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := serverCondition(b.condition.Load())

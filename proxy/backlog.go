@@ -38,7 +38,7 @@ func (l *callBacklog) end(now time.Duration) {
 }
 
 // timeWithoutProgress returns for how long the server has had calls without finishing any. Unlike
-// inFlightCalls.silentFor, it ignores probes, which a server answers even if its disk hangs.
+// inFlightCalls.timeWithoutAnswer, it ignores probes, which a server answers even if its disk hangs.
 func (l *callBacklog) timeWithoutProgress(now time.Duration) time.Duration {
 	if l.sentCalls.Load() == 0 {
 		return 0

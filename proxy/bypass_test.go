@@ -56,7 +56,7 @@ func setupManagedOn(t *testing.T, c coord.Coordinator) (*rpc.Client, []*server) 
 	}
 	cluster := p.cluster([]byte("c"), nil)
 	cluster.adoptPlacement(nil, m.Placement())
-	cluster.storeInProxy()
+	cluster.addToProxyCache()
 
 	for i, id := range m.Placement().Successors(nil, []byte(managedKey), len(servers)) {
 		servers[i] = byID[id]
@@ -169,8 +169,8 @@ func TestMissedUpdatesAreReportedOnce(t *testing.T) {
 
 		owner.withdrawn.Store(false)
 		time.Sleep(missedUpdatesReportTimeout)
-		if n := servers[0].called(); n != 1 || owner.hasUnreportedMisses() {
-			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.hasUnreportedMisses())
+		if n := servers[0].called(); n != 1 || owner.hasUnreportedMissedUpdates() {
+			t.Errorf("the owner has received %d reports, and is behind: %t", n, owner.hasUnreportedMissedUpdates())
 		}
 	})
 }
@@ -230,8 +230,8 @@ func TestReportToAnotherModel(t *testing.T) {
 		owner.missedUpdates.Add(1)
 		x.fail(manifest.MissedMethod+"0", 1, outcome.Misrouted)
 
-		if err := x.p.reportMissedUpdates(x.Context(), owner); err != nil || owner.hasUnreportedMisses() {
-			x.Errorf("it is behind: %t: %v", owner.hasUnreportedMisses(), err)
+		if err := x.p.reportMissedUpdates(x.Context(), owner); err != nil || owner.hasUnreportedMissedUpdates() {
+			x.Errorf("it is behind: %t: %v", owner.hasUnreportedMissedUpdates(), err)
 		}
 	})
 }

@@ -40,7 +40,7 @@ func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request
 	}
 	o := &mirroredClientCall{client: reply, outgoingCall: r, comparison: p.comparisons.getOrStart(pair), executingCluster: pair.Current, seed: rand.Uint64()}
 	o.params, o.key = withClusterName(r.params, pair.Challenger), bytes.Clone(key)
-	if m.Routing == service.Issuer && !p.hasMadePrediction(ctx, req.Batch, pair.Type, pair.Current, key) && p.hasMadePrediction(ctx, req.Batch, pair.Type, pair.Challenger, key) {
+	if m.Routing == service.Issuer && !p.isPredictionFromCluster(ctx, req.Batch, pair.Type, pair.Current, key) && p.isPredictionFromCluster(ctx, req.Batch, pair.Type, pair.Challenger, key) {
 		// The prediction's id comes from the challenger, which was the current model at that time. So the challenger
 		// must execute the call.
 		o.executingCluster = pair.Challenger
@@ -48,9 +48,9 @@ func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request
 	o.start(ctx, req.Batch)
 }
 
-// hasMadePrediction reports whether id comes from a prediction or choice that an active server of the cluster typ/name
-// has made.
-func (p *Proxy) hasMadePrediction(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
+// isPredictionFromCluster reports whether id comes from a prediction or choice that an active server of the cluster
+// typ/name has made.
+func (p *Proxy) isPredictionFromCluster(ctx context.Context, b *rpc.Batch, typ, name string, id []byte) bool {
 	c := p.clusterNamed(typ, name)
 	_, err := findServerByPredictionID(name, c.activeBackends(ctx, b), c.roster.Load(), id)
 	return err == nil

@@ -221,8 +221,8 @@ func (s *modelComparisonSet) handleGetScores(_ context.Context, req *rpc.Request
 	return mpack.AppendRaw(out, t.tally.Text()), nil
 }
 
-// copyCounts returns the counts of the updates that this proxy has copied to the challenger of pair.
-func (s *modelComparisonSet) copyCounts(pair wanted.Pair) routes.Copies {
+// countsOfMirroredUpdates returns the counts of the updates that this proxy has copied to the challenger of pair.
+func (s *modelComparisonSet) countsOfMirroredUpdates(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
@@ -240,7 +240,7 @@ func (s *modelComparisonSet) copyCounts(pair wanted.Pair) routes.Copies {
 // addStatusEntries calls set with one entry of get_proxy_status for each pair of a model and its challenger.
 func (s *modelComparisonSet) addStatusEntries(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
-		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copyCounts(pair)}.String())
+		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.countsOfMirroredUpdates(pair)}.String())
 	}
 }
 
@@ -251,7 +251,7 @@ var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 func (s *modelComparisonSet) collectMetrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {
-			c := s.copyCounts(pair)
+			c := s.countsOfMirroredUpdates(pair)
 			set(copiedCalls, float64(c.Copied), pair.Name, "executed")
 			set(copiedCalls, float64(c.Missed), pair.Name, "missed")
 		}

@@ -46,9 +46,9 @@ func newPrimaryIndex(ring *coord.Ring) *primaryIndex {
 	return &primaryIndex{ring: ring, shiftedRing: coord.NewRing(next)}
 }
 
-// isPrimary reports whether first, the owner of the point for key on ring, also owns the next point. The proxy of the
-// original C++ Jubatus then writes the key only to that server, which is called its primary.
-func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
+// isSoleOwnerInOriginalProxy reports whether first, the owner of the point for key on ring, also owns the next point.
+// The proxy of the original C++ Jubatus then writes the key only to that server, which is called its primary.
+func (c *cluster) isSoleOwnerInOriginalProxy(first *backend, ring *coord.Ring, key []byte) bool {
 	n := c.primaries.Load()
 	if n == nil || n.ring != ring {
 		n = newPrimaryIndex(ring)
@@ -84,7 +84,7 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 			return i, err == nil && !missed
 		case wasAnswered(err):
 			return i, true
-		case errors.Is(err, rpc.ErrTimeout) && !c.hasData():
+		case errors.Is(err, rpc.ErrTimeout) && !c.hasAnyNonEmptyResult():
 			// c.primary, which may have the only copy of the key, has timed out, and the second server has no data.
 			// Report the timeout, because the empty answer may be wrong.
 			return i, true
@@ -102,7 +102,7 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 func (c *call) mustAwaitOtherReplica(slowServer *backend) bool {
 	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
 	// no need to wait.
-	hasManifest := slices.ContainsFunc(c.failures, isOutdatedError)
+	hasManifest := slices.ContainsFunc(c.failures, isOutdatedManifestError)
 	if !c.mayReplicasDiffer() || hasManifest {
 		return false
 	}
@@ -110,9 +110,9 @@ func (c *call) mustAwaitOtherReplica(slowServer *backend) bool {
 	mayAnswer := serverCondition(slowServer.condition.Load()) != unreachable
 	switch c.primary {
 	case nil:
-		return mayAnswer && !c.hasData()
+		return mayAnswer && !c.hasAnyNonEmptyResult()
 	case slowServer:
-		return mayAnswer || !c.hasData()
+		return mayAnswer || !c.hasAnyNonEmptyResult()
 	default:
 		return false
 	}
@@ -130,8 +130,8 @@ func (c *call) findEndedAttempt(meets func(*attempt) bool) (i int, ok bool) {
 
 func (c *call) isAttemptOnPrimary(a *attempt) bool { return a.server == c.primary }
 
-// hasData reports whether any attempt of the call has returned a result that is not empty.
-func (c *call) hasData() bool {
+// hasAnyNonEmptyResult reports whether any attempt of the call has returned a result that is not empty.
+func (c *call) hasAnyNonEmptyResult() bool {
 	_, found := c.findEndedAttempt(hasNonEmptyResult)
 	return found
 }

@@ -38,13 +38,13 @@ func failureToReport(failures []error) error {
 	return failures[0]
 }
 
-// clientError converts the error of a call to a server into the error that the client receives.
-func clientError(err error) error {
+// convertErrorForClient converts the error of a call to a server into the error that the client receives.
+func convertErrorForClient(err error) error {
 	var remote *rpc.RemoteError
 	var system *rpc.SystemError
 	switch {
 	case errors.As(err, &remote):
-		return serverError(remote)
+		return convertServerError(remote)
 	case errors.Is(err, rpc.ErrConnect):
 		return errConnect
 	case errors.Is(err, rpc.ErrTimeout):
@@ -78,8 +78,8 @@ func markMaybeExecuted(err error) error {
 	return errors.New(err.Error() + outcome.Partial)
 }
 
-// serverError converts an error that a server has returned into the error that the client receives.
-func serverError(remote *rpc.RemoteError) error {
+// convertServerError converts an error that a server has returned into the error that the client receives.
+func convertServerError(remote *rpc.RemoteError) error {
 	const prefix = outcome.ProxyPrefix
 	r := mpack.NewReader(remote.Object)
 	if s, err := r.Raw(); err == nil {
@@ -108,15 +108,16 @@ func isNotExecutedError(err error) bool {
 	return isRemoteError(err) && outcome.Of(err).Retry == outcome.Elsewhere
 }
 
-// isOutdatedError reports whether a server has refused a call because it was routed by an older manifest than the
-// server's.
-func isOutdatedError(err error) bool { return outcome.Has(err, outcome.Outdated) }
+// isOutdatedManifestError reports whether a server has refused a call because it was routed by an older manifest than
+// the server's.
+func isOutdatedManifestError(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
 // isMisroutedError reports whether a call has reached a server of another model, which may also have another type.
 func isMisroutedError(err error) bool { return outcome.Has(err, outcome.Misrouted, outcome.NoMethod) }
 
-// isReplacingError reports whether a server has refused a call because a load or a rollback is replacing its model.
-func isReplacingError(err error) bool { return outcome.Has(err, outcome.Replacing) }
+// isModelBeingReplacedError reports whether a server has refused a call because a load or a rollback is replacing its
+// model.
+func isModelBeingReplacedError(err error) bool { return outcome.Has(err, outcome.Replacing) }
 
 // isJournalError reports whether a call has failed because its server cannot journal updates.
 func isJournalError(err error) bool { return outcome.Has(err, outcome.NotLearning) }

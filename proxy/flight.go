@@ -45,9 +45,9 @@ func (f *inFlightCalls) end(class workload.Class, now time.Duration) {
 	f.load.Add(-1)
 }
 
-// longestBacklogAge returns the longest time for which the server has had calls of one class without finishing any of
-// them.
-func (f *inFlightCalls) longestBacklogAge(now time.Duration) (age time.Duration) {
+// longestTimeWithoutProgress returns the longest time for which the server has had calls of one class without finishing
+// any of them.
+func (f *inFlightCalls) longestTimeWithoutProgress(now time.Duration) (age time.Duration) {
 	for i := range f.backlogs {
 		age = max(age, f.backlogs[i].timeWithoutProgress(now))
 	}
@@ -82,9 +82,9 @@ func (f *inFlightCalls) endProbe(now time.Duration, answered bool) bool {
 	return f.lastAnswer.Load() > f.probeSentAt.Swap(0) || answered
 }
 
-// silentFor returns two durations: how long the server has had calls in flight without answering any, and how long the
-// present probe has been unanswered. An answer to a call or a probe restarts both.
-func (f *inFlightCalls) silentFor(now time.Duration) (calls, probe time.Duration) {
+// timeWithoutAnswer returns two durations: how long the server has had calls in flight without answering any, and how
+// long the present probe has been unanswered. An answer to a call or a probe restarts both.
+func (f *inFlightCalls) timeWithoutAnswer(now time.Duration) (calls, probe time.Duration) {
 	heard := time.Duration(f.lastAnswer.Load())
 	if f.load.Load() > 0 {
 		calls = now - heard
@@ -95,12 +95,12 @@ func (f *inFlightCalls) silentFor(now time.Duration) (calls, probe time.Duration
 	return calls, probe
 }
 
-// lowestLatency returns the smallest latency estimate among the server's methods.
-func (f *inFlightCalls) lowestLatency() (usual time.Duration) {
+// fastestMethodLatency returns the smallest latency estimate among the server's methods.
+func (f *inFlightCalls) fastestMethodLatency() (lowest time.Duration) {
 	for i := range f.latencies {
-		if t := time.Duration(f.latencies[i].Load()); t > 0 && (usual == 0 || t < usual) {
-			usual = t
+		if t := time.Duration(f.latencies[i].Load()); t > 0 && (lowest == 0 || t < lowest) {
+			lowest = t
 		}
 	}
-	return usual
+	return lowest
 }

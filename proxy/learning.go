@@ -110,5 +110,5 @@ func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) b
 	if class.Writes() {
 		return b.flight.backlogs[class].timeWithoutProgress(now) < updateFailoverDelay
 	}
-	return b.flight.longestBacklogAge(now) < queryFailoverDelay
+	return b.flight.longestTimeWithoutProgress(now) < queryFailoverDelay
 }

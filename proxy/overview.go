@@ -11,9 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
-// newOverview returns the component that serves the activity of the proxy and its clusters to "jubatus top" and the web
-// page.
-func (p *Proxy) newOverview() *overview.Node {
+// newActivityOverview returns the component that serves the activity of the proxy and its clusters to "jubatus top" and
+// the web page.
+func (p *Proxy) newActivityOverview() *overview.Node {
 	o := overview.Options{
 		Settings: p.opt.Overview,
 		Kind:     activity.Proxy,

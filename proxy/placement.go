@@ -106,8 +106,8 @@ func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 	c.placement.Store(next)
 }
 
-// owners appends the first n owners of key in placement to dst.
-func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
+// appendKeyOwners appends the first n owners of key in placement to dst.
+func (p *Proxy) appendKeyOwners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
 	var memory [4]string
 	for _, id := range placement.Successors(memory[:0], key, n) {
 		// Skip duplicates, which occur if a new server has taken the address of a member that is down.

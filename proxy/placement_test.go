@@ -168,8 +168,8 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			time.Sleep(time.Millisecond) // until its first probe has failed
 
 			c.adoptPlacement(c.placement.Load(), test.next(x).Placement())
-			if got := owner.currentCondition() == healthy; got != test.returned || owner.hasUnreportedMisses() == test.returned {
-				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.hasUnreportedMisses())
+			if got := owner.currentCondition() == healthy; got != test.returned || owner.hasUnreportedMissedUpdates() == test.returned {
+				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.hasUnreportedMissedUpdates())
 			}
 		})
 	}

@@ -84,9 +84,9 @@ func (c *call) discardPrediction(a *attempt) {
 	a.id = 0
 }
 
-// discardEverywhere forwards a client's request to discard predictions to all active servers, because the client does
-// not know which of them has the predictions. It replies without waiting for the servers.
-func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []byte, to *cluster, reply replier) {
+// discardPredictionOnAllServers forwards a client's request to discard predictions to all active servers, because the
+// client does not know which of them has the predictions. It replies without waiting for the servers.
+func (p *Proxy) discardPredictionOnAllServers(ctx context.Context, b *rpc.Batch, params []byte, to *cluster, reply replier) {
 	ids, err := attemptid.ReadParams(params)
 	if err != nil {
 		reply.Fail(b, rpc.ErrArgument)
@@ -104,9 +104,9 @@ func (p *Proxy) discardEverywhere(ctx context.Context, b *rpc.Batch, params []by
 	reply.Send(b, mpack.AppendNil(nil))
 }
 
-// sendDiscard asks the server at addr to discard the predictions whose attempt ids are in params. The server may delay
-// its answer, so the call does not use the connections for queries.
-func (p *Proxy) sendDiscard(ctx context.Context, addr string, params []byte) error {
+// sendDiscardPrediction asks the server at addr to discard the predictions whose attempt ids are in params. The server
+// may delay its answer, so the call does not use the connections for queries.
+func (p *Proxy) sendDiscardPrediction(ctx context.Context, addr string, params []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
 	defer cancel()
 	_, err := p.commitPool.Call(ctx, addr, 0, attemptid.Discard.Name, params)

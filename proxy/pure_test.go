@@ -337,7 +337,7 @@ func TestClientError(t *testing.T) {
 		"too many session":         &rpc.CallError{Kind: rpc.ErrTooManySessions},
 		"other":                    errors.New("other"),
 	} {
-		if got := clientError(err); got.Error() != want {
+		if got := convertErrorForClient(err); got.Error() != want {
 			t.Errorf("%v: %q, want %q", err, got, want)
 		}
 	}
@@ -352,7 +352,7 @@ func TestErrorsOfServers(t *testing.T) {
 		"\x92\xa1a\x01":                        `rpc_server error: ["a", 1]`,
 		"\xc3":                                 "rpc_server error: true",
 	} {
-		if got := clientError(&rpc.RemoteError{Object: []byte(object)}).Error(); got != want {
+		if got := convertErrorForClient(&rpc.RemoteError{Object: []byte(object)}).Error(); got != want {
 			t.Errorf("% x: %q, want %q", object, got, want)
 		}
 	}

@@ -10,9 +10,9 @@ func TestRecordedOutcomes(t *testing.T) {
 	outcometest.Check(t, "proxy", func(err error) string {
 		var treatment string
 		switch {
-		case isOutdatedError(err):
+		case isOutdatedManifestError(err):
 			treatment = "refresh"
-		case isReplacingError(err):
+		case isModelBeingReplacedError(err):
 			treatment = "wait"
 		case isNotExecutedError(err):
 			treatment = "reroute"

@@ -184,7 +184,7 @@ func (x *testRing) activate(servers ...int) {
 func (x *testRing) learn() *cluster {
 	c := x.p.cluster([]byte("c"), nil)
 	c.adoptPlacement(nil, x.first.Placement())
-	c.storeInProxy()
+	c.addToProxyCache()
 	return c
 }
 

@@ -208,8 +208,8 @@ func TestSilentOwnerIsBehind(t *testing.T) {
 		x.Cleanup(x.servers[0].accept.freeze())
 		x.expectCall("clear_row", isUnsure, "clear_row1")
 
-		if !x.backend(0).hasUnreportedMisses() || x.backend(1).hasUnreportedMisses() {
-			x.Errorf("the owners are behind: %t and %t", x.backend(0).hasUnreportedMisses(), x.backend(1).hasUnreportedMisses())
+		if !x.backend(0).hasUnreportedMissedUpdates() || x.backend(1).hasUnreportedMissedUpdates() {
+			x.Errorf("the owners are behind: %t and %t", x.backend(0).hasUnreportedMissedUpdates(), x.backend(1).hasUnreportedMissedUpdates())
 		}
 	})
 }

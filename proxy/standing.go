@@ -42,7 +42,7 @@ func (p *Proxy) registerPingMethod() {
 		if p.checkReady() != nil || p.hasFaultyLocalServer() {
 			level = standing.Unready
 		}
-		if p.isCutOff() {
+		if p.isMachinePartitioned() {
 			level = standing.Isolated
 		}
 		if q != nil {

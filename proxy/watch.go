@@ -67,7 +67,7 @@ func (p *Proxy) watchCalls() {
 
 		// Check for calls in flight again after setting stopped, because a call that began just before has not woken
 		// the clock.
-		if len(p.backends.appendBusy(nil)) == 0 {
+		if len(p.backends.appendServersWithCallsInFlight(nil)) == 0 {
 			if !wait.For(p.ctx, clock.wake) {
 				return
 			}
@@ -107,7 +107,7 @@ type overdueCall struct {
 // their servers' health. elapsed is how far the clock has advanced since the previous examination. It reports whether
 // any call was in flight.
 func (w *callWatcher) examineCallsInFlight(elapsed time.Duration) (busy bool) {
-	w.servers = w.p.backends.appendBusy(w.servers[:0])
+	w.servers = w.p.backends.appendServersWithCallsInFlight(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
 	}
@@ -170,11 +170,11 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	}
 
 	health := serverCondition(a.server.condition.Load())
-	if rival := c.findConcurrentServer(i); rival != nil && health == healthy {
+	if rival := c.findServerRunningSameQuery(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
 		bothAnswer := a.server.answeredAfter(a.sentAt) && rival.answeredAfter(a.sentAt)
 		if bothAnswer && waited >= announceReplyAfter {
-			c.announceReply(&w.batch)
+			c.signalReplyInProgress(&w.batch)
 		}
 		return
 	}
@@ -204,8 +204,8 @@ func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
 	}
 }
 
-// findConcurrentServer returns a healthy server that is working on the same query as the i-th attempt, or nil.
-func (c *call) findConcurrentServer(i int) *backend {
+// findServerRunningSameQuery returns a healthy server that is working on the same query as the i-th attempt, or nil.
+func (c *call) findServerRunningSameQuery(i int) *backend {
 	// In a broadcast, every server must answer, so none can take the place of another.
 	if c.m.Routing == service.Broadcast {
 		return nil
@@ -236,9 +236,9 @@ func (b *backend) answeredAfter(t time.Duration) bool {
 	return time.Duration(b.flight.lastAnswer.Load()) > t
 }
 
-// announceReply tells the client that its reply is being computed, which keeps the client from hedging through another
-// gateway.
-func (c *call) announceReply(b *rpc.Batch) {
+// signalReplyInProgress tells the client that its reply is being computed, which keeps the client from hedging through
+// another gateway.
+func (c *call) signalReplyInProgress(b *rpc.Batch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if reply, ok := c.reply.(*rpc.Reply); ok && !c.clientAnswered {
@@ -337,5 +337,5 @@ func (c *call) respondNow(b *rpc.Batch) {
 	if !c.clientAnswered {
 		c.respond(b)
 	}
-	c.endAttempt()
+	c.countEndedAttemptAndUnlock()
 }

@@ -117,9 +117,9 @@ func (p *Proxy) hasFaultyLocalServer() bool {
 	return slices.ContainsFunc(*p.faultyServerReports.Load(), func(r health.Report) bool { return r.Server.Host == p.opt.Addr })
 }
 
-// isCutOff reports whether this machine seems to be cut off from the others: a local server has unregistered itself
-// because of a fault, and a server on another host cannot be reached.
-func (p *Proxy) isCutOff() bool {
+// isMachinePartitioned reports whether this machine seems to be cut off from the others: a local server has
+// unregistered itself because of a fault, and a server on another host cannot be reached.
+func (p *Proxy) isMachinePartitioned() bool {
 	return p.hasFaultyLocalServer() && p.backends.countFailedHosts(p.opt.Addr) > 0
 }
 

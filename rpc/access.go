@@ -180,9 +180,9 @@ func (c *conn) mayCall(m *method) bool {
 	return c.role.Includes(m.role) || c.role == role.Query && m.allowsQueryRole
 }
 
-// redactor returns the function that must filter the result of the current call of m, or nil if the caller may see all
-// of it.
-func (c *conn) redactor(m *method) access.Redactor {
+// resultRedactor returns the function that must filter the result of the current call of m, or nil if the caller may
+// see all of it.
+func (c *conn) resultRedactor(m *method) access.Redactor {
 	if c.role != role.Query || !m.allowsQueryRole {
 		return nil
 	}
@@ -212,11 +212,11 @@ func (c *conn) admitMemberOrDeny(m *method) *method {
 		c.changeCaller(cert.Caller{Role: cert.Node})
 		return m
 	}
-	return c.deniedMethod(m, m.role)
+	return c.accessDeniedMethod(m, m.role)
 }
 
-// deniedMethod returns a substitute for m whose handler fails, because the caller lacks the required role, need.
-func (c *conn) deniedMethod(m *method, need role.Role) *method {
+// accessDeniedMethod returns a substitute for m whose handler fails, because the caller lacks the required role, need.
+func (c *conn) accessDeniedMethod(m *method, need role.Role) *method {
 	c.stopReading = c.role == role.None
 	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
@@ -243,7 +243,7 @@ type auditAndRedaction struct {
 
 // auditAndRedactionFor returns how the current call of m must be audited and redacted, or nil if it needs neither.
 func (c *conn) auditAndRedactionFor(m *method) *auditAndRedaction {
-	if redact := c.redactor(m); redact != nil {
+	if redact := c.resultRedactor(m); redact != nil {
 		return &auditAndRedaction{redact: redact}
 	}
 	ownTraffic := m.name == methodMix && c.role == role.Node

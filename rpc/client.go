@@ -127,7 +127,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 		c.pendingPool.Put(p)
 		return nil, err
 	}
-	more := c.timeToSendQueued()
+	more := c.transferTimeOfQueuedRequests()
 	// A lone caller is going to wait anyway, so it writes the request itself if that is too small to block. Otherwise
 	// the writer goroutine combines the requests of several callers.
 	if c.state == stateOpen && !c.writing && c.awaitedResponses == 1 && len(c.queuedBuffers) == 0 && len(c.out) <= minBufferSize {

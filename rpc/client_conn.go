@@ -235,14 +235,14 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	c.updateMemoryBudget()
 	ca.endOffset = c.queuedBytes
 	if !ca.deadline.IsZero() {
-		ca.deadline = ca.deadline.Add(c.timeToSendQueued())
+		ca.deadline = ca.deadline.Add(c.transferTimeOfQueuedRequests())
 		c.scheduleExpiry(ca.deadline)
 	}
 	return nil
 }
 
-// timeToSendQueued returns how long it may take to send all requests so far. The caller holds c.mu.
-func (c *Client) timeToSendQueued() time.Duration {
+// transferTimeOfQueuedRequests returns how long it may take to send all requests so far. The caller holds c.mu.
+func (c *Client) transferTimeOfQueuedRequests() time.Duration {
 	return TransferTime(int(c.queuedBytes-c.writtenBytes) + c.currentWriteLen)
 }
 

@@ -54,7 +54,7 @@ func (c *Client) readLoop() {
 			// The call for this response has timed out, so the response is dropped.
 		case len(errObj) == 1 && errObj[0] == 0xc0:
 			if _, keeps := ca.handler.(*pendingResponseHandler); keeps {
-				result = in.retainBytes(result)
+				result = in.detachBytes(result)
 			}
 			ca.handler.HandleResponse(&batch, ca.index, result, nil)
 		default:

@@ -259,7 +259,7 @@ func (c *conn) dispatch() {
 	c.extendIdleTimeoutForProxy()
 	m := c.lookupMethod()
 	if m != nil && c.req.Caller.Models != "" && m.isAccessControlled() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
-		m = c.deniedMethod(m, role.Node)
+		m = c.accessDeniedMethod(m, role.Node)
 	} else if m != nil && !c.mayCall(m) {
 		m = c.admitMemberOrDeny(m)
 	}
@@ -355,7 +355,7 @@ func (c *conn) invoke(m *method) (out []byte, err error) {
 		return nil, c.schedule.abortErr
 	}
 	defer c.recoverPanic(m, &err)
-	if redact := c.redactor(m); redact != nil {
+	if redact := c.resultRedactor(m); redact != nil {
 		return c.invokeRedacted(m, redact)
 	}
 	return m.sync(c.ctx, &c.req, c.out)

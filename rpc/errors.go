@@ -125,12 +125,12 @@ func (e *CallError) Error() string { return e.Kind.Error() }
 // Unwrap returns the kind, the cause if there is one, and an internal error that says how far the call got.
 func (e *CallError) Unwrap() []error {
 	if e.Cause == nil {
-		return []error{e.Kind, e.outcomeKind()}
+		return []error{e.Kind, e.errorKind()}
 	}
-	return []error{e.Kind, e.Cause, e.outcomeKind()}
+	return []error{e.Kind, e.Cause, e.errorKind()}
 }
 
-func (e *CallError) outcomeKind() *outcome.Kind {
+func (e *CallError) errorKind() *outcome.Kind {
 	connecting := errors.Is(e.Kind, ErrConnect)
 	switch {
 	case connecting && cert.IsTLSError(e.Cause):

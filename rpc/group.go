@@ -93,16 +93,16 @@ func (g *threadGroup) hasWaiters() bool {
 	return waiting > 0
 }
 
-// isUncontended reports whether no other call competes with the call that has the given serial number: a thread is
+// hasNoCompetingCall reports whether no other call competes with the call that has the given serial number: a thread is
 // free, and no later call has begun to execute.
-func (g *threadGroup) isUncontended(serial uint64) bool {
+func (g *threadGroup) hasNoCompetingCall(callSerial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.free > 0 && g.serial == serial
+	return g.free > 0 && g.serial == callSerial
 }
 
-// lastSerial returns the serial number of the last call that began to execute.
-func (g *threadGroup) lastSerial() uint64 {
+// lastCallSerial returns the serial number of the last call that began to execute.
+func (g *threadGroup) lastCallSerial() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.serial

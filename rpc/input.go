@@ -226,9 +226,9 @@ func (in *messageReader) resize(size int) error {
 // minBufferSize bytes are free.
 func bytesCountedInBudget(size int) int { return max(0, size-minBufferSize) }
 
-// retainBytes returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A
+// detachBytes returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A
 // small part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
-func (in *messageReader) retainBytes(part []byte) []byte {
+func (in *messageReader) detachBytes(part []byte) []byte {
 	if len(part) <= largeBufferSize && (!in.bufPreallocated || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
 	}

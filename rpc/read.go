@@ -55,7 +55,7 @@ func (c *conn) read() (more bool, err error) {
 			if incomplete && now >= c.messageDeadline() {
 				return false, nil
 			}
-			if c.idleTimeout > 0 && now >= c.idleCloseTime() && !c.async.isBusy() {
+			if c.idleTimeout > 0 && now >= c.idleDeadline() && !c.async.isBusy() {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -82,7 +82,7 @@ func (c *conn) messageDeadline() time.Duration {
 func (c *conn) setReadDeadline() {
 	c.readDeadline = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
-		c.readDeadline = c.idleCloseTime()
+		c.readDeadline = c.idleDeadline()
 		// The idle time has passed, but calls are in flight, so check again after another timeout.
 		if now := c.s.now(); c.readDeadline <= now {
 			c.readDeadline = now + t
@@ -101,8 +101,8 @@ func (c *conn) setReadDeadline() {
 	}
 }
 
-// idleCloseTime returns when the connection is closed if it stays idle, by the server's clock.
-func (c *conn) idleCloseTime() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
+// idleDeadline returns when the connection is closed if it stays idle, by the server's clock.
+func (c *conn) idleDeadline() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
 // extendIdleTimeoutForProxy extends the idle timeout if the caller is a proxy or another server, so that the caller
 // closes an idle connection first. Otherwise its next call could race with the server closing the connection.
@@ -135,13 +135,13 @@ func (c *conn) drain() (more bool) {
 		c.cachedNow = now
 		return true
 	}
-	return c.s.opt.Stopping != nil && c.clientPipelines && c.awaitLateRequests()
+	return c.s.opt.Stopping != nil && c.clientPipelines && c.awaitRequestsDuringShutdown()
 }
 
-// awaitLateRequests waits briefly for further requests to a stopping server, and reports whether any arrived. They are
-// refused. A client that pipelines its calls always has some on their way, and needs these replies to know that they
-// were not executed.
-func (c *conn) awaitLateRequests() (more bool) {
+// awaitRequestsDuringShutdown waits briefly for further requests to a stopping server, and reports whether any arrived.
+// They are refused. A client that pipelines its calls always has some on their way, and needs these replies to know
+// that they were not executed.
+func (c *conn) awaitRequestsDuringShutdown() (more bool) {
 	if c.async.isBusy() {
 		c.async.waitUntilIdle()
 		c.cachedNow = c.s.now()

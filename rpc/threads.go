@@ -75,7 +75,7 @@ func (r *Request) Check(mayWait bool) error {
 		return nil
 	case t.group == &threads.long && (ran < longCallTimeSlice || !threads.long.hasWaiters()):
 		return nil
-	case t.group == &threads.short && threads.short.isUncontended(t.serial):
+	case t.group == &threads.short && threads.short.hasNoCompetingCall(t.serial):
 		// No other call needs the thread, so this one keeps it.
 		return nil
 	case !mayWait:
@@ -216,13 +216,13 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 		defer ticker.Stop()
 		tick = ticker.C
 	}
-	client := c.fairnessKey()
+	client := c.fairQueueKey()
 	g.enqueue(client, t.wake)
 	for {
 		var err error
 		select {
 		case <-t.wake:
-			t.group, t.runningSince, t.serial = g, c.s.now(), g.lastSerial()
+			t.group, t.runningSince, t.serial = g, c.s.now(), g.lastCallSerial()
 			return nil
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
@@ -279,9 +279,9 @@ func (c *conn) isDisconnected() bool {
 	return err == io.EOF
 }
 
-// fairnessKey returns the key by which waiting calls are grouped as one client. That is the connection, or the host for
-// calls through HTTP, whose clients open a connection for each call in flight.
-func (c *conn) fairnessKey() any {
+// fairQueueKey returns the key by which waiting calls are grouped as one client. That is the connection, or the host
+// for calls through HTTP, whose clients open a connection for each call in flight.
+func (c *conn) fairQueueKey() any {
 	if c.isInMemory {
 		if host, _, err := net.SplitHostPort(c.req.Remote.String()); err == nil {
 			return host

@@ -109,7 +109,7 @@ func New(o Options) *Agent {
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
 	a.watchCtx, a.stopWatching = context.WithCancel(context.Background())
 	a.server = a.newServer()
-	a.overview = a.newOverview()
+	a.overview = a.newActivityOverview()
 	web.Attach(a.server, web.Options{
 		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
 		Overview: a.overview, Ready: a.checkReady, Log: o.Log,
@@ -275,7 +275,7 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				a.Log.Error(err.Error())
 				failures++
 				a.executeActions(a.scheduler.recordStartFailure(c, err.Error(), time.Now()))
-				a.queueWaitersToWake(c)
+				a.deferWakingWaiters(c)
 			}
 		case terminate, retire:
 			if err := a.processByChild[c].signal(stopSignals[next.kind]); err != nil {
@@ -294,16 +294,16 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				// The error is ignored, because the file may not exist.
 				os.Remove(a.outputPath(c))
 			}
-			a.releaseDirectory(c)
-			a.queueWaitersToWake(c)
+			a.releaseStateDirectory(c)
+			a.deferWakingWaiters(c)
 		}
 	}
 	return failures
 }
 
-// queueWaitersToWake records that the process of c has ended or was restarted. The calls that wait for that are only
+// deferWakingWaiters records that the process of c has ended or was restarted. The calls that wait for that are only
 // released after the state is saved: a call must not report a server as stopped that the next agent would start again.
-func (a *Agent) queueWaitersToWake(c *child) {
+func (a *Agent) deferWakingWaiters(c *child) {
 	a.waitersToWake = append(a.waitersToWake, a.waiters[c]...)
 	delete(a.waiters, c)
 }
@@ -334,7 +334,7 @@ func (a *Agent) spawn(c *child) error {
 		}
 		c.Cluster, c.Args = parseCoordinationAddress(a.Where), a.commandLine(&c.serverSpec)
 	}
-	a.assignDirectory(c, time.Now())
+	a.assignStateDirectory(c, time.Now())
 
 	// Save first, so that the next agent can find the process by its command line if this agent is killed before it has
 	// recorded the process id.
@@ -356,7 +356,7 @@ func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forked - pid: %d", p.pid))
 	a.scheduler.recordSpawn(c, p.pid, p.startTime, time.Now())
 	a.watchProcess(c, p)
-	a.queueWaitersToWake(c)
+	a.deferWakingWaiters(c)
 	return nil
 }
 
@@ -461,7 +461,7 @@ func (a *Agent) deleteNodesInBackground(c *child) {
 		if err := a.deleteNodes(ctx, &s); err != nil {
 			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.logName(), err))
 		}
-		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.scheduler.recordCleanup(c, time.Now())) })
+		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.scheduler.recordNodesDeleted(c, time.Now())) })
 	})
 }
 
@@ -535,7 +535,7 @@ func (a *Agent) adoptChildren() error {
 			a.watchProcess(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
 			a.executeActions(a.scheduler.adopt(c, true, time.Now()))
-			if c.State != Stopping && (a.isOutdated(&c.serverSpec) || c.Port == a.Gateway) {
+			if c.State != Stopping && (a.hasOutdatedOptions(&c.serverSpec) || c.Port == a.Gateway) {
 				a.Log.Info(c.logName() + " is restarted, because the options for servers have changed")
 				a.executeActions(a.scheduler.restart(c, time.Now()))
 			}
@@ -544,7 +544,7 @@ func (a *Agent) adoptChildren() error {
 				c.logName(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
 			a.Log.Info(c.logName() + " has ended and is not started again: the machine was booted")
-			a.releaseDirectory(c)
+			a.releaseStateDirectory(c)
 			a.scheduler.ports.rememberLastUser(releasedPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))

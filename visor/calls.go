@@ -126,7 +126,7 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 	result := -1
 	a.runOnLoop(ctx, func() {
 		if err := a.validateAndStartServers(target, number, &o); err != nil {
-			a.logRejected(err)
+			a.logRejectedRequest(err)
 			return
 		}
 		result = 0
@@ -134,8 +134,8 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 	return result, nil
 }
 
-// logRejected logs err as the reason why a call is not executed.
-func (a *Agent) logRejected(err error) {
+// logRejectedRequest logs err as the reason why a call is not executed.
+func (a *Agent) logRejectedRequest(err error) {
 	var refused *startRefusedError
 	if !errors.As(err, &refused) {
 		refused = &startRefusedError{lines: []string{err.Error()}}
@@ -232,7 +232,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	program, name, ok := parseTarget(target)
 	of := func(c *child) bool { return c.Program == program && c.Name == name }
 	if a.Wanted.Has(a.Programs[program], name) {
-		a.logRejected(errManagedModel(name))
+		a.logRejectedRequest(errManagedModel(name))
 		return -1, nil
 	}
 	failures := 0
@@ -250,7 +250,7 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	if failures > 0 {
 		return -failures, nil
 	}
-	return 0, a.awaitAll(ctx, ends)
+	return 0, a.awaitChildExits(ctx, ends)
 }
 
 // newSingleServerHandler returns a handler for an RPC method whose argument is the id of one server. The handler
@@ -282,7 +282,7 @@ func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(
 		if result != 0 {
 			return result, nil
 		}
-		if err := a.awaitAll(ctx, ends); err != nil {
+		if err := a.awaitChildExits(ctx, ends); err != nil {
 			return -1, err
 		}
 		a.runOnLoop(ctx, func() {
@@ -308,8 +308,8 @@ func (a *Agent) addWaiters(match func(*child) bool) []chan struct{} {
 	return ends
 }
 
-// awaitAll waits until all of ends are closed. It fails if ctx is done or the agent stops first.
-func (a *Agent) awaitAll(ctx context.Context, ends []chan struct{}) error {
+// awaitChildExits waits until all of ends are closed. It fails if ctx is done or the agent stops first.
+func (a *Agent) awaitChildExits(ctx context.Context, ends []chan struct{}) error {
 	for _, end := range ends {
 		select {
 		case <-end:

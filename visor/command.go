@@ -78,9 +78,9 @@ func (o *Options) commandLine(s *serverSpec) []string {
 // hasJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state directory.
 func (s *serverSpec) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
-// isOutdated reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with other
-// options than it would get now, and can be restarted without losing data.
-func (o *Options) isOutdated(s *serverSpec) bool {
+// hasOutdatedOptions reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with
+// other options than it would get now, and can be restarted without losing data.
+func (o *Options) hasOutdatedOptions(s *serverSpec) bool {
 	if o.Wanted == nil || !s.hasJournal() || !o.usesCoordinationService(s.Cluster) {
 		return false
 	}

@@ -15,16 +15,16 @@ func TestOptionsForAllServers(t *testing.T) {
 	o := Options{FileMode: 0o600, Log: slog.New(slog.DiscardHandler), Wanted: &wanted.Reconciler{Options: []string{"--memory", "1", "--sync", "always"}}}
 	start := DefaultStartOptions()
 	s := &serverSpec{Program: "jubastat", Type: "stat", Name: "old", Options: start.storedOptions()}
-	if s.Args = o.commandLine(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.isOutdated(s) {
-		t.Errorf("%q, outdated: %t", s.Args, o.isOutdated(s))
+	if s.Args = o.commandLine(s); !strings.HasSuffix(strings.Join(s.Args, " "), "--memory 1 --sync always") || o.hasOutdatedOptions(s) {
+		t.Errorf("%q, outdated: %t", s.Args, o.hasOutdatedOptions(s))
 	}
 	o.Wanted.Options[3] = "second"
-	if !o.isOutdated(s) {
+	if !o.hasOutdatedOptions(s) {
 		t.Error("the server continues with another --sync")
 	}
 	s.Options.Mixer = "random_mixer" // which refuses --sync, and would lose its model in a restart
-	if got := strings.Join(o.commandLine(s), " "); strings.Contains(got, "--sync") || !strings.Contains(got, "--memory") || o.isOutdated(s) {
-		t.Errorf("%s, outdated: %t", got, o.isOutdated(s))
+	if got := strings.Join(o.commandLine(s), " "); strings.Contains(got, "--sync") || !strings.Contains(got, "--memory") || o.hasOutdatedOptions(s) {
+		t.Errorf("%s, outdated: %t", got, o.hasOutdatedOptions(s))
 	}
 }
 

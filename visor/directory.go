@@ -25,11 +25,11 @@ import (
 // have no suffix, and are never renamed or pruned.
 const assignedDirSuffix = ".current"
 
-// serversDir returns the folder that contains the state directories of all children.
-func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers") }
+// stateDirsFolder returns the folder that contains the state directories of all children.
+func (a *Agent) stateDirsFolder() string { return filepath.Join(a.StateDir, "servers") }
 
-// assignDirectory gives a state directory to a child that needs one, before its process is started.
-func (a *Agent) assignDirectory(c *child, now time.Time) {
+// assignStateDirectory gives a state directory to a child that needs one, before its process is started.
+func (a *Agent) assignStateDirectory(c *child, now time.Time) {
 	if c.Directory != nil || c.Cluster.Embedded || !c.hasJournal() {
 		return
 	}
@@ -42,12 +42,12 @@ func (a *Agent) assignDirectory(c *child, now time.Time) {
 		since = c.Started
 	}
 	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000") + assignedDirSuffix
-	c.Directory = &supervised.State{Dir: filepath.Join(a.serversDir(), c.Type+"_"+c.Name, name), Since: since}
+	c.Directory = &supervised.State{Dir: filepath.Join(a.stateDirsFolder(), c.Type+"_"+c.Name, name), Since: since}
 }
 
-// releaseDirectory deletes the state directory of c if its server has stopped properly, and so has shared or saved its
-// data. After any other end, it keeps the directory, which may have the only copy.
-func (a *Agent) releaseDirectory(c *child) {
+// releaseStateDirectory deletes the state directory of c if its server has stopped properly, and so has shared or saved
+// its data. After any other end, it keeps the directory, which may have the only copy.
+func (a *Agent) releaseStateDirectory(c *child) {
 	if c.Directory == nil {
 		return
 	}
@@ -55,7 +55,7 @@ func (a *Agent) releaseDirectory(c *child) {
 	dir := c.Directory.Dir
 
 	// The path may come from a state file, so nothing outside the agent's folder is deleted or renamed.
-	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir()
+	own := filepath.Dir(filepath.Dir(dir)) == a.stateDirsFolder()
 	switch {
 	case own && c.EndedCleanly:
 		a.deleteInBackground(func() error { return os.RemoveAll(dir) })
@@ -110,8 +110,8 @@ func (a *Agent) checkDirectories() error {
 	if parseCoordinationAddress(a.Where).Embedded {
 		return nil
 	}
-	if err := supervised.Prepare(a.serversDir()); err != nil {
+	if err := supervised.Prepare(a.stateDirsFolder()); err != nil {
 		return err
 	}
-	return saves.CheckSpace(a.serversDir(), 0)
+	return saves.CheckSpace(a.stateDirsFolder(), 0)
 }

@@ -68,12 +68,12 @@ func TestRebootsLeaveFewDirectories(t *testing.T) {
 	reboot := func(day, size int, suffix string) string {
 		c := &child{serverSpec: serverSpec{Program: "jubastat", Type: "stat", Name: "a", Host: "127.0.0.1", Port: 9199}}
 		c.Options.Mixer = "linear_mixer"
-		a.assignDirectory(c, noon.AddDate(0, 0, day))
+		a.assignStateDirectory(c, noon.AddDate(0, 0, day))
 		c.Directory.Dir = strings.TrimSuffix(c.Directory.Dir, assignedDirSuffix) + suffix
 		if err := errors.Join(os.MkdirAll(c.Directory.Dir, 0o700), os.WriteFile(c.Directory.Dir+"/model", make([]byte, size), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		a.releaseDirectory(c)
+		a.releaseStateDirectory(c)
 		a.watchers.Wait()
 		return c.Directory.Dir
 	}

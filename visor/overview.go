@@ -14,9 +14,9 @@ import (
 // listTimeout is how long "jubatus top" and the readiness check wait for Run's goroutine to list the children.
 const listTimeout = 300 * time.Millisecond
 
-// newOverview returns the component that serves the activity of the agent and of all clusters to "jubatus top" and the
-// web page.
-func (a *Agent) newOverview() *overview.Node {
+// newActivityOverview returns the component that serves the activity of the agent and of all clusters to "jubatus top"
+// and the web page.
+func (a *Agent) newActivityOverview() *overview.Node {
 	return overview.New(a.server, overview.Options{
 		Settings: a.Overview,
 		Kind:     activity.Agent,

@@ -128,7 +128,7 @@ const (
 	terminate                      // ask the process to stop, but to stay a member of its cluster
 	retire                         // ask the process to leave its cluster for good
 	kill                           // kill the process
-	cleanNodes                     // delete the ended process's coordination nodes, then call recordCleanup
+	cleanNodes                     // delete the ended process's coordination nodes, then call recordNodesDeleted
 	releaseFiles                   // dispose of the output file and state directory of a dropped child
 )
 
@@ -217,7 +217,7 @@ func (p *childScheduler) start(program, name string, n int, usable func(port int
 		c.Retry = c.Wanted && len(fresh) < failed
 		fresh = append(fresh, c)
 	}
-	inheritDirectories(fresh, p.children)
+	inheritStateDirectories(fresh, p.children)
 	*p = next
 	for _, c := range fresh {
 		p.children = append(p.children, c)
@@ -226,9 +226,9 @@ func (p *childScheduler) start(program, name string, n int, usable func(port int
 	return actions, nil
 }
 
-// inheritDirectories lets new children continue with the models of failed ones: each child in fresh takes over the
+// inheritStateDirectories lets new children continue with the models of failed ones: each child in fresh takes over the
 // state directory of the child in replaced that had its port.
-func inheritDirectories(fresh, replaced []*child) {
+func inheritStateDirectories(fresh, replaced []*child) {
 	for _, c := range fresh {
 		for _, failed := range replaced {
 			if failed.Port == c.Port && c.hasJournal() {
@@ -317,8 +317,8 @@ func (p *childScheduler) scheduleFreshStart(c *child, now time.Time) {
 	c.Leaves = false
 }
 
-// recordCleanup records that the coordination nodes of a child's ended process were deleted.
-func (p *childScheduler) recordCleanup(c *child, now time.Time) []childAction {
+// recordNodesDeleted records that the coordination nodes of a child's ended process were deleted.
+func (p *childScheduler) recordNodesDeleted(c *child, now time.Time) []childAction {
 	c.Cleaning = false
 	switch {
 	case c.State != Stopping:
@@ -398,7 +398,7 @@ func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAct
 				c.Deadline = now.Add(p.stopGrace)
 			}
 		case c.PID != 0:
-			delay := p.pace.stopDelay(preceding, len(p.children))
+			delay := p.pace.staggeredStopDelay(preceding, len(p.children))
 			preceding++
 			c.State, c.Deadline = Stopping, now.Add(delay+p.stopGrace)
 			if delay > 0 {
@@ -407,7 +407,7 @@ func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAct
 				actions = append(actions, childAction{terminate, c})
 			}
 		case c.Cleaning:
-			// The child has no process, but its nodes are still being deleted. recordCleanup drops it afterwards.
+			// The child has no process, but its nodes are still being deleted. recordNodesDeleted drops it afterwards.
 			c.State = Stopping
 		default:
 			actions = append(actions, p.dropChild(c)...)

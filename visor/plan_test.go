@@ -55,7 +55,7 @@ func (p *testPlan) spawnAll(actions []childAction, at time.Time) {
 func (p *testPlan) fall(c *child, how exitInfo, at time.Time) {
 	for _, a := range p.recordExit(c, how, at) {
 		if a.kind == cleanNodes {
-			p.recordCleanup(c, at)
+			p.recordNodesDeleted(c, at)
 		}
 	}
 }
@@ -259,7 +259,7 @@ func TestEndsThatAreNotMended(t *testing.T) {
 		"asked while it was cleaned up": func(p *testPlan, c *child) {
 			p.recordExit(c, crash, noon)
 			p.stop(everything, noon)
-			p.recordCleanup(c, noon)
+			p.recordNodesDeleted(c, noon)
 		},
 		"asked twice":            func(p *testPlan, c *child) { p.stop(everything, noon); p.stop(everything, noon); p.fall(c, end, noon) },
 		"asked during a restart": func(p *testPlan, c *child) { p.restart(c, noon); p.stop(everything, noon); p.fall(c, end, noon) },
@@ -380,7 +380,7 @@ func TestAdopt(t *testing.T) {
 			t.Errorf("%s, alive %v: %v", test.state, test.alive, got)
 		}
 		if slices.Contains(test.verbs, cleanNodes) {
-			p.recordCleanup(c, noon)
+			p.recordNodesDeleted(c, noon)
 		}
 		p.spawnAll(p.takeDueActions(after(time.Second)), after(time.Second))
 		if got := strings.Join(p.states(), ";"); got != test.want {
@@ -491,7 +491,7 @@ func TestPlanHolds(t *testing.T) {
 			"cleaned": func(*rapid.T) {
 				c := one(func(c *child) bool { return cleaning[c] })
 				delete(cleaning, c)
-				carry(p.recordCleanup(c, now))
+				carry(p.recordNodesDeleted(c, now))
 			},
 			"wait": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(0, 70_000).Draw(t, "ms")) * time.Millisecond)

@@ -49,18 +49,18 @@ func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 
 func surveySlots(ctx context.Context, client *http.Client, addresses []string) *Survey {
 	s := &Survey{Answers: make(map[string]*Answer), failures: make(map[string]error)}
-	s.fetchStatesTransitively(ctx, client, addresses)
+	s.fetchStatesOfAllKnownSlots(ctx, client, addresses)
 
 	if s.Ensemble == nil {
 		late := slices.DeleteFunc(slices.Clone(s.Asked), func(address string) bool { return !os.IsTimeout(s.failures[address]) })
-		s.fetchStatesTransitively(ctx, client, late)
+		s.fetchStatesOfAllKnownSlots(ctx, client, late)
 	}
 	return s
 }
 
-// fetchStatesTransitively fetches the state of the slots at the given addresses, and then that of any new slots that
+// fetchStatesOfAllKnownSlots fetches the state of the slots at the given addresses, and then that of any new slots that
 // their answers mention. It adds the results to s.
-func (s *Survey) fetchStatesTransitively(ctx context.Context, client *http.Client, asking []string) {
+func (s *Survey) fetchStatesOfAllKnownSlots(ctx context.Context, client *http.Client, asking []string) {
 	for len(asking) > 0 {
 		answers, failures := fetchSlotStatesAndErrors(ctx, client, asking)
 		maps.Copy(s.Answers, answers)

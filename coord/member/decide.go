@@ -112,7 +112,7 @@ func decideStep(s observedState) slotStep {
 	if e := s.joinedEnsembleWithQuorum(); e != nil {
 		return s.stepForExistingEnsemble(e)
 	}
-	reason := s.waitReason()
+	reason := s.reasonNotToBootstrap()
 
 	// Only a slot without a membership file, which has never joined an ensemble, may found one. A slot that has merely
 	// lost its data would create a second ensemble beside the first.
@@ -262,9 +262,9 @@ func (s observedState) shouldAbandonEnsemble() bool {
 	})
 }
 
-// waitReason returns why a slot without data can neither found an ensemble nor rejoin the one that it belonged to. It
-// returns "" if the slot may found one.
-func (s observedState) waitReason() string {
+// reasonNotToBootstrap returns why a slot without data can neither found an ensemble nor rejoin the one that it
+// belonged to. It returns "" if the slot may found one.
+func (s observedState) reasonNotToBootstrap() string {
 	var silent, differ []string
 	for _, address := range s.initialSlots {
 		a := s.answers[address]

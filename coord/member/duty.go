@@ -67,7 +67,7 @@ func nextTask(s observedState) maintenanceTask {
 		return maintenanceTask{taskKind: taskMakePermanent, member: m.ID}
 	case s.record.Permanent && !m.Learner && e.Confirmed[m.ID] != s.self:
 		return maintenanceTask{taskKind: taskConfirmPermanent, member: m.ID}
-	case !e.Open && e.haveAllVotersJoinedForGood():
+	case !e.Open && e.areAllVotersPermanent():
 		return maintenanceTask{taskKind: taskEnableWrites, member: m.ID}
 	case !m.Leader:
 		return maintenanceTask{}

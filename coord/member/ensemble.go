@@ -80,9 +80,9 @@ func (e *Ensemble) wantsMemberAt(address string) bool {
 	return slices.Contains(e.memberSlots(), address)
 }
 
-// haveAllVotersJoinedForGood reports whether every address in e.Wanted has a voter that has confirmed that it has
+// areAllVotersPermanent reports whether every address in e.Wanted has a voter that has confirmed that it has
 // joined for good.
-func (e *Ensemble) haveAllVotersJoinedForGood() bool {
+func (e *Ensemble) areAllVotersPermanent() bool {
 	for _, w := range e.Wanted {
 		if !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
 			return false

@@ -79,7 +79,7 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()
-	h.downSince = s.downSince(e, h.downSince, now)
+	h.downSince = s.updateDownTimes(e, h.downSince, now)
 	for slot, since := range h.downSince {
 		if now.Sub(since) >= h.replaceAfter {
 			s.lostSlots = append(s.lostSlots, slot)
@@ -108,9 +108,9 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 	maps.Copy(s.answers, fetchSlotStates(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// downSince returns, for each address that should have a member of e but has no running one, since when that has been
-// so. The map before is the result of the previous call.
-func (s observedState) downSince(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
+// updateDownTimes returns, for each address that should have a member of e but has no running one, since when that has
+// been so. The map before is the result of the previous call.
+func (s observedState) updateDownTimes(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.memberSlots() {
 		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {

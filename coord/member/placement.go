@@ -104,7 +104,7 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)
-	case size == 1 && len(available) > 0 && s.needsLearner(e):
+	case size == 1 && len(available) > 0 && s.needsNewRaftLearner(e):
 		now.learner = available[0]
 		return now
 	}
@@ -115,10 +115,10 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 	return now
 }
 
-// needsLearner reports whether e should get a new learner. That is so if it has none, or if its learner has been down
-// long enough to be replaced. It is also so if the learner's address does not answer and has no member, and therefore
-// no data, as after its machine has changed its address.
-func (s observedState) needsLearner(e *Ensemble) bool {
+// needsNewRaftLearner reports whether e should get a new learner. That is so if it has none, or if its learner has been
+// down long enough to be replaced. It is also so if the learner's address does not answer and has no member, and
+// therefore no data, as after its machine has changed its address.
+func (s observedState) needsNewRaftLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)
 }

@@ -70,7 +70,7 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 	}
 	s := Look(ctx, config.TLS, config.Slots)
 	if s.Ensemble != nil && !force {
-		if used, err := s.hasConfigs(ctx); err != nil || used {
+		if used, err := s.hasStoredModelConfigs(ctx); err != nil || used {
 			return "", errors.Join(err, errors.New("the cluster has configurations, which the backup would replace; to do that: --force"))
 		}
 	}
@@ -91,8 +91,8 @@ func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 	return local, err
 }
 
-// hasConfigs reports whether the ensemble has any configuration.
-func (s *Survey) hasConfigs(ctx context.Context) (bool, error) {
+// hasStoredModelConfigs reports whether the ensemble has any configuration.
+func (s *Survey) hasStoredModelConfigs(ctx context.Context) (bool, error) {
 	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return false, err
@@ -219,9 +219,9 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 	return left, nil
 }
 
-// isReplaced reports whether any slot has data of an ensemble that has replaced the ensemble of r. bySlot has the
-// remaining data of all slots, by address.
-func (r survivingMemberData) isReplaced(bySlot map[string]survivingMemberData) bool {
+// isEnsembleSuperseded reports whether any slot has data of an ensemble that has replaced the ensemble of r. bySlot has
+// the remaining data of all slots, by address.
+func (r survivingMemberData) isEnsembleSuperseded(bySlot map[string]survivingMemberData) bool {
 	for _, other := range bySlot {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
 			return true
@@ -230,9 +230,9 @@ func (r survivingMemberData) isReplaced(bySlot map[string]survivingMemberData) b
 	return false
 }
 
-// hasMajority reports whether most voters of r's ensemble still have their data. bySlot has the remaining data of all
-// slots, by address.
-func (r survivingMemberData) hasMajority(bySlot map[string]survivingMemberData) bool {
+// hasMajorityWithData reports whether most voters of r's ensemble still have their data. bySlot has the remaining data
+// of all slots, by address.
+func (r survivingMemberData) hasMajorityWithData(bySlot map[string]survivingMemberData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
 		if m.Learner {
@@ -271,7 +271,7 @@ func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, dest
 	where := ""
 	for _, address := range slices.Sorted(maps.Keys(bySlot)) {
 		r := bySlot[address]
-		if r.record == nil || r.isReplaced(bySlot) {
+		if r.record == nil || r.isEnsembleSuperseded(bySlot) {
 			continue
 		}
 
@@ -286,7 +286,7 @@ func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, dest
 	if where == "" {
 		return best, errors.New("no slot has any data left; restore a backup or a snapshot: jubatus cluster restore")
 	}
-	if best.hasMajority(bySlot) {
+	if best.hasMajorityWithData(bySlot) {
 		return best, errors.New("most members still have their data, and continue by themselves once they reach each other")
 	}
 	if !best.isLocal {

@@ -158,7 +158,7 @@ func (w *world) findLost(s *simSlot, now *observedState) {
 		return
 	}
 	now.targetVoters = w.voters
-	s.down = now.downSince(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
+	s.down = now.updateDownTimes(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
 	for _, address := range sortedKeys(s.down) {
 		if int64(w.clock)-s.down[address].Unix() >= int64(w.patience) {
 			now.lostSlots = append(now.lostSlots, address)

@@ -106,7 +106,7 @@ func (u *spaceReclaimer) makeRoom(ctx context.Context, write int) bool {
 		// Commit first, because the usage does not include uncommitted writes.
 		u.server.Backend().ForceCommit()
 	}
-	if err := u.compactUnless(ctx, hasRoom, true); err != nil {
+	if err := u.compactUnlessEnoughSpace(ctx, hasRoom, true); err != nil {
 		u.logger.Warn("the member could not delete old revisions", "error", err)
 	}
 	return hasRoom(u.usage())
@@ -153,7 +153,7 @@ func (u *spaceReclaimer) freeSpace(ctx context.Context) error {
 			return err
 		}
 		// Compact ahead of need, so that writes do not have to wait for it.
-		if err := u.compactUnless(ctx, func(s databaseUsage) bool { return !s.needsCompaction(periodicCheckDue) }, false); err != nil {
+		if err := u.compactUnlessEnoughSpace(ctx, func(s databaseUsage) bool { return !s.needsCompaction(periodicCheckDue) }, false); err != nil {
 			return err
 		}
 	}
@@ -205,13 +205,13 @@ func (u *spaceReclaimer) padRaftLog(ctx context.Context, n int) {
 	wg.Wait()
 }
 
-// compactUnless deletes the old revisions in all members, unless the function enough reports true for the current
-// usage. It then waits briefly for the space to become free in this member.
+// compactUnlessEnoughSpace deletes the old revisions in all members, unless the function enough reports true for the
+// current usage. It then waits briefly for the space to become free in this member.
 //
 // If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
 // that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
 // the quota.
-func (u *spaceReclaimer) compactUnless(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
+func (u *spaceReclaimer) compactUnlessEnoughSpace(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
 	}

@@ -129,9 +129,9 @@ func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) 
 	return next, r.checkpoints.writeCheckpointAt(next)
 }
 
-// canOpen reports whether the engine can load the checkpoint f and replay the journal after it, once it uses the column
-// declarations in f.
-func (c *checkpointer) canOpen(f *modelfile.File) bool {
+// canLoadCheckpoint reports whether the engine can load the checkpoint f and replay the journal after it, once it uses
+// the column declarations in f.
+func (c *checkpointer) canLoadCheckpoint(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
 	if err != nil || !declared.Compatible(saved, c.Config) {
 		return false
@@ -143,7 +143,7 @@ func (c *checkpointer) canOpen(f *modelfile.File) bool {
 // with which the journal was written, it writes a checkpoint before the record next, so that a later replay uses the
 // right declarations for each record.
 func (r *restorer) applyColumnDeclarations(next uint64) error {
-	changed, err := r.useRestoredDeclarations()
+	changed, err := r.useRestoredColumnDeclarations()
 	if err != nil {
 		return fmt.Errorf("the declarations of the model in %s: %w", r.Dir, err)
 	}
@@ -153,7 +153,7 @@ func (r *restorer) applyColumnDeclarations(next uint64) error {
 	return r.checkpoints.writeCheckpointAt(next)
 }
 
-func (r *restorer) useRestoredDeclarations() (changed bool, err error) {
+func (r *restorer) useRestoredColumnDeclarations() (changed bool, err error) {
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	state := r.rec.declarations

@@ -55,7 +55,7 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 		}
 		c.copyBytes.Store(int64(cap(s.model)))
 	}()
-	room := cmp.Or(c.last.Load(), &checkpointInfo{}).bufferSize(x.journalBytes, m)
+	room := cmp.Or(c.last.Load(), &checkpointInfo{}).nextModelCopyCapacity(x.journalBytes, m)
 	c.copyBytes.Store(room)
 	b := make([]byte, 0, room)
 	c.Model.RLock()
@@ -92,7 +92,7 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 // journal that are no longer needed.
 func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
-		x.measureGrowth(last)
+		x.computeGrowthPerJournalByte(last)
 		x.inAllCheckpoints = x.mixedChanges.Intersection(last.mixedChanges)
 	}
 	c.last.Store(&x)
@@ -108,10 +108,10 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	}
 }
 
-// saveWithoutJournal writes a checkpoint of a model that replaying the journal would not reproduce. It skips one record
-// number, so that the records before and after it are never replayed together. The caller keeps updates out by shutting
-// the gate.
-func (c *checkpointer) saveWithoutJournal() error {
+// checkpointUnjournaledModel writes a checkpoint of a model that replaying the journal would not reproduce. It skips
+// one record number, so that the records before and after it are never replayed together. The caller keeps updates out
+// by shutting the gate.
+func (c *checkpointer) checkpointUnjournaledModel() error {
 	stats := c.rec.journal.Stats()
 	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary()}, memoryAtLastGC())
 	if err == nil {
@@ -146,7 +146,7 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	if err := f.CheckType(c.Service.Type); err != nil {
 		return "", fmt.Errorf("the state directory %s belongs to another server: %w", c.Dir, err)
 	}
-	if text := f.System.Config; text != other && !c.canOpen(f) {
+	if text := f.System.Config; text != other && !c.canLoadCheckpoint(f) {
 		return "", &configMismatchError{c.Dir, c.Service.Type, text}
 	}
 	learned, err := c.rec.declarations.Exactly(f.System.Config)

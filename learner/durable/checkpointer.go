@@ -140,7 +140,7 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 			changed = nil
 			tick.Reset(period)
 		case now := <-tick.C:
-			if c.isCurrent() {
+			if c.isLastCheckpointCurrent() {
 				changed = c.rec.wakeCheckpointer
 				tick.Reset(idlePollFactor * period)
 				continue
@@ -179,7 +179,7 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 // ensureCurrentCheckpoint makes sure that the last checkpoint has the present model, so that Snapshot can return its
 // path.
 func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
-	if !c.isCurrent() {
+	if !c.isLastCheckpointCurrent() {
 		if err := c.writeNextCheckpoint(ctx, true); err != nil {
 			return err
 		}
@@ -192,8 +192,8 @@ func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
 
 var errIncomplete = errors.New("the model lacks changes of this server")
 
-// isCurrent reports whether the last checkpoint has the present model.
-func (c *checkpointer) isCurrent() bool {
+// isLastCheckpointCurrent reports whether the last checkpoint has the present model.
+func (c *checkpointer) isLastCheckpointCurrent() bool {
 	return !c.rec.needsCheckpoint() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixedSinceCheckpoint() && !c.hasUnreplayableChanges()
 }
 
@@ -204,7 +204,7 @@ func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 		return true
 	}
 	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
-		last.isMemoryTight(stats.Bytes, memoryAtLastGC()) && last.isMemoryTight(stats.Bytes, measureMemory())
+		last.isNextCheckpointNearMemoryLimit(stats.Bytes, memoryAtLastGC()) && last.isNextCheckpointNearMemoryLimit(stats.Bytes, measureMemory())
 }
 
 // hasMixedSinceCheckpoint reports whether MIX has changed the model since the last checkpoint.
@@ -224,8 +224,8 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 	case c.rec.modelLacksChanges.Load():
 		return nil
 	case c.rec.needsCheckpoint():
-		return c.rec.gate.runWhileShut(ctx, c.saveWithoutJournal)
-	case c.isCurrent():
+		return c.rec.gate.runWhileShut(ctx, c.checkpointUnjournaledModel)
+	case c.isLastCheckpointCurrent():
 		return nil
 	}
 	m, err := c.checkMemory()

@@ -60,8 +60,8 @@ func TestWriterOfACheckpoint(t *testing.T) {
 
 			succeed(t, s.writeNextCheckpoint(t.Context(), !test.arrays))
 
-			if asked != test.asked || !s.isCurrent() {
-				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.isCurrent())
+			if asked != test.asked || !s.isLastCheckpointCurrent() {
+				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.isLastCheckpointCurrent())
 			}
 			expectModel(t, s.crash(), "a")
 		})

@@ -59,7 +59,7 @@ func (d *stateDirectory) chooseAndLock() error {
 		var to, until string
 		to, until, err = d.retire()
 		if err == nil {
-			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryHint())
+			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryAdviceText())
 			d.takeOverUnusedDir(false)
 		}
 	case member.Unknown, member.Former:
@@ -71,8 +71,8 @@ func (d *stateDirectory) chooseAndLock() error {
 	return d.createAndLock()
 }
 
-// recoveryHint returns the advice that ends each message about a directory that was set aside.
-func (d *stateDirectory) recoveryHint() string {
+// recoveryAdviceText returns the advice that ends each message about a directory that was set aside.
+func (d *stateDirectory) recoveryAdviceText() string {
 	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
 	}
@@ -189,9 +189,9 @@ func (d *stateDirectory) replaceWithEmpty(reason *configMismatchError) error {
 		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.listAdjustableParameters(), old, until, d.recoveryHint()))
+		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.listAdjustableParameters(), old, until, d.recoveryAdviceText()))
 	if dir := d.findCompatibleRetiredDir(); dir != "" {
-		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recoveryHint())
+		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recoveryAdviceText())
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func (r *journalRecorder) replaceModel(commit func()) {
 // journal, it then calls replay, and returns the number of replayed changes. The caller has shut the gate.
 func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
 	// Flush first, because the replay reads the journal from its files and would miss buffered records.
-	if err := r.ignoreIfBestEffort(r.journal.Flush()); err != nil {
+	if err := r.ignoreErrorIfBestEffort(r.journal.Flush()); err != nil {
 		return 0, err
 	}
 	clears := r.Shared.Clears
@@ -136,7 +136,7 @@ func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)
 		r.Model.Unlock()
-		return r.ignoreIfBestEffort(r.journal.Commit())
+		return r.ignoreErrorIfBestEffort(r.journal.Commit())
 	}
 	version, adopted := r.replica.Current(), r.declarations.Present()
 	err := r.replica.Clear(ctx, version.Clears, func() {
@@ -147,7 +147,7 @@ func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.ignoreIfBestEffort(r.journal.Commit())
+	return r.ignoreErrorIfBestEffort(r.journal.Commit())
 }
 
 // Updated reports whether this server may have executed a client's update since the model was last cleared or loaded.

@@ -70,9 +70,9 @@ func (g *updateGate) enter(call Pauser) error {
 
 func (g *updateGate) leave() { g.inside.RUnlock() }
 
-// yieldBetweenParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves, waits,
-// and enters again.
-func (g *updateGate) yieldBetweenParts() {
+// pauseBetweenUpdateParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves,
+// waits, and enters again.
+func (g *updateGate) pauseBetweenUpdateParts() {
 	if c := g.closing.Load(); c != nil && c.yieldBetweenParts {
 		g.leave()
 		c.wait()

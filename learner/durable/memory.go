@@ -79,9 +79,10 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	return c.size + int64(max(byHeap, byJournal))
 }
 
-// isMemoryTight reports whether the next checkpoint should be written early, because its estimated size is approaching
-// the memory limit. Writing it reveals the true size, which must happen while a copy of the model still fits.
-func (c *checkpointInfo) isMemoryTight(written int64, m memoryUsage) bool {
+// isNextCheckpointNearMemoryLimit reports whether the next checkpoint should be written early, because its estimated
+// size is approaching the memory limit. Writing it reveals the true size, which must happen while a copy of the model
+// still fits.
+func (c *checkpointInfo) isNextCheckpointNearMemoryLimit(written int64, m memoryUsage) bool {
 	size := c.estimateNextSize(written, m)
 	return m.fitsCheckpoint(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
@@ -93,17 +94,17 @@ func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) boo
 	return likely > smallModelBytes && m.fitsChildProcess(c.estimateNextSize(written, m))
 }
 
-// measureGrowth sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
-func (c *checkpointInfo) measureGrowth(last *checkpointInfo) {
+// computeGrowthPerJournalByte sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
+func (c *checkpointInfo) computeGrowthPerJournalByte(last *checkpointInfo) {
 	c.growthPerJournalByte = last.growthPerJournalByte
 	if c.journalBytes > last.journalBytes {
 		c.growthPerJournalByte = min(max(float64(c.size-last.size)/float64(c.journalBytes-last.journalBytes), 0), maxGrowth)
 	}
 }
 
-// bufferSize returns how much memory to reserve for the next copy of the model. A copy that outgrows its buffer is
-// moved, which needs memory for both and keeps the garbage collector waiting.
-func (c *checkpointInfo) bufferSize(written int64, m memoryUsage) int64 {
+// nextModelCopyCapacity returns how much memory to reserve for the next copy of the model. A copy that outgrows its
+// buffer is moved, which needs memory for both and keeps the garbage collector waiting.
+func (c *checkpointInfo) nextModelCopyCapacity(written int64, m memoryUsage) int64 {
 	// Without a memory limit, use the last checkpoint's size. An estimate from the heap could be wrong, because the
 	// heap may also contain other models.
 	if !m.hasLimit() {

@@ -107,12 +107,12 @@ func (r *journalRecorder) Fresh() bool { return r.runStart <= 1 }
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *journalRecorder) Begin(call Pauser) error {
 	// Check the journal before the gate, so that a full disk refuses calls at once even while the gate is shut.
-	if err := r.ignoreIfBestEffort(r.journal.Err()); err != nil {
+	if err := r.ignoreErrorIfBestEffort(r.journal.Err()); err != nil {
 		return notExecutedError(err)
 	}
 	err := r.gate.enter(call)
 	if err == nil {
-		if err = r.ignoreIfBestEffort(r.journalError()); err == nil {
+		if err = r.ignoreErrorIfBestEffort(r.journalError()); err == nil {
 			return nil
 		}
 		err = notExecutedError(err)
@@ -121,9 +121,9 @@ func (r *journalRecorder) Begin(call Pauser) error {
 	return err
 }
 
-// ignoreIfBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server
+// ignoreErrorIfBestEffort returns the disk error err, or nil if the journal is only best-effort, so that the server
 // continues in spite of disk errors.
-func (r *journalRecorder) ignoreIfBestEffort(err error) error {
+func (r *journalRecorder) ignoreErrorIfBestEffort(err error) error {
 	if r.bestEffort {
 		return nil
 	}
@@ -266,7 +266,7 @@ func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before 
 }
 
 // Between implements engine.Recorder.
-func (r *journalRecorder) Between() { r.gate.yieldBetweenParts() }
+func (r *journalRecorder) Between() { r.gate.pauseBetweenUpdateParts() }
 
 // cachedClock provides the times of records. Records that are committed together share one time, because reading the
 // system's clock takes as long as the rest of Changed for a short call.
@@ -291,7 +291,7 @@ func (r *journalRecorder) Commit() error {
 	updated := r.afterLastUpdate.Load()
 	files.Await(r.Dir)
 
-	if err := r.ignoreIfBestEffort(r.journal.Commit()); err != nil {
+	if err := r.ignoreErrorIfBestEffort(r.journal.Commit()); err != nil {
 		return notLearningError(err)
 	}
 	r.Writes.Committed(r.runID, max(updated, r.runStart)-r.runStart)

@@ -127,7 +127,7 @@ func TestCallInPartsAtTheGate(t *testing.T) {
 		simulate(t, name, func(t *testing.T) {
 			var g updateGate
 			succeed(t, g.enter(paused{}))
-			g.yieldBetweenParts() // has no effect while the gate is open
+			g.pauseBetweenUpdateParts() // has no effect while the gate is open
 			ctx, cancel := context.WithTimeout(t.Context(), 2*firstCloseTimeout)
 			defer cancel()
 
@@ -139,7 +139,7 @@ func TestCallInPartsAtTheGate(t *testing.T) {
 				return err
 			})
 			if test.between {
-				g.yieldBetweenParts()
+				g.pauseBetweenUpdateParts()
 			}
 
 			expectError(t, "shut", <-shut, test.want)

@@ -22,8 +22,8 @@ type Mixing struct {
 	Put func(result []byte, includesOwnDiff bool) (bool, error)
 }
 
-// journalSurvey is what a first pass over the journal has found. The replay needs it to know which records to skip.
-type journalSurvey struct {
+// journalPrescan is what a first pass over the journal has found. The replay needs it to know which records to skip.
+type journalPrescan struct {
 	// endedCalls is the set of the calls that were recorded in parts and have ended. The others were never answered,
 	// and are not replayed.
 	endedCalls map[uint64]bool
@@ -34,9 +34,9 @@ type journalSurvey struct {
 	audit replay.Audit
 }
 
-func newJournalSurvey() *journalSurvey { return &journalSurvey{endedCalls: make(map[uint64]bool)} }
+func newJournalPrescan() *journalPrescan { return &journalPrescan{endedCalls: make(map[uint64]bool)} }
 
-func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) error {
+func (x *journalPrescan) add(number uint64, content []byte, _ journal.Progress) error {
 	c, err := ReadRecord(content)
 	switch {
 	case err != nil:
@@ -55,8 +55,8 @@ func (x *journalSurvey) add(number uint64, content []byte, _ journal.Progress) e
 // errUnfinishedMix stops a replay at the record where a diff was sent for a MIX whose result is not in the journal.
 var errUnfinishedMix = errors.New("the result of a MIX is missing")
 
-// recordedMethod returns the engine's method with the given name, and whether its calls are journaled.
-func (r *restorer) recordedMethod(name string) (*service.Method, bool) {
+// lookUpJournaledMethod returns the engine's method with the given name, and whether its calls are journaled.
+func (r *restorer) lookUpJournaledMethod(name string) (*service.Method, bool) {
 	if name == positions.Set.Name {
 		return &positions.Set, true
 	}
@@ -66,7 +66,7 @@ func (r *restorer) recordedMethod(name string) (*service.Method, bool) {
 
 // replayRecord applies the record content, which has the given number, to the model. It skips the parts of a call that
 // has not ended. If the call fails, that is noted in calls.audit, and is not an error.
-func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalSurvey) error {
+func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalPrescan) error {
 	change, audited, err := readRecord(content)
 	switch {
 	case err != nil:
@@ -78,7 +78,7 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 	case IsMix(change.Method):
 		return r.replayMix(change)
 	}
-	m, ok := r.recordedMethod(change.Method)
+	m, ok := r.lookUpJournaledMethod(change.Method)
 	if !ok {
 		return fmt.Errorf("there is no method %q: a later release may have recorded it", change.Method)
 	}
@@ -211,7 +211,7 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first
 	}
-	calls := newJournalSurvey()
+	calls := newJournalPrescan()
 	if err := readRecordsFrom(v, from, calls.add); err != nil {
 		return 0, err
 	}
@@ -229,7 +229,7 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		if replay.IsRing(&c) {
 			return r.replayRing(&c)
 		}
-		m, ok := r.recordedMethod(c.Method)
+		m, ok := r.lookUpJournaledMethod(c.Method)
 		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(runs[0].id, number-runs[0].first+1) {
 			return err
 		}
@@ -240,7 +240,7 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 }
 
 // readRecordsFrom calls do for each record in v, starting with the number from. It continues past a single missing number,
-// which saveWithoutJournal leaves.
+// which checkpointUnjournaledModel leaves.
 func readRecordsFrom(v *journal.View, from uint64, do func(number uint64, content []byte, _ journal.Progress) error) error {
 	for {
 		end, err := v.Read(from, do)

@@ -80,7 +80,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 	if err != nil {
 		return 0, err
 	}
-	next, calls, replayed := list[len(damaged)], newJournalSurvey(), r.checkpoints.beginReplay()
+	next, calls, replayed := list[len(damaged)], newJournalPrescan(), r.checkpoints.beginReplay()
 	// This first read also removes incomplete records at the end of the journal.
 	surveyed, err := journal.Read(r.Dir, next, calls.add)
 	if err != nil {
@@ -100,7 +100,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 		read = p.Done
 		if now := time.Now(); now.Sub(reported) >= progressLogPeriod {
 			reported = now
-			r.Log.Info(r.progressError().Error())
+			r.Log.Info(r.replayInProgressError().Error())
 		}
 		if err := ctx.Err(); err != nil {
 			return err
@@ -132,8 +132,8 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 	return end.Next, nil
 }
 
-// progressError returns the error with which calls are refused during the replay. It includes the progress.
-func (r *restorer) progressError() error {
+// replayInProgressError returns the error with which calls are refused during the replay. It includes the progress.
+func (r *restorer) replayInProgressError() error {
 	if p := r.progress.Load(); p != nil {
 		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
 	}

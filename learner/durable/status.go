@@ -35,7 +35,7 @@ func (s *Store) Ready() error {
 	if s.restored.Load() {
 		return nil
 	}
-	return cmp.Or(s.pendingOpenError(), s.restorer.progressError())
+	return cmp.Or(s.pendingOpenError(), s.restorer.replayInProgressError())
 }
 
 // pendingOpenError returns the disk error because of which Open is waiting, or nil.

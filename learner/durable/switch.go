@@ -52,7 +52,7 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if s.File == "" {
-		if err := c.rec.ignoreIfBestEffort(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
+		if err := c.rec.ignoreErrorIfBestEffort(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
 			return err
 		}
 	}
@@ -62,15 +62,15 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 		}
 		c.rec.replaceModel(s.Commit)
 		if s.File == "" {
-			return c.rec.ignoreIfBestEffort(c.saveWithoutJournal())
+			return c.rec.ignoreErrorIfBestEffort(c.checkpointUnjournaledModel())
 		}
-		return c.rec.setUnsavedModelError(c.adoptFile(s.File))
+		return c.rec.setUnsavedModelError(c.useFileAsCheckpoint(s.File))
 	})
 }
 
-// adoptFile turns the file at path, which already has the present model, into a checkpoint. Like saveWithoutJournal, it
-// skips one record number.
-func (c *checkpointer) adoptFile(path string) error {
+// useFileAsCheckpoint turns the file at path, which already has the present model, into a checkpoint. Like
+// checkpointUnjournaledModel, it skips one record number.
+func (c *checkpointer) useFileAsCheckpoint(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err

@@ -106,7 +106,7 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	if err != nil {
 		return err
 	}
-	own, err := m.declarationsOf(ctx, pool, from)
+	own, err := m.fetchColumnDeclarations(ctx, pool, from)
 	if err != nil {
 		return fmt.Errorf("get the model's declarations: %w", err)
 	}
@@ -116,10 +116,10 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	})
 }
 
-// declarationsOf fetches the column declarations of the model that was just copied from another node. If that node has
-// replaced its model since, they may not fit the copy. That is harmless, because the copy is then outdated and will be
-// replaced, too.
-func (m *linearMixer) declarationsOf(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
+// fetchColumnDeclarations fetches the column declarations of the model that was just copied from another node. If that
+// node has replaced its model since, they may not fit the copy. That is harmless, because the copy is then outdated and
+// will be replaced, too.
+func (m *linearMixer) fetchColumnDeclarations(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {
 		return state.Given(), nil
@@ -137,9 +137,9 @@ func (m *linearMixer) declarationsOf(ctx context.Context, pool *rpc.Pool, from c
 	return state.For(learned)
 }
 
-// activeEpoch returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole model, because
-// servers of earlier releases have no other call that reports the epoch without side effects.
-func (m *linearMixer) activeEpoch(ctx context.Context) uint64 {
+// fetchEpochFromActiveNode returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole
+// model, because servers of earlier releases have no other call that reports the epoch without side effects.
+func (m *linearMixer) fetchEpochFromActiveNode(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
 		m.Log.Warn("the epoch of the cluster's model is not known: " + err.Error())

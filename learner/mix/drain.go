@@ -50,10 +50,10 @@ func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 	defer stop()
 	unshared := func() bool {
 		updates, _ := m.scheduler.unsharedUpdates()
-		return updates > 0 && (m.isCurrent() || m.State != nil)
+		return updates > 0 && (m.isModelCurrent() || m.State != nil)
 	}
 	share := func(ctx context.Context) error {
-		if m.isCurrent() {
+		if m.isModelCurrent() {
 			return m.mix(ctx)
 		}
 		return m.catchUp(ctx)

@@ -25,9 +25,9 @@ func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	})
 }
 
-// mixCompletely leads a MIX, and a second one if some node has left changes out of its first diff. This node must be
-// the master.
-func (m *linearMixer) mixCompletely(ctx context.Context) error {
+// mixUntilAllShared leads a MIX, and a second one if some node has left changes out of its first diff. This node must
+// be the master.
+func (m *linearMixer) mixUntilAllShared(ctx context.Context) error {
 	if err := m.mix(ctx); err != nil || !m.hasHeldBackChanges() {
 		return err
 	}

@@ -48,7 +48,7 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 	m := &linearMixer{mixer: base, participant: p}
 	m.master = &master{mixer: base, lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name))}
 	m.master.lock.Waiting = func() {
-		if !m.isCurrent() {
+		if !m.isModelCurrent() {
 			m.Log.Info("failed to get ZooKeeper lock, waiting")
 		}
 	}
@@ -65,7 +65,7 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 		parts.Disk, floor.Config = n.State, n.State.Text
 	}
 	m.server.Attach(parts, floor)
-	m.server.ActiveEpoch = m.activeEpoch
+	m.server.ActiveEpoch = m.fetchEpochFromActiveNode
 	m.handleDoMix(m.mixOnce)
 	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
 	p.registerMethods()
@@ -100,7 +100,7 @@ func (m *linearMixer) Start(ctx context.Context) error {
 		return err
 	}
 	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
-	if m.hasRestoredUpdates() {
+	if m.hasUnsharedRestoredUpdates() {
 		// Updates that were restored from the journal count as waiting to be shared from now on.
 		m.backlog.noteUpdate()
 	}
@@ -114,8 +114,8 @@ func (m *linearMixer) Start(ctx context.Context) error {
 	return nil
 }
 
-// hasRestoredUpdates reports whether the journal has updates that no MIX has included.
-func (m *linearMixer) hasRestoredUpdates() (found bool) {
+// hasUnsharedRestoredUpdates reports whether the journal has updates that no MIX has included.
+func (m *linearMixer) hasUnsharedRestoredUpdates() (found bool) {
 	if m.State != nil {
 		m.withReadLock(func() {
 			for run, last := range m.State.Updates() {
@@ -139,7 +139,7 @@ func (m *linearMixer) Status(set func(key, value string)) {
 	flag := map[bool]string{false: "0", true: "1"}
 	set("linear_mixer.count", fmt.Sprint(updates))
 	set("linear_mixer.ticktime", fmt.Sprint(last.Unix()))
-	set("linear_mixer.is_obsolete", flag[!m.isCurrent()])
+	set("linear_mixer.is_obsolete", flag[!m.isModelCurrent()])
 	set("linear_mixer.is_running", flag[m.running.Load()])
 
 	var missed []string
@@ -237,23 +237,23 @@ func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
 	followsClosely := began.Sub(m.scheduler.lastRoundStart()) < maxTenureIdleTime
 	if m.isMixDue() {
 		err := m.mix(ctx)
-		if err == nil && followsClosely && m.isCurrent() {
+		if err == nil && followsClosely && m.isModelCurrent() {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
 		// If the MIX only failed because all models are below the low-water mark, a node that is not current continues
 		// with catching up.
-		if err != nil && (m.isCurrent() || !errors.Is(err, membership.ErrFloor)) {
+		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}
 	}
 
-	if !m.isCurrent() {
+	if !m.isModelCurrent() {
 		return m.catchUp(ctx)
 	}
 	return nil
 }
 
-func (m *linearMixer) isCurrent() bool { return m.server.Status.State().Current }
+func (m *linearMixer) isModelCurrent() bool { return m.server.Status.State().Current }
 
 // isMixDue reports whether it is time for a MIX.
 func (m *linearMixer) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
@@ -271,7 +271,9 @@ func (m *linearMixer) needsMasterLock() bool {
 }
 
 // mixOnce handles do_mix. It waits for the lock until ctx is done.
-func (m *linearMixer) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mixCompletely) }
+func (m *linearMixer) mixOnce(ctx context.Context) error {
+	return m.master.Lead(ctx, m.mixUntilAllShared)
+}
 
 // mix makes one MIX. This node is the master.
 func (m *linearMixer) mix(ctx context.Context) error {

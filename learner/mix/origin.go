@@ -32,9 +32,9 @@ type diffOrigin struct {
 	positions positions.Map
 }
 
-// appendOrigin appends the origin of a mixed diff to b: the list of nodes whose diffs were mixed, and r, the version
-// information of the result, which may be nil.
-func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
+// appendDiffOrigin appends the origin of a mixed diff to b: the list of nodes whose diffs were mixed, and r, the
+// version information of the result, which may be nil.
+func appendDiffOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	b = mpack.AppendArrayHeader(b, len(from))
 	for _, id := range from {
 		b = mpack.AppendRaw(b, id.String())
@@ -45,9 +45,9 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	return r.Append(b)
 }
 
-// readOrigin reads from args the origin of a mixed diff, as appendOrigin has written it. node is the receiving node. If
-// args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
-func readOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
+// readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. node is the receiving
+// node. If args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
+func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 	// An error can be ignored, because every MIX repeats all topic positions.
 	reached, _ := positions.ReadTrailer(args.Rest())
 	d, self := mpack.Decode(args), node.String()

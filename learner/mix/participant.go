@@ -87,7 +87,7 @@ func (p *participant) registerMethods() {
 			if err != nil {
 				return payload{}, err
 			}
-			return payload{}, p.receiveResult(diff, b, result, readOrigin(&r, p.Self), working)
+			return payload{}, p.receiveResult(diff, b, result, readDiffOrigin(&r, p.Self), working)
 		}},
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
 			return p.packedModel(p.ctx, bytes.Equal(format, compactDiff), working)
@@ -102,7 +102,7 @@ func (p *participant) registerMethods() {
 		}}
 	}
 	if p.server.Member.Epochs {
-		services["sync_model"] = &chunkedMethod{do: p.syncModel}
+		services["sync_model"] = &chunkedMethod{do: p.confirmModelOnDisk}
 		services["get_previous"] = &chunkedMethod{do: p.getPreviousModel}
 		services["get_previous"].mayRunLong.Store(true)
 		services["stage_backup"].mayRunLong.Store(true)
@@ -194,7 +194,7 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	if err != nil {
 		return nil, err
 	}
-	if err := p.receiveResult(diff, diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
+	if err := p.receiveResult(diff, diff, diff, readDiffOrigin(&args, p.Self), func() {}); err != nil {
 		return nil, err
 	}
 	return mpack.AppendUint(out, 0), nil
@@ -248,7 +248,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	var verdict changes.Verdict
 	p.changeModel(func() {
 		working()
-		switch verdict = p.judgeResult(from); verdict {
+		switch verdict = p.decideHowToApplyResult(from); verdict {
 		case changes.Ignore:
 			err = errDiffAlreadyApplied
 
@@ -258,7 +258,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 			fallthrough
 		case changes.AddOwn:
 			was := p.replica.Version()
-			p.replica.Mix(p.versionAfter(from, verdict), func() bool {
+			p.replica.Mix(p.modelVersionAfterMix(from, verdict), func() bool {
 				accepted, touched, err = applyDiffs(p.mixables, parts)
 				return touched
 			})
@@ -312,9 +312,9 @@ func needsAnotherMix(m engine.Mixable) bool {
 	return ok && s.Unsettled()
 }
 
-// judgeResult decides whether and how to add a mixed diff to the model. The parameter from says whose diffs it
-// contains. The model is locked.
-func (p *participant) judgeResult(from diffOrigin) changes.Verdict {
+// decideHowToApplyResult decides whether and how to add a mixed diff to the model. The parameter from says whose diffs
+// it contains. The model is locked.
+func (p *participant) decideHowToApplyResult(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
 		verdict = p.replica.Version().Judge(*from.result, p.sentIDs)
@@ -336,9 +336,9 @@ func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
-// versionAfter returns the version that the model has after adding the mixed diff that from describes. The model is
-// locked.
-func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) changes.Model {
+// modelVersionAfterMix returns the version that the model has after adding the mixed diff that from describes. The
+// model is locked.
+func (p *participant) modelVersionAfterMix(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
 	}
@@ -350,10 +350,10 @@ func (p *participant) versionAfter(from diffOrigin, verdict changes.Verdict) cha
 	return next
 }
 
-// syncModel handles the method sync_model, by which a master confirms a commit. It succeeds once the model has the
-// version in argument, and is on disk. The answer to put_diff does not show that, because it also succeeds if the
+// confirmModelOnDisk handles the method sync_model, by which a master confirms a commit. It succeeds once the model has
+// the version in argument, and is on disk. The answer to put_diff does not show that, because it also succeeds if the
 // result was refused.
-func (p *participant) syncModel(argument []byte, working func()) (payload, error) {
+func (p *participant) confirmModelOnDisk(argument []byte, working func()) (payload, error) {
 	var want changes.Model
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)

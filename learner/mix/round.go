@@ -101,14 +101,14 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 		return o, err
 	}
 	if mixed == nil {
-		return o, explainNoUsableDiff(described, p.modelFilter)
+		return o, noUsableDiffError(described, p.modelFilter)
 	}
 	o.contributors, o.diffs = from, diffVersionsOf(from, described)
 	var calls []engine.Change
 	if o.result = resultVersionOf(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
 	}
-	origin := appendOrigin(nil, from, o.result)
+	origin := appendDiffOrigin(nil, from, o.result)
 	hasTrailers := len(mixed.positions) > 0 || countLeadingMixables(r.mixables) < len(r.mixables)
 	if len(calls) > 0 || hasTrailers && o.result != nil {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
@@ -120,9 +120,9 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 	return o, nil
 }
 
-// explainNoUsableDiff returns an error that says why the filter f rejects all diffs in described. errors.Is matches
+// noUsableDiffError returns an error that says why the filter f rejects all diffs in described. errors.Is matches
 // each of the reasons.
-func explainNoUsableDiff(described map[coord.Identity]changes.Diff, f modelFilter) error {
+func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelFilter) error {
 	var reasons []error
 	for _, d := range described {
 		if err := f.Check(d.Of); err != nil && !slices.Contains(reasons, err) {

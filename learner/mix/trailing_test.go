@@ -24,7 +24,7 @@ func TestTrailingMixables(t *testing.T) {
 			}
 		}
 
-		result := all.appendTrailingDiffs(appendOrigin(all.append(nil, true), nil, nil))
+		result := all.appendTrailingDiffs(appendDiffOrigin(all.append(nil, true), nil, nil))
 		for _, mixables := range nodes {
 			parts, err := splitDiffs(result, mixables)
 			if err != nil {

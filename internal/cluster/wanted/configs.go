@@ -223,18 +223,19 @@ func isUsableByOldReleases(stored []byte) bool {
 	return len(stored) <= maxRecordBytes && r.Version < configRefsFormatVersion
 }
 
-// configSweepPause is the minimum time between two calls of sweepConfigs.
+// configSweepPause is the minimum time between two calls of deleteUnreferencedConfigs.
 const configSweepPause = time.Second
 
-// runConfigSweeps deletes the configuration nodes that completed or failed changes have left behind, until ctx is done.
-func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator) {
+// runConfigGarbageCollection deletes the configuration nodes that completed or failed changes have left behind, until
+// ctx is done.
+func (rec *Reconciler) runConfigGarbageCollection(ctx context.Context, c coord.Coordinator) {
 	wait.Each(ctx, c.Watch(ctx, configsPath), func() {
 		watching, cancel := context.WithCancel(ctx)
 		defer cancel()
 		recordChanges := sync.OnceValue(func() <-chan struct{} { return c.Watch(watching, Path) })
 
 		for ctx.Err() == nil {
-			switch remain, err := sweepConfigs(ctx, c); {
+			switch remain, err := deleteUnreferencedConfigs(ctx, c); {
 			case err != nil:
 				rec.Log.Debug("unused configurations were not deleted yet: " + err.Error())
 			case remain:
@@ -249,9 +250,9 @@ func (rec *Reconciler) runConfigSweeps(ctx context.Context, c coord.Coordinator)
 	})
 }
 
-// sweepConfigs deletes the configuration nodes that the stored Record no longer refers to, and reports whether any
-// configuration nodes remain.
-func sweepConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err error) {
+// deleteUnreferencedConfigs deletes the configuration nodes that the stored Record no longer refers to, and reports
+// whether any configuration nodes remain.
+func deleteUnreferencedConfigs(ctx context.Context, c coord.Coordinator) (remain bool, err error) {
 	names, err := c.Children(ctx, configsPath)
 	if err != nil || len(names) == 0 {
 		return false, err

@@ -133,7 +133,7 @@ func TestSweepConfigs(t *testing.T) {
 	c, ctx := openFake(t), t.Context()
 	sweep := func(when string, want int) {
 		t.Helper()
-		remain, err := sweepConfigs(ctx, c)
+		remain, err := deleteUnreferencedConfigs(ctx, c)
 		if got := storedConfigs(t, c); err != nil || len(got) != want || remain != (want > 0) {
 			t.Fatalf("%s: %v, %v; want %d configurations", when, got, err, want)
 		}

@@ -192,7 +192,7 @@ func TestOnlyAStalledMachineIsDrainedByThePlanner(t *testing.T) {
 func TestClientsStayAwayFromALeavingMachine(t *testing.T) {
 	g := &gateway{vacating: true}
 	r := &reconcileLoop{Reconciler: &Reconciler{Machine: Machine{Name: "a"}, Gateway: g}}
-	r.updateGateway(Record{Leaving: map[string]Departure{"a": {}}})
+	r.drainOrResumeGateway(Record{Leaving: map[string]Departure{"a": {}}})
 
 	if !g.vacating {
 		t.Error("the clients return")

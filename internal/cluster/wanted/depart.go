@@ -41,9 +41,9 @@ type Gateway interface {
 // machine waits this long before it concludes that it stays.
 const revocationDelay = time.Minute
 
-// updateGateway sends clients to other machines once this machine is being removed and has no servers or data left. It
-// admits them again if the removal is canceled.
-func (r *reconcileLoop) updateGateway(record Record) {
+// drainOrResumeGateway sends clients to other machines once this machine is being removed and has no servers or data
+// left. It admits them again if the removal is canceled.
+func (r *reconcileLoop) drainOrResumeGateway(record Record) {
 	switch d, leaves := record.Leaving[r.Machine.Name]; {
 	case r.Gateway == nil:
 	case d.Drained:
@@ -74,8 +74,8 @@ func (r Record) Hosts(machine string) (names []string) {
 	return names
 }
 
-// isOnHost reports whether addr, a host:port, is on the departing machine.
-func (d Departure) isOnHost(addr string) bool {
+// isAddressOfDepartingMachine reports whether addr, a host:port, is on the departing machine.
+func (d Departure) isAddressOfDepartingMachine(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && host == d.Host
 }
@@ -83,7 +83,7 @@ func (d Departure) isOnHost(addr string) bool {
 // Members returns the ids of the members in the manifest m that were on the departing machine and are not registered.
 // The result all is true if m has no other members.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
-	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isOnHost(m.Roster[id].Address) })
+	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.isAddressOfDepartingMachine(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
@@ -179,7 +179,7 @@ func (r Record) markDrained(machine string) bool {
 // member any more. Members that are still registered count too, because a server's session can outlast its machine's.
 // They are ignored only if a machine in staying has taken over the address of d.
 func (p *planner) areServersRemovedFromManifests(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
-	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isOnHost(m.Agent) })
+	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isAddressOfDepartingMachine(m.Agent) })
 	for name, m := range r.Models {
 		store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 		var running manifest.Servers

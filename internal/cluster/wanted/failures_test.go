@@ -203,7 +203,7 @@ func (silentTransfer) Hold(context.Context, string, string) (string, error) { re
 func TestSilentServerConfirmsNoHold(t *testing.T) {
 	onSite(t, "one server", "b", situation{active: "b"}, func(x *site) {
 		x.reconciler.Transfer = silentTransfer{}
-		if err := x.reconciler.awaitServersConfirmHold(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
+		if err := x.reconciler.awaitCallSuspension(x.Context(), x.store, ""); !errors.Is(err, errInjected) {
 			x.Errorf("got %v", err)
 		}
 	})

@@ -42,7 +42,7 @@ func TestClientsLeaveBeforeTheirMachine(t *testing.T) {
 		g.vacant = step.vacant
 		record, err := Read(ctx, c)
 		must(err)
-		r.updateGateway(record)
+		r.drainOrResumeGateway(record)
 		must(r.reportDrained(ctx, record))
 		record, err = Read(ctx, c)
 		must(err)

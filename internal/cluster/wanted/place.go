@@ -112,9 +112,9 @@ func (f machineOverview) canRemoveServer(m Model, c serverCounts, expected int) 
 	return f.hasEnoughServers(m, c) && len(c.awayFor) <= tolerated
 }
 
-// machineToShrink returns the machine that should stop a server of m next. It prefers one that is leaving, then a
-// degraded one, and then the fullest. ranked lists the machines that stay, from the emptiest to the fullest.
-func (f machineOverview) machineToShrink(m Model, ranked []string) string {
+// machineToRemoveServerFrom returns the machine that should stop a server of m next. It prefers one that is leaving,
+// then a degraded one, and then the fullest. ranked lists the machines that stay, from the emptiest to the fullest.
+func (f machineOverview) machineToRemoveServerFrom(m Model, ranked []string) string {
 	var leaving, degraded, fullest string
 	for _, name := range slices.Concat(ranked, slices.Sorted(maps.Keys(f.leaving))) {
 		switch {
@@ -222,7 +222,7 @@ func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 
 	all := ranked()
 	if working, _ := f.countWorkingServers(m); working > m.Servers {
-		name := f.machineToShrink(m, all)
+		name := f.machineToRemoveServerFrom(m, all)
 		if next[name]--; next[name] == 0 {
 			delete(next, name)
 		}

@@ -208,7 +208,7 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f m
 
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
-	if ids := replacedMemberIDs(m, c, divided && !known.hasCopiesOfOfflineRows(), f.replaceAfter); len(ids) > 0 {
+	if ids := replacedMemberIDs(m, c, divided && !known.areAllRowsOnRunningServers(), f.replaceAfter); len(ids) > 0 {
 		return &m, p.removeMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {

@@ -170,7 +170,7 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 	// These tasks run in goroutines of their own, because a load can take minutes and must not delay reconciling.
 	var loading sync.WaitGroup
 	defer loading.Wait()
-	loading.Go(func() { rec.runConfigSweeps(ctx, c) })
+	loading.Go(func() { rec.runConfigGarbageCollection(ctx, c) })
 	reread := make(chan struct{}, 1)
 	loading.Go(func() { rec.runFileLoads(ctx, c, view, reread) })
 	probes := cmp.Or(rec.Probes, make(DiskProbes))
@@ -288,10 +288,10 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 		r.record.Store(&record)
 		wait.Wake(r.recordReread)
 		r.assignSaveDirs(record)
-		r.planner.rosters.retainModels(record)
+		r.planner.rosters.dropDeletedModels(record)
 	}
 	record, machines := r.cachedState()
-	r.updateGateway(*record)
+	r.drainOrResumeGateway(*record)
 	r.planner.recentlyDegraded.observe(machines, time.Now())
 	return errors.Join(r.reconcileServers(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
@@ -338,7 +338,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 		return err
 	}
 	for i := range localServers {
-		if err := r.addClusterState(ctx, &localServers[i]); err != nil {
+		if err := r.fillInRegistrationState(ctx, &localServers[i]); err != nil {
 			return err
 		}
 	}
@@ -374,7 +374,7 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	// If s.Count is more than m assigns to this machine, the step restarts a server that exited before it had handed
 	// over its rows. It cannot hand them over while another server with rows is away, so assign it to this machine
 	// again instead.
-	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isRowOwnerAway(s.Name, m) {
+	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isServerWithRowsOffline(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
 
@@ -389,9 +389,9 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	return r.agent.Do(ctx, s)
 }
 
-// isRowOwnerAway reports whether a server on another machine that owns rows of m has no session. Until that server is
-// back, no other can hand over its rows and leave.
-func (r *reconcileLoop) isRowOwnerAway(name string, m Model) bool {
+// isServerWithRowsOffline reports whether a server on another machine that owns rows of m has no session. Until that
+// server is back, no other can hand over its rows and leave.
+func (r *reconcileLoop) isServerWithRowsOffline(name string, m Model) bool {
 	known := r.planner.rosters.byModelID[m.ID]
 	disks := r.Disks(m.Type, name)
 	elsewhere := func(id string) bool { return !slices.Contains(disks, id) }
@@ -441,8 +441,9 @@ func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) e
 	})
 }
 
-// addClusterState fills in the fields of s that the agent does not know: Registered, Active, Others and Outdated.
-func (r *reconcileLoop) addClusterState(ctx context.Context, s *Server) error {
+// fillInRegistrationState fills in the fields of s that the agent does not know: Registered, Active, Others and
+// Outdated.
+func (r *reconcileLoop) fillInRegistrationState(ctx context.Context, s *Server) error {
 	self := func(id coord.Identity) bool { return id.String() == s.ID }
 	registered, err := r.view.Nodes(ctx, coord.NodesPath(s.Type, s.Name))
 	if err != nil {

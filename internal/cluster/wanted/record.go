@@ -316,20 +316,20 @@ func Parse(text []byte) (Record, error) {
 
 	r, err := decodeRecord(text)
 	if err == nil {
-		lastParsed.Store(&parseResult{string(text), r.clone()})
+		lastParsed.Store(&cachedParsedRecord{string(text), r.clone()})
 	}
 	return r, err
 }
 
-// parseResult is an immutable pair of a text and the record that it encodes.
-type parseResult struct {
+// cachedParsedRecord is an immutable pair of a text and the record that it encodes.
+type cachedParsedRecord struct {
 	text   string
 	record Record
 }
 
 // lastParsed caches the last result of Parse. The same text is parsed often: all parts of an agent read the record
 // after each change, and a backup reads it several times for each model.
-var lastParsed atomic.Pointer[parseResult]
+var lastParsed atomic.Pointer[cachedParsedRecord]
 
 func decodeRecord(text []byte) (Record, error) {
 	var r Record

@@ -45,8 +45,8 @@ type cachedRoster struct {
 	manifest manifest.Manifest
 }
 
-// retainModels drops the rosters of the models that are not in r.
-func (rs *rosterCache) retainModels(r Record) {
+// dropDeletedModels drops the rosters of the models that are not in r.
+func (rs *rosterCache) dropDeletedModels(r Record) {
 	exists := map[string]bool{}
 	for _, m := range r.Models {
 		exists[m.ID] = true
@@ -54,8 +54,8 @@ func (rs *rosterCache) retainModels(r Record) {
 	maps.DeleteFunc(rs.byModelID, func(id string, _ cachedRoster) bool { return !exists[id] })
 }
 
-// maxAge returns how long a model's cached list of members stays valid while one of them has no session.
-func (rs *rosterCache) maxAge() time.Duration {
+// entryLifetime returns how long a model's cached list of members stays valid while one of them has no session.
+func (rs *rosterCache) entryLifetime() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
@@ -72,7 +72,7 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	}
 	r, known := rs.byModelID[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
-	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.maxAge()
+	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.entryLifetime()
 	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
@@ -95,9 +95,9 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	return c, nil
 }
 
-// hasCopiesOfOfflineRows reports whether the running servers have copies of all rows of the members that have no
+// areAllRowsOnRunningServers reports whether the running servers have copies of all rows of the members that have no
 // session.
-func (r cachedRoster) hasCopiesOfOfflineRows() bool {
+func (r cachedRoster) areAllRowsOnRunningServers() bool {
 	return r.manifest.Dispensable(r.manifest.Away(r.servers))
 }
 

@@ -105,7 +105,7 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
 
 				// Store the error for the user's command. If that fails too, the log still has it.
-				_ = updateModelIfSameSource(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
+				_ = updateModelIfSameFileLoad(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
 			}
 		}
 		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {
@@ -157,7 +157,7 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 		return rec.exportModel(ctx, s, m)
 	}
 	if m.Source.Import {
-		return rec.archiveSourceFile(ctx, s, m)
+		return rec.archiveFileToLoad(ctx, s, m)
 	}
 	if m.Source.Broken {
 		return restartFromSourceFile(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
@@ -190,9 +190,9 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 	return rec.finishFileLoad(ctx, s, m, failed)
 }
 
-// archiveSourceFile archives the file m.Source as a version before the servers load it. It only logs a failure, because
+// archiveFileToLoad archives the file m.Source as a version before the servers load it. It only logs a failure, because
 // a full disk must not prevent the load.
-func (rec *Reconciler) archiveSourceFile(ctx context.Context, s manifest.Store, m Model) error {
+func (rec *Reconciler) archiveFileToLoad(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
 	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
 		var err error
@@ -202,7 +202,7 @@ func (rec *Reconciler) archiveSourceFile(ctx context.Context, s manifest.Store, 
 		}
 	}
 
-	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Import = false
 		m.Source.Version = imported.Number
 	})
@@ -216,7 +216,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 
 	// Check first that all servers answer. Otherwise, client calls would be suspended until a failed server's session
 	// expires.
-	if err := rec.awaitServersConfirmHold(ctx, s, hold); err != nil {
+	if err := rec.awaitCallSuspension(ctx, s, hold); err != nil {
 		return err
 	}
 	if stager, ok := rec.Transfer.(Stager); ok && m.Source.Config == "" {
@@ -224,7 +224,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 			return rec.handleStagingFailure(ctx, s, m, failed)
 		}
 	}
-	if err := swapManifestHold(ctx, s, "", file, true); err != nil {
+	if err := swapCallSuspension(ctx, s, "", file, true); err != nil {
 		return err
 	}
 	now, err := s.Read(ctx)
@@ -236,7 +236,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 		return err
 	}
 	var begun Model
-	err = updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	err = updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
 		if table, ok := service.Lookup(m.Type); ok && table.Divided && !now.Dispensable(now.Away(registered)) {
 			m.Source.NoUndo = "a server with a part of it is away. " + setAsideHint
@@ -250,7 +250,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 	// A restore has replaced the model's entry meanwhile, so the file is no longer to be loaded. Clear the manifest's
 	// Hold here, or client calls would stay suspended.
 	if begun.Source == nil {
-		return swapManifestHold(ctx, s, file, "", false)
+		return swapCallSuspension(ctx, s, file, "", false)
 	}
 	return rec.advanceFileLoad(ctx, s, begun)
 }
@@ -275,11 +275,11 @@ func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m M
 	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. The
 	// wait also detects an unreachable server before the load assigns rows to it. With rows, that server could no
 	// longer unregister itself because of its fault.
-	if failed = rec.awaitServersConfirmHold(ctx, s, file); failed == nil {
+	if failed = rec.awaitCallSuspension(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
 	if failed == nil {
-		failed = swapManifestHold(ctx, s, file, "", false)
+		failed = swapCallSuspension(ctx, s, file, "", false)
 		return failed != nil, failed
 	}
 	if !m.Source.Replace || ctx.Err() != nil {
@@ -294,7 +294,7 @@ func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m M
 func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m Model, failed error) error {
 	// Wait until the servers have resumed client calls. A failure is harmless: a server that does not answer now reads
 	// the manifest before it serves again.
-	_ = rec.awaitServersConfirmHold(ctx, s, "")
+	_ = rec.awaitCallSuspension(ctx, s, "")
 	now, err := s.Read(ctx)
 	if err != nil {
 		return err
@@ -303,7 +303,7 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
 		undo = rec.archiveReplacedModel(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
-	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
 		m.Source.Epoch = now.Epoch.Number
 		m.recordLoadResult(failed)
@@ -313,7 +313,7 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 // restartFromSourceFile changes the stored Record so that the servers of m restart without data, with the configuration
 // in m.Source, and then load its file. undo is the archived version that contains the replaced model.
 func restartFromSourceFile(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
-	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
 		m.Source = &Source{
@@ -337,7 +337,7 @@ func (rec *Reconciler) archiveReplacedModel(ctx context.Context, s manifest.Stor
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
-	err := rec.awaitServersConfirmHold(ctx, s, r.Hold)
+	err := rec.awaitCallSuspension(ctx, s, r.Hold)
 	if err == nil {
 		kept, err = rec.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
 	}
@@ -400,10 +400,10 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	file := m.Source.File
 	err := rec.Files.createDir()
 	if err == nil {
-		err = swapManifestHold(ctx, s, "", file, false)
+		err = swapCallSuspension(ctx, s, "", file, false)
 	}
 	if err == nil {
-		err = rec.awaitServersConfirmHold(ctx, s, file)
+		err = rec.awaitCallSuspension(ctx, s, file)
 	}
 	if err == nil {
 		err = rec.Transfer.Save(ctx, s, file, rec.Files.Path(file))
@@ -411,17 +411,17 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 
 	// Clear the manifest's Hold, so that the model answers until the next attempt.
 	if err != nil {
-		return errors.Join(err, swapManifestHold(ctx, s, file, "", false))
+		return errors.Join(err, swapCallSuspension(ctx, s, file, "", false))
 	}
-	return updateModelIfSameSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
+	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
 		m.removeSurplusServers(r.Leaving)
 	})
 }
 
-// swapManifestHold changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does
+// swapCallSuspension changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does
 // nothing if Hold does not equal oldHold. Hold names the file for whose load or save the servers suspend client calls.
-func swapManifestHold(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
+func swapCallSuspension(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == oldHold {
 			m.Hold, m.Replacing = newHold, replacing
@@ -431,9 +431,9 @@ func swapManifestHold(ctx context.Context, s manifest.Store, oldHold, newHold st
 	return err
 }
 
-// awaitServersConfirmHold waits, for at most holdConfirmTimeout, until every registered server has suspended client
+// awaitCallSuspension waits, for at most holdConfirmTimeout, until every registered server has suspended client
 // calls for the load or save of the file named hold. If hold is empty, it waits until they have all resumed.
-func (rec *Reconciler) awaitServersConfirmHold(ctx context.Context, s manifest.Store, hold string) error {
+func (rec *Reconciler) awaitCallSuspension(ctx context.Context, s manifest.Store, hold string) error {
 	ctx, cancel := context.WithTimeout(ctx, holdConfirmTimeout)
 	defer cancel()
 	registered, err := s.Registered(ctx)
@@ -448,9 +448,9 @@ func (rec *Reconciler) awaitServersConfirmHold(ctx context.Context, s manifest.S
 	return err
 }
 
-// updateModelIfSameSource applies change to the model called name in the stored record. It changes nothing if that
+// updateModelIfSameFileLoad applies change to the model called name in the stored record. It changes nothing if that
 // model's ID or source differs from those in before, the entry that the caller has worked from.
-func updateModelIfSameSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
+func updateModelIfSameFileLoad(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
 	// If ctx has ended, the caller's load or export may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {
 		return err
