@@ -214,3 +214,16 @@ func TestAttachedClientDecidesAboutAnEndedContext(t *testing.T) {
 		}
 	}
 }
+
+func TestLateSubscriptionsBeginBeforeTheyAreReturned(t *testing.T) {
+	c := New()
+	c.Attach(coordtest.NewFake().Open())
+
+	// The client notifies a new subscription once, which shows that it has begun.
+	if !wait.Woken(c.Watch(t.Context(), "/node")) {
+		t.Error("Watch has returned before its subscription began")
+	}
+	if !wait.Woken(c.SessionChanges(t.Context())) {
+		t.Error("SessionChanges has returned before its subscription began")
+	}
+}
