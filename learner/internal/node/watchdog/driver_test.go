@@ -316,3 +316,26 @@ func TestWithdrawnServerDoesNotRelyOnItsCaches(t *testing.T) {
 		}
 	})
 }
+
+func TestProbationStaysShortAfterAForcedReturn(t *testing.T) {
+	const slowMemory, firstProbation = 3 * time.Second, 5 * time.Second
+	simulate(t, func(t *testing.T, r *rig) {
+		r.start()
+		end := r.withdraw()
+		r.stopPeers()
+		pass(4 * time.Second)
+		r.expectWithdrawn("as the last server", false)
+
+		for _, port := range []int{peerA, peerB} {
+			r.put(coord.NodePath(typ, name, identity(port)), nil)
+			r.put(coord.ActivePath(typ, name, identity(port)), nil)
+			r.putReport(healthy(port))
+		}
+		pass(4 * time.Second)
+		r.expectWithdrawn("after the peers have restarted", true)
+
+		end()
+		pass(slowMemory + firstProbation + 2*time.Second)
+		r.expectWithdrawn("after the first probation", false)
+	})
+}

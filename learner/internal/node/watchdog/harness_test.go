@@ -2,6 +2,7 @@ package watchdog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -34,6 +35,8 @@ const (
 var (
 	quiet     = slog.New(slog.DiscardHandler)
 	claimNode = coord.ClusterPath(typ, name) + "/withdrawing"
+
+	errInjected = errors.New("injected failure")
 )
 
 func identity(port int) coord.Identity { return coord.Identity{Host: "127.0.0.1", Port: port} }
@@ -56,16 +59,55 @@ type rig struct {
 	lastWrite        stall.Write // see writesWithin
 }
 
-// hookedClient lets a test change the cluster just before the server claims the right to withdraw.
+// request is a call to the coordination service.
+type request struct{ method, path string }
+
+// hookedClient lets a test fail requests, and change the cluster just before the server claims the right to withdraw.
 type hookedClient struct {
 	*coordtest.FakeClient
 	beforeClaim func()
 	keepsNodes  atomic.Bool // Delete fails
+
+	failing  atomic.Pointer[request] // fails with errInjected, unless it is nil
+	failures atomic.Int64            // how often errInjected was returned
+}
+
+// inject returns errInjected if the request is the failing one.
+func (c *hookedClient) inject(req request) error {
+	if failing := c.failing.Load(); failing == nil || *failing != req {
+		return nil
+	}
+	c.failures.Add(1)
+	return errInjected
+}
+
+func (c *hookedClient) Get(ctx context.Context, path string) (coord.Node, error) {
+	if err := c.inject(request{"Get", path}); err != nil {
+		return coord.Node{}, err
+	}
+	return c.FakeClient.Get(ctx, path)
+}
+
+func (c *hookedClient) Children(ctx context.Context, path string) ([]string, error) {
+	if err := c.inject(request{"Children", path}); err != nil {
+		return nil, err
+	}
+	return c.FakeClient.Children(ctx, path)
+}
+
+func (c *hookedClient) List(ctx context.Context, path string, known func(string) bool) ([]coord.Child, error) {
+	if err := c.inject(request{"List", path}); err != nil {
+		return nil, err
+	}
+	return c.FakeClient.List(ctx, path, known)
 }
 
 func (c *hookedClient) Delete(ctx context.Context, path string) error {
 	if c.keepsNodes.Load() {
 		return coord.ErrUncertain
+	}
+	if err := c.inject(request{"Delete", path}); err != nil {
+		return err
 	}
 	return c.FakeClient.Delete(ctx, path)
 }
@@ -73,6 +115,9 @@ func (c *hookedClient) Delete(ctx context.Context, path string) error {
 func (c *hookedClient) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
 	if path == claimNode {
 		c.beforeClaim()
+	}
+	if err := c.inject(request{"Create", path}); err != nil {
+		return "", err
 	}
 	return c.FakeClient.Create(ctx, path, data, kind)
 }
@@ -114,8 +159,8 @@ func simulate(t *testing.T, test func(*testing.T, *rig)) {
 	})
 }
 
-// start registers the server, caches the manifest, and starts the watchdog.
-func (r *rig) start() {
+// register caches the manifest, and registers the server.
+func (r *rig) register() {
 	if !r.Coordinator.Attached() {
 		r.Coordinator.Attach(r.client)
 	}
@@ -126,6 +171,11 @@ func (r *rig) start() {
 	r.t.Cleanup(func() { presence.Close(r.t.Context()) })
 	<-presence.Keep(coord.NodePath(typ, name, identity(self)), nil)
 	<-presence.Keep(coord.ActivePath(typ, name, identity(self)), nil)
+}
+
+// start registers the server, and starts the watchdog.
+func (r *rig) start() {
+	r.register()
 
 	view := coord.NewView(r.Coordinator, quiet)
 	r.t.Cleanup(view.Close)
