@@ -289,3 +289,117 @@ func (r *rig) leave(obstacle error) time.Duration {
 	r.Protocol.Leave(ctx, obstacle)
 	return time.Since(began)
 }
+
+func TestFailedCommitIsNotRetriedEarly(t *testing.T) {
+	simulate(t, "without a receipt", func(t *testing.T, r *rig) {
+		r.disk.imported = true
+		r.start(peer)
+		r.failCalls()
+		r.Protocol.Commit(r.ctx)
+
+		time.Sleep(commitPause - time.Millisecond)
+		if r.Protocol.CommitDue() {
+			t.Error("a commit is due before the pause has ended")
+		}
+	})
+}
+
+func TestFailedBroadcastReturnsItsCause(t *testing.T) {
+	simulate(t, "instead of its timeout", func(t *testing.T, r *rig) {
+		r.start(peer)
+		r.failCalls()
+		_, err := r.Protocol.Broadcast(r.ctx, engine.Change{Method: "set_label"})
+		r.expectError("Broadcast", err, errInjected)
+	})
+
+	simulate(t, "at once without a session", func(t *testing.T, r *rig) {
+		r.mixer.Mix = func(context.Context, func(Round) []engine.Change) (Round, error) { return Round{}, coord.ErrNoSession }
+		r.start(peer)
+
+		began := time.Now()
+		_, err := r.Protocol.Broadcast(r.ctx, engine.Change{Method: "set_label"})
+		r.expectError("Broadcast", err, ErrNotBroadcast)
+		r.expectError("Broadcast", err, coord.ErrNoSession)
+		if waited := time.Since(began); waited != 0 {
+			t.Errorf("Broadcast has waited %v", waited)
+		}
+	})
+}
+
+func TestLeaveIsRetried(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		setUp func(*rig)
+		slow  bool // the server waits for failurePause
+	}{
+		{"after a failed read of the manifest", func(r *rig) { r.failRequest(readManifest, 1) }, true},
+		{"after a failed listing under the master lock", func(r *rig) { r.failRequest(listServers, 2) }, true},
+		{"sooner after a conflict", func(r *rig) { r.client.beforeWrite = func() { r.enroll(peer) } }, false},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.disk.updates = changes.Set{ownRun: 5}
+			r.start(peer)
+			tc.setUp(r)
+			if waited := r.leave(nil); (waited >= failurePause) != tc.slow {
+				t.Errorf("Leave has taken %v, want a pause of %v: %t", waited, failurePause, tc.slow)
+			}
+
+			r.expectFloor("after Leave", 5)
+			if r.stored().Has(r.id()) {
+				t.Error("the server is still in the roster")
+			}
+		})
+	}
+
+	simulate(t, "without a commit while the server cannot catch up", func(t *testing.T, r *rig) {
+		r.mixer.CatchUp = func(context.Context) error { return errInjected }
+		r.start(peer)
+		r.Status.Report(membership.Rejected)
+		r.leave(nil)
+
+		r.expectEvents("", "mix")
+		if !r.stored().Has(r.id()) {
+			t.Error("the server has left the roster with an obsolete model")
+		}
+	})
+}
+
+func TestBroadcastSucceedsIfItsCommitDoes(t *testing.T) {
+	simulate(t, "although its client has gone", func(t *testing.T, r *rig) {
+		r.start(peer)
+		for range 32 { // a select chooses at random between the commit and the context
+			ctx, cancel := context.WithCancel(r.ctx)
+			r.client.beforeWrite = cancel
+			_, err := r.Protocol.Broadcast(ctx, engine.Change{Method: "set_label"})
+			r.expectError("Broadcast", err, nil)
+		}
+	})
+}
+
+func TestServerThatStaysInTheRosterWarns(t *testing.T) {
+	for _, tc := range []struct {
+		name     string
+		setUp    func(*rig)
+		obstacle error
+		events   string
+	}{
+		{"if its commit fails", func(r *rig) {
+			r.start(peer)
+			r.failCalls()
+		}, nil, "log WARN"},
+		{"not as the only disk", func(r *rig) { r.start() }, nil, "log INFO"},
+		{"not with an obstacle", func(r *rig) { r.start(peer) }, errInjected, "log INFO"},
+		{"not without a state directory", func(r *rig) {
+			r.useNoDisk()
+			r.noteLog() // for the new member
+			r.start()
+		}, nil, ""},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.noteLog()
+			tc.setUp(r)
+			r.leave(tc.obstacle)
+			r.expectEvents(tc.events, "log")
+		})
+	}
+}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"syscall"
@@ -180,5 +181,46 @@ func TestFollowManifest(t *testing.T) {
 		_, err := r.handle("follow_manifest", mpack.AppendBool(nil, true))
 		r.expectError("follow_manifest", err, nil)
 		r.expectServing("when the call returns", true)
+	})
+}
+
+func TestUnannouncedEpochIsReportedAsPartial(t *testing.T) {
+	simulate(t, "if a clear cannot list the servers", func(t *testing.T, r *rig) {
+		r.start(peer)
+		r.client.beforeWrite = func() { r.failRequest(listServers, 1) }
+		err := r.clear()
+		r.expectError("Clear", err, outcome.PartlyReplaced)
+		r.expectError("Clear", err, errInjected)
+	})
+
+	simulate(t, "if a server does not confirm that it serves a loaded model", func(t *testing.T, r *rig) {
+		r.start(peer)
+		r.save(r.ctx, 1, ownFile, "saved")
+		serving := mpack.AppendBool(nil, true)
+		r.answer = func(method string, argument []byte) ([]byte, error) {
+			if method == "follow_manifest" && !bytes.Equal(argument, serving) {
+				return nil, nil
+			}
+			return nil, errInjected
+		}
+
+		r.expectError("LoadSaved", r.loadSaved(false), outcome.PartlyReplaced)
+		r.expectModel("saved")
+	})
+}
+
+func TestClearBeginsItsEpochDuringAPass(t *testing.T) {
+	simulate(t, "if there is a manifest", func(t *testing.T, r *rig) {
+		r.start()
+		r.follower().lock.Lock()
+		result := make(chan error)
+		go func() { result <- r.clear() }()
+		pause(time.Second)
+		if r.stored().Epoch.Number == firstEpoch {
+			t.Error("the clear waits for the pass")
+		}
+
+		r.follower().lock.Unlock()
+		r.expectError("Clear", <-result, nil)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 )
 
 // demandUpdates sets the floor to the first n updates of ownRun.
@@ -147,6 +148,78 @@ func TestFloorAdopt(t *testing.T) {
 			r.client.beforeWrite = func() { r.demandUpdates(tc.floorMidway) }
 			r.expectError("Adopt", r.Floor.Adopt(r.ctx, &changes.Model{Name: 2, Clears: firstEpoch, Changes: tc.other}), tc.want)
 			r.expectEvents(tc.wantRetiring, "retire")
+		})
+	}
+}
+
+func TestFloorStays(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		setUp  func(*rig)
+		events string
+	}{
+		{"with a warning if its write fails", func(r *rig) { r.failRequest(writeManifest, 1) }, "log WARN"},
+		{"silently after a conflict", func(r *rig) { r.client.beforeWrite = func() { r.enroll(peer) } }, ""},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.noteLog()
+			r.attach()
+			tc.setUp(r)
+			r.raise(1)
+			r.expectFloor("afterwards", 0)
+			r.expectEvents(tc.events, "log")
+		})
+	}
+
+	simulate(t, "without a request if the server may not lower it", func(t *testing.T, r *rig) {
+		r.attach()
+		r.failRequest(readManifest, 1)
+		r.expectError("Lower", r.Floor.Lower(r.ctx), membership.ErrFloor)
+	})
+}
+
+func TestFloorChoosesItsRules(t *testing.T) {
+	simulate(t, "not from the manifest of another cluster", func(t *testing.T, r *rig) {
+		r.start(peer)
+		r.forgetSelf()
+		r.change(makeForeign)
+		r.expectError("Start", r.Floor.Start(r.ctx), membership.ErrForeign)
+	})
+
+	simulate(t, "not from a legacy floor on a server without a disk", func(t *testing.T, r *rig) {
+		r.change(makeLegacy)
+		r.demandUpdates(1)
+		r.useNoDisk()
+		r.attach()
+		r.expectError("Start", r.Floor.Start(r.ctx), nil)
+	})
+
+	simulate(t, "without listing the servers on a member", func(t *testing.T, r *rig) {
+		r.start()
+		r.failRequest(listServers, 1)
+		r.expectError("Start", r.Floor.Start(r.ctx), nil)
+	})
+}
+
+func TestSettingAModelAsideWarns(t *testing.T) {
+	for _, tc := range []struct {
+		name       string
+		dir        string
+		keep       replica.Retention
+		unexpected bool
+		events     string
+	}{
+		{"if an operator has to delete it", "aside", replica.Unmerged, false, "log WARN"},
+		{"if that is unexpected", "aside", replica.Previous, true, "log WARN"},
+		{"not if that is expected", "aside", replica.Previous, false, "log INFO"},
+		{"not if it has learned nothing", "", replica.Unmerged, true, "log INFO"},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.aside.Dir = tc.dir
+			r.noteLog()
+			r.attach()
+			r.must(errOf(r.follower().setAside(r.ctx, tc.keep, tc.unexpected, "a reason")))
+			r.expectEvents(tc.events, "log")
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 )
 
 // run follows the manifest in the background until the test ends.
@@ -299,4 +300,103 @@ func TestModelOfALaterEpoch(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRetiredIsCalledOnlyForAModelThatWasKept(t *testing.T) {
+	for _, tc := range []struct {
+		name      string
+		retireErr error
+		events    string
+	}{
+		{"before the model is replaced", nil, "retired 1m0s ago, clear"},
+		{"not if the journal fails", errInjected, "log ERROR, clear"},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.Retired = func(_ replica.Aside, ended time.Time) { r.note("retired %v ago", time.Since(ended)) }
+			r.retireErr = tc.retireErr
+			r.noteLog()
+			r.start()
+
+			r.clearElsewhere()
+			time.Sleep(time.Minute)
+			r.must(r.follow())
+			r.expectEvents(tc.events, "retired", "clear", "log ERROR")
+		})
+	}
+}
+
+func TestFollowerIsQuiet(t *testing.T) {
+	simulate(t, "after the first of equal failures", func(t *testing.T, r *rig) {
+		r.noteLog()
+		r.start()
+		r.clearErr = errInjected
+		r.clearElsewhere()
+		r.run()
+		pause(10 * failurePause)
+		r.expectEvents("log WARN", "log WARN")
+	})
+
+	simulate(t, "without a session", func(t *testing.T, r *rig) {
+		r.noteLog()
+		r.start()
+		r.run()
+		r.client.Cut()
+		pause(2 * requestLimit)
+		r.expectEvents("", "log WARN")
+	})
+
+	simulate(t, "until the server has registered again", func(t *testing.T, r *rig) {
+		r.noteLog()
+		r.start()
+		r.unregister(r.Member.Server())
+		r.client.Expire()
+		r.run()
+		r.expectEvents("", "log WARN")
+	})
+
+	simulate(t, "if an epoch begins just before the server's admission", func(t *testing.T, r *rig) {
+		r.noteLog()
+		r.start()
+		r.forgetSelf()
+		r.client.afterRead = r.clearElsewhere
+		r.run()
+		pause(othersPause)
+		r.expectEvents("clear", "clear", "log WARN")
+	})
+
+	simulate(t, "when a proxy starts in a cluster with a manifest", func(t *testing.T, r *rig) {
+		r.start()
+		r.run()
+		r.client.afterRead = func() { t.Error("the server has read the manifest") }
+		r.create(coord.ProxyPath(testType, peer.Identity), nil)
+		synctest.Wait()
+	})
+}
+
+func TestModelThatBecomesCurrent(t *testing.T) {
+	simulate(t, "wakes the mixer", func(t *testing.T, r *rig) {
+		r.mixer.Changed = func(mix bool) { r.note("changed, mix: %t", mix) }
+		r.start()
+		r.Status.Report(membership.Rejected)
+		r.takeEvents()
+
+		r.Status.Report(membership.Accepted)
+		r.expectEvents("changed, mix: true", "changed")
+	})
+
+	simulate(t, "has its server admitted", func(t *testing.T, r *rig) {
+		r.start()
+		r.Status.Report(membership.Rejected)
+		r.forgetSelf()
+		r.run()
+		if r.stored().Has(r.id()) {
+			t.Fatal("the server was admitted with an obsolete model")
+		}
+
+		r.Status.Report(membership.Accepted)
+		synctest.Wait()
+		if !r.stored().Has(r.id()) {
+			t.Error("the server is not in the roster")
+		}
+	})
 }

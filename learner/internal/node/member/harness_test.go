@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -57,6 +58,8 @@ type rig struct {
 	disk    fakeDisk
 
 	flushErr, switchErr, clearErr error
+	retireErr                     error
+	aside                         replica.Aside    // the result of Retire
 	refusesSwitch                 bool             // the journal fails before it has replaced the model
 	absent                        []coord.Identity // these servers send no diff
 	beforeLead                    func()           // is called while the server waits for the master lock
@@ -72,6 +75,42 @@ type hookedClient struct {
 	*coordtest.FakeClient
 	afterRead, beforeWrite func()
 	afterWrite             func() error // returns the error of the write
+
+	fault atomic.Pointer[fault] // nil if no request fails
+}
+
+// request is a call to the coordination service.
+type request struct{ method, path string }
+
+var (
+	readManifest  = request{"Get", coord.FloorPath(testType, testName)}
+	writeManifest = request{"Replace", coord.FloorPath(testType, testName)}
+	listServers   = request{"List", coord.NodesPath(testType, testName)}
+)
+
+// fault makes one occurrence of a request fail.
+type fault struct {
+	request
+	countdown atomic.Int64 // reaches 0 with the occurrence that fails
+}
+
+// failRequest makes the nth occurrence of req from now on fail with errInjected. The first one has the number 1.
+func (r *rig) failRequest(req request, nth int64) {
+	f := &fault{request: req}
+	f.countdown.Store(nth)
+	r.client.fault.Store(f)
+}
+
+// inject returns errInjected if this occurrence of req has to fail.
+func (c *hookedClient) inject(req request) error {
+	f := c.fault.Load()
+	if f == nil || f.request != req {
+		return nil
+	}
+	if f.countdown.Add(-1) == 0 {
+		return errInjected
+	}
+	return nil
 }
 
 func callOnce(hook *func()) {
@@ -82,6 +121,10 @@ func callOnce(hook *func()) {
 }
 
 func (c *hookedClient) Get(ctx context.Context, path string) (coord.Node, error) {
+	if err := c.inject(request{"Get", path}); err != nil {
+		return coord.Node{}, err
+	}
+
 	node, err := c.FakeClient.Get(ctx, path)
 	if coord.IsFloor(path) {
 		callOnce(&c.afterRead)
@@ -89,7 +132,18 @@ func (c *hookedClient) Get(ctx context.Context, path string) (coord.Node, error)
 	return node, err
 }
 
+func (c *hookedClient) List(ctx context.Context, path string, known func(string) bool) ([]coord.Child, error) {
+	if err := c.inject(request{"List", path}); err != nil {
+		return nil, err
+	}
+	return c.FakeClient.List(ctx, path, known)
+}
+
 func (c *hookedClient) Replace(ctx context.Context, path string, data []byte, version int64) (int64, error) {
+	if err := c.inject(request{"Replace", path}); err != nil {
+		return 0, err
+	}
+
 	callOnce(&c.beforeWrite)
 	version, err := c.FakeClient.Replace(ctx, path, data, version)
 	if f := c.afterWrite; f != nil {
@@ -257,6 +311,22 @@ func (r *rig) note(format string, args ...any) {
 	r.events = append(r.events, fmt.Sprintf(format, args...))
 }
 
+// noteLog makes each message that the server logs an event with its level, such as "log WARN". It must be called before
+// attach.
+func (r *rig) noteLog() { r.Member.Log = slog.New(notingHandler{slog.DiscardHandler, r}) }
+
+type notingHandler struct {
+	slog.Handler
+	r *rig
+}
+
+func (notingHandler) Enabled(context.Context, slog.Level) bool { return true }
+
+func (h notingHandler) Handle(_ context.Context, record slog.Record) error {
+	h.r.note("log %s", record.Level)
+	return nil
+}
+
 func (r *rig) takeEvents() (events []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -394,7 +464,7 @@ func (j fakeJournal) Switch(ctx context.Context, s replica.Switch) (replica.Asid
 func (j fakeJournal) Retire(_ context.Context, keep replica.Retention) (replica.Aside, error) {
 	names := map[replica.Retention]string{replica.Previous: "previous", replica.Brief: "brief", replica.Unmerged: "unmerged"}
 	j.r.note("retire %s", names[keep])
-	return replica.Aside{}, nil
+	return j.r.aside, j.r.retireErr
 }
 
 type fakeDisk struct {

@@ -154,3 +154,31 @@ func TestNilWatcherMakesTheCall(t *testing.T) {
 		t.Errorf("Call returned %v, want the call's error", err)
 	}
 }
+
+func TestFailedRestoreKeepsTheCachedManifest(t *testing.T) {
+	simulate(t, "for the next attempt", func(t *testing.T, r *rig) {
+		restore := r.fake.Snapshot(func(string, *coord.Node) {})
+		r.clearElsewhere()
+		want := r.read().Epoch
+		restore()
+
+		r.failRequest(writeManifest, 1)
+		_, err := r.Member.Read(r.ctx)
+		r.expectError("Read", err, errInjected)
+		if got := r.read().Epoch; got != want {
+			t.Errorf("the next Read returned the epoch %+v, want %+v", got, want)
+		}
+	})
+}
+
+func TestUnwritableCardIsOnlyLogged(t *testing.T) {
+	simulate(t, "with a warning at the start", func(t *testing.T, r *rig) {
+		r.noteLog()
+		r.must(os.RemoveAll(r.Member.Dir))
+		r.expectError("Open", r.Member.Open(), nil)
+		r.expectEvents("log WARN", "log")
+
+		r.read()
+		r.expectEvents("log DEBUG", "log")
+	})
+}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -303,4 +304,92 @@ func TestStagingForAnotherMaster(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSaveSucceedsWithoutARecord(t *testing.T) {
+	for _, tc := range []struct {
+		name    string
+		content []byte
+		setUp   func(*rig)
+	}{
+		{"if its file cannot be identified", bytes.Repeat([]byte("broken"), 20), func(*rig) {}},
+		{"if the servers cannot be listed", fileWith("saved"), func(r *rig) { r.failRequest(listServers, 1) }},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.noteLog()
+			r.start()
+			tc.setUp(r)
+			_, err := Save(r.ctx, r.Protocol, saveID, 1, func() (string, error) { return r.writeFile(ownFile, tc.content), nil })
+			r.expectError("Save", err, nil)
+			r.expectEvents("log WARN", "log")
+
+			latest, err := saverecord.Store(r.store).Latest(r.ctx, saveID)
+			if err != nil || len(latest.Parts) != 0 {
+				t.Errorf("the record has %+v (%v), want no parts", latest.Parts, err)
+			}
+		})
+	}
+}
+
+func TestPeerStagesTheFileThatItHasOffered(t *testing.T) {
+	simulate(t, "if the save has no record", func(t *testing.T, r *rig) {
+		r.start(peer)
+		offered := saverecord.File{Name: "peer_" + saveID, Time: time.Now().Unix(), Sum: 1}
+		var asked stageRequest
+		r.answer = func(method string, argument []byte) ([]byte, error) {
+			if method == "stage_saved" {
+				return nil, json.Unmarshal(argument, &asked)
+			}
+			return json.Marshal(offered)
+		}
+
+		r.must(r.loadSaved(false))
+		if asked.File != offered {
+			t.Errorf("the peer was asked to stage %+v, want %+v", asked.File, offered)
+		}
+	})
+}
+
+func TestNothingIsStagedForAnotherMaster(t *testing.T) {
+	byTime := mpack.AppendRaw(mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), 7), saveID)
+	byTime = mpack.AppendRaw(mpack.AppendInt(byTime, 0), "")
+	for method, argument := range map[string][]byte{
+		"find_saved":  []byte(saveID),
+		"stage_saved": encode(stageRequest{Marker: 7, ID: saveID}),
+		"stage_model": byTime,
+	} {
+		simulate(t, "if "+method+" gets an id without a path", func(t *testing.T, r *rig) {
+			r.Find = func(string) (string, error) { return "", errInjected }
+			r.start()
+			_, err := r.handle(method, argument)
+			r.expectError(method, err, errInjected)
+			r.expectStagedFiles()
+		})
+	}
+
+	simulate(t, "if only the head of the file is intact", func(t *testing.T, r *rig) {
+		r.start()
+		content := fileWith("saved")
+		content[len(content)-1]++
+		file, err := identifyFile(r.writeFile(ownFile, content))
+		r.must(err)
+
+		_, err = r.handle("stage_saved", encode(stageRequest{Marker: 7, ID: saveID, File: file}))
+		if !errors.As(err, new(*modelfile.Error)) {
+			t.Errorf("stage_saved returned %v, want the error of the file", err)
+		}
+		r.expectStagedFiles()
+	})
+
+	simulate(t, "if the marker is malformed", func(t *testing.T, r *rig) {
+		r.start()
+		file, err := identifyFile(r.writeFile(ownFile, fileWith("saved")))
+		r.must(err)
+
+		_, err = r.handle("stage_saved", encode(map[string]any{"marker": "seven", "id": saveID, "file": file}))
+		if !errors.As(err, new(*json.UnmarshalTypeError)) {
+			t.Errorf("stage_saved returned %v, want the error of the marker", err)
+		}
+		r.expectStagedFiles()
+	})
 }

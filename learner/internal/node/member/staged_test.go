@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"math"
 	"os"
 	"slices"
@@ -223,4 +224,75 @@ func TestCheckStaging(t *testing.T) {
 	if CheckStaging(missing, math.MaxInt32) == nil {
 		t.Error("a large model was accepted")
 	}
+}
+
+func TestFailureToSettle(t *testing.T) {
+	simulate(t, "refuses the load before its epoch", func(t *testing.T, r *rig) {
+		r.useScratch()
+		r.mixer.SettleScratch = func(engine.Engine) error { return errInjected }
+		r.start()
+		r.expectError("LoadBackup", r.loadBackup(7, fileWith("backup")), errInjected)
+		r.expectNoNewEpoch()
+		r.expectStagedFiles()
+	})
+
+	simulate(t, "is only logged after the switch", func(t *testing.T, r *rig) {
+		r.mixer.Settle = func() error { return errInjected }
+		r.noteLog()
+		r.start()
+		r.expectError("LoadBackup", r.loadBackup(7, fileWith("backup")), nil)
+		r.expectEvents("log ERROR", "log ERROR")
+		r.expectModel("backup")
+	})
+}
+
+func TestSettledFileIsACheckpoint(t *testing.T) {
+	simulate(t, "with the configuration after the load", func(t *testing.T, r *rig) {
+		const config = testConfig + " after the load"
+		r.useScratch()
+		r.ConfigFor = func(string) string { return config }
+		r.start()
+		r.must(r.stageBackup(7, fileWith("backup")))
+		r.expectStagedFiles("7-settled")
+
+		got, err := modelfile.Describe(r.follower().stagedPath(7, true))
+		r.must(err)
+		if got.ID != "checkpoint" || got.Config != config {
+			t.Errorf("the file has the id %q and the configuration %q, want a checkpoint with %q", got.ID, got.Config, config)
+		}
+	})
+}
+
+func TestRestartDuringALoad(t *testing.T) {
+	for _, tc := range []struct {
+		name          string
+		damage        func(path string) error // to the staged file
+		model, events string
+	}{
+		{"settles a model that was staged unsettled", func(string) error { return nil }, "backup", "switch, settle"},
+		{"empties the model if the staged file is damaged", func(path string) error { return os.Truncate(path, 10) }, "", "log ERROR, clear"},
+		{"logs no error if there is no staged file", os.Remove, "", "clear"},
+	} {
+		simulate(t, tc.name, func(t *testing.T, r *rig) {
+			r.noteLog()
+			r.start()
+			r.must(r.stageBackup(7, fileWith("backup")))
+			r.loadElsewhere(7)
+			r.must(tc.damage(r.follower().stagedPath(7, false)))
+
+			r.attach()
+			r.must(r.Protocol.Enter(r.ctx))
+			r.expectEvents(tc.events, "switch", "settle", "clear", "log ERROR")
+			r.expectModel(tc.model)
+		})
+	}
+}
+
+func TestLostStagedModel(t *testing.T) {
+	simulate(t, "is not reported as a damaged file", func(t *testing.T, r *rig) {
+		r.start()
+		if err := r.loadBackup(7, nil); err == nil || errors.As(err, new(*modelfile.Error)) {
+			t.Errorf("LoadBackup returned %v, want an error that does not blame the file", err)
+		}
+	})
 }
