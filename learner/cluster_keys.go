@@ -26,7 +26,8 @@ type pinnedKey struct {
 	session string
 }
 
-// pinCheckTimeout is the timeout of one attempt to check and restore a pinned key.
+// pinCheckTimeout is the timeout of one attempt to read a key in the coordination tree that must not change, and to
+// undo a manual edit of it.
 const pinCheckTimeout = 2 * time.Second
 
 // undoEditsOfPinnedKeys undoes manual edits of the cluster's configuration and id in the coordination tree, until the

@@ -46,7 +46,8 @@ func (m *modelNames) userFacingName() string {
 	return m.cluster.Name
 }
 
-// checkCallName returns an error if a call names another model. As with the original, clients may send any other name.
+// checkCallName returns an error if a call names another model. As with the original Jubatus, clients may send any
+// other name.
 func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)

@@ -11,10 +11,10 @@ import (
 
 // partialCopyDetector detects when the second owner of a row may have only a part of it.
 //
-// The original's proxy writes some rows only to their first owner, and this implementation's proxy to two owners. After
-// updates through both proxies, the second owner has only the later features, and MIX can put those into the index in
-// place of the whole row. Comparing rows with the other owners (anti-entropy) repairs that. Clusters with one kind of
-// proxy do not have this problem.
+// The original Jubatus's proxy writes some rows only to their first owner, and this implementation's proxy to two
+// owners. After updates through both proxies, the second owner has only the later features, and MIX can put those into
+// the index in place of the whole row. Comparing rows with the other owners (anti-entropy) repairs that. Clusters with
+// one kind of proxy do not have this problem.
 type partialCopyDetector struct {
 	// mayBeMissing is set if rows have come from a file, or from a client other than this implementation's proxy, and
 	// so may lack a second copy.

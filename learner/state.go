@@ -92,8 +92,9 @@ func (n *Node) initialModelVersion(ctx context.Context) (version changes.Model, 
 		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.isCompatibleConfig)
 	}
 
-	// A node that starts with data of its own must take the epoch from an active server, because the low-water mark may
-	// not show a recent clear or load. With an older epoch, the node would drop its data as outdated when it joins.
+	// A node that starts with data of its own must take the epoch from an active server, because the coordination
+	// service may not show a recent clear or load. With an older epoch, the node would drop its data as outdated when
+	// it joins.
 	bringsData := n.files.loaded.Load() != nil || n.mustFetchRowsFromPeers()
 	if err == nil && bringsData {
 		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))

@@ -282,7 +282,7 @@ func (s *messageScanner) element(b []byte, k int) []byte {
 }
 
 // parseRequest reads the envelope of the complete message b into r, as leniently as
-// the original's servers: surplus elements are ignored, a missing type or id
+// the original Jubatus's servers: surplus elements are ignored, a missing type or id
 // counts as 0, and missing params as nil. ok is false if b is not a request.
 func (s *messageScanner) parseRequest(b []byte, r *Request) (ok bool) {
 	typ, ok := readUint32(s.element(b, 0))

@@ -119,7 +119,7 @@ func formatCommandList(all []*cli.Command) string {
 	return b.String()
 }
 
-// programUsage returns the usage text of the original's program called name, or "" for other commands.
+// programUsage returns the usage text of the original Jubatus's program called name, or "" for other commands.
 func programUsage(name string) string {
 	var text bytes.Buffer
 	main := registerCommands(nil, io.Discard, &text).mains[name]
@@ -134,19 +134,20 @@ func programUsage(name string) string {
 // executable by default. It only works on Linux.
 func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
-// commandRegistry collects the subcommands of jubatus, including the original's programs.
+// commandRegistry collects the subcommands of jubatus, including the original Jubatus's programs.
 type commandRegistry struct {
 	invocation     func(name string) string
 	stdout, stderr io.Writer
 
 	commands []*cli.Command
 
-	// programs lists the commands that are separate programs in the original, and mains has their functions by name.
+	// programs lists the commands that are separate programs in the original Jubatus, and mains has their functions by
+	// name.
 	programs []string
 	mains    map[string]programMain
 }
 
-// programMain runs one of the original's programs and returns its exit code.
+// programMain runs one of the original Jubatus's programs and returns its exit code.
 type programMain func(called string, args []string) int
 
 // add adds c to the category kind of the help text, and enables its audit.
@@ -156,7 +157,7 @@ func (r *commandRegistry) add(kind string, c *cli.Command) {
 	r.commands = append(r.commands, c)
 }
 
-// addProgram adds one of the original's programs, which parse their command lines
+// addProgram adds one of the original Jubatus's programs, which parse their command lines
 // themselves.
 func (r *commandRegistry) addProgram(name, kind, about string, main programMain) {
 	r.programs = append(r.programs, name)

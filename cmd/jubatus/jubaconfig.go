@@ -20,7 +20,7 @@ import (
 
 // configTool is one execution of jubaconfig.
 //
-// Results and errors are written to standard output, as in the original, and
+// Results and errors are written to standard output, as in the original Jubatus, and
 // log lines to standard error. The output of "jubaconfig -c read" can therefore
 // be redirected to a file.
 type configTool struct {

@@ -13,8 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 )
 
-// linkCommand returns the command "link". It creates symbolic links to this program that are named like the original's
-// programs, because scripts and process agents call them by those names.
+// linkCommand returns the command "link". It creates symbolic links to this program that are named like the original
+// Jubatus's programs, because scripts and process agents call them by those names.
 func linkCommand(programs []string) *cli.Command {
 	return command.New(command.Spec{
 		Name:  "link",

@@ -21,10 +21,10 @@ import (
 
 // Survey is the result of asking every slot (an address that can host an etcd member) of an ensemble for its state.
 type Survey struct {
-	// Answers has the state that each slot has reported, by address. Slots that did not answer are missing.
+	// Answers has the state that was reported at each address. Addresses that did not answer are missing.
 	Answers map[string]*Answer
 
-	// Asked lists the addresses of all slots that were asked, in sorted order.
+	// Asked lists all addresses that were asked for their state, in sorted order.
 	Asked []string
 
 	// Ensemble is the state of the ensemble. It is nil if no member reports a majority.
@@ -32,7 +32,7 @@ type Survey struct {
 
 	certs *cert.Folder
 
-	// failures has the error of each slot that did not answer, by address.
+	// failures has the error for each address that did not answer.
 	failures map[string]error
 }
 

@@ -54,10 +54,11 @@ const joinConfirmTimeout = time.Second
 // the member that this one may have added.
 const addMemberTimeout = 4 * changeTimeout
 
-// maxJoinRequestBytes is the size limit for the body of a slot's request to join the ensemble.
+// maxJoinRequestBytes is the size limit for the body of a request to join the ensemble.
 const maxJoinRequestBytes = 4 << 10
 
-// requestToJoin asks one voter of ensemble after the other to add a member for this slot, until one does.
+// requestToJoin asks one voter of ensemble after the other to add an etcd member at this host's address, until one
+// does.
 func (h *slotHost) requestToJoin(ctx context.Context, s observedState, ensemble ID) (*joinResponse, error) {
 	a := joinRequest{Slot: h.String(), Ensemble: ensemble, Token: rand.Text()}
 	h.joinToken.Store(&a.Token)
@@ -100,7 +101,7 @@ func (a *joinRequest) send(ctx context.Context, client *http.Client, to Slot) (*
 	return admitted, json.Unmarshal(answer, admitted)
 }
 
-// handleJoinConfirmation tells a voter whether the token in r belongs to this slot's pending request to join the
+// handleJoinConfirmation tells a voter whether the token in r belongs to this process's pending request to join the
 // ensemble.
 func (h *slotHost) handleJoinConfirmation(w http.ResponseWriter, r *http.Request) {
 	if token := h.joinToken.Load(); token == nil || *token != r.URL.Query().Get("token") {
@@ -131,7 +132,7 @@ func (a *joinRequest) verify(ctx context.Context, slot Slot, client *http.Client
 	return nil
 }
 
-// handleJoinRequest serves the HTTP request with which another slot asks to join the ensemble.
+// handleJoinRequest serves the HTTP request with which another machine asks to join the ensemble.
 func (f *clientPortServer) handleJoinRequest(w http.ResponseWriter, r *http.Request) {
 	var a joinRequest
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxJoinRequestBytes)).Decode(&a); err != nil {
@@ -147,8 +148,8 @@ func (f *clientPortServer) handleJoinRequest(w http.ResponseWriter, r *http.Requ
 	_ = json.NewEncoder(w).Encode(admitted) // fails if the client has disconnected
 }
 
-// admitSlot adds a learner for the slot that has sent the join request a, if the ensemble wants a member there and the
-// slot confirms that it has sent the request.
+// admitSlot adds a learner at the address in the join request a, if the ensemble wants a member there, and the process
+// at that address confirms that it has sent the request.
 func (f *clientPortServer) admitSlot(ctx context.Context, a joinRequest) (*joinResponse, error) {
 	slot, err := parseSlot(a.Slot)
 	if err != nil {

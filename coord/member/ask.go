@@ -21,8 +21,8 @@ import (
 // not the slot's etcd member runs.
 const slotPath = "/jubatus/slot"
 
-// fetchSlotStateTimeout is the timeout for asking a slot for its state. It exceeds quorumReadTimeout, which the slot's
-// member may need to answer.
+// fetchSlotStateTimeout is the timeout for asking another machine for the state of its etcd member. It exceeds
+// quorumReadTimeout, which that member may need to answer.
 const fetchSlotStateTimeout = quorumReadTimeout + 500*time.Millisecond
 
 // maxAnswerBytes is the largest size of an Answer that is read.
@@ -93,7 +93,7 @@ func fetchSlotStatesAndErrors(ctx context.Context, client *http.Client, addresse
 	return answers, failures
 }
 
-// fetchLastLogPosition returns the end of the write-ahead log of the slot at address.
+// fetchLastLogPosition returns the end of the write-ahead log that is stored at address.
 func fetchLastLogPosition(ctx context.Context, certs *cert.Folder, address string) (logPosition, error) {
 	client := newSlotHTTPClient(certs, false)
 	defer client.CloseIdleConnections()

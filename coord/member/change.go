@@ -44,7 +44,7 @@ func connectToMembers(certs *cert.Folder, slots ...Slot) (*ensembleClient, error
 	return &ensembleClient{client}, nil
 }
 
-// votersWithQuorum returns the slots whose answers show a voter of ensemble that is in contact with a majority.
+// votersWithQuorum returns the addresses whose answers show a voter of ensemble that is in contact with a majority.
 func votersWithQuorum(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	for _, address := range sortedKeys(answers) {
 		m := answers[address].Member
@@ -69,8 +69,8 @@ func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setDesiredVoters replaces the stored list of the slots that should have voters with newSlots, and executes writes in
-// the same transaction. It returns errChanged if the stored list differs from oldSlots.
+// setDesiredVoters replaces the stored list of the addresses that should have voters with newSlots, and executes writes
+// in the same transaction. It returns errChanged if the stored list differs from oldSlots.
 func (c *ensembleClient) setDesiredVoters(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(oldSlots))
 	if len(oldSlots) == 0 {

@@ -58,7 +58,7 @@ func (s *Survey) Check() []Problem {
 	return problems
 }
 
-// describeFailures returns the distinct reasons why the slots in silent have not answered, in parentheses, or "".
+// describeFailures returns the distinct reasons why the addresses in silent have not answered, in parentheses, or "".
 func (s *Survey) describeFailures(silent ...string) string {
 	var reasons []string
 	for _, address := range silent {
@@ -208,8 +208,8 @@ func (s *Survey) diagnoseLostMajority() []Problem {
 	return problems
 }
 
-// diagnoseMovedSlots returns the problems of slots whose machine has a new address, and that have their data but still
-// wait for the other members. The old addresses do not answer then, although nothing is lost.
+// diagnoseMovedSlots returns a problem for each machine that has a new address, and that has its etcd data but still
+// waits for the other members. The old addresses do not answer then, although nothing is lost.
 func (s *Survey) diagnoseMovedSlots() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]

@@ -23,16 +23,17 @@ type observedState struct {
 	// initialSlots has the sorted addresses in the cluster list that this process was started with.
 	initialSlots []string
 
-	// record is the membership file on the slot's disk. It is nil if the slot has never joined an ensemble.
+	// record is the membership file on the local disk. It is nil if this address has never joined an ensemble.
 	record *Record
 
-	// hasData is set if a member was ever started in the slot.
+	// hasData is set if a local member was ever started, so that it has data on disk.
 	hasData bool
 
-	// damageReason says why the slot's data cannot be used, or is empty.
+	// damageReason says why the local member's data cannot be used, or is empty.
 	damageReason string
 
-	// answers has the state that each slot has reported, by address. It includes this slot only while its member runs.
+	// answers has the state that was reported at each address. It includes this process's own address only while the
+	// local member runs.
 	answers map[string]*Answer
 
 	// targetVoters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is
@@ -51,7 +52,7 @@ type slotAction int
 
 const (
 	actionWait              slotAction = iota // do nothing, and check again later
-	actionBootstrapEnsemble                   // create a new ensemble with this slot's member
+	actionBootstrapEnsemble                   // create a new ensemble whose only member is the local one
 	actionJoin                                // join an ensemble as a new member
 	actionRun                                 // run the member from its data
 	actionSetAside                            // stop the member and move its data aside
@@ -149,8 +150,8 @@ func (s observedState) findEnsembleWithQuorum(f func(e *Ensemble) bool) *Ensembl
 	return nil
 }
 
-// successorEnsemble returns the ensemble that a restore or recovery has created in place of the one that this slot has
-// joined, or nil.
+// successorEnsemble returns the ensemble that a restore or recovery has created in place of the one that the local
+// member has joined, or nil.
 func (s observedState) successorEnsemble() *Ensemble {
 	return s.findEnsembleWithQuorum(func(e *Ensemble) bool {
 		return e.ID != s.record.Ensemble && slices.Contains(e.Ancestors, s.record.Ensemble)
@@ -165,7 +166,7 @@ func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
 		return s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		// The slot has data, but no membership file says of which ensemble. Do not join any ensemble: once the local
+		// There are local data, but no membership file says of which ensemble. Do not join any ensemble: once the local
 		// member runs, it reports the right one.
 		return nil
 	}
@@ -175,8 +176,8 @@ func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
 	return s.findEnsembleWithQuorum(func(*Ensemble) bool { return true })
 }
 
-// hasQuorumWithoutLocalMember reports whether the ensemble that this slot has joined has a majority without the local
-// member, so that this member's data is not needed.
+// hasQuorumWithoutLocalMember reports whether the ensemble that the local member has joined has a majority without it,
+// so that its data is not needed.
 func (s observedState) hasQuorumWithoutLocalMember() bool {
 	e := s.joinedEnsembleWithQuorum()
 	if e == nil {

@@ -20,7 +20,7 @@ type Ensemble struct {
 	// Encrypted is set if the members use TLS, and accept no other connections.
 	Encrypted bool `json:"encrypted,omitempty"`
 
-	// Wanted lists the addresses of the slots that should have a voter.
+	// Wanted lists the addresses that should have a voting member.
 	Wanted []string `json:"wanted,omitempty"`
 
 	// Confirmed maps each member that has joined the ensemble for good (see Record.Permanent) to its address.
@@ -33,7 +33,7 @@ type Ensemble struct {
 	// that volunteer. It is 0 if only the operator chooses the members.
 	Voters int `json:"voters,omitempty"`
 
-	// Learner is the address of a slot that should have a non-voting member, or is empty.
+	// Learner is an address that should have a non-voting member, or is empty.
 	Learner string `json:"learner,omitempty"`
 }
 
@@ -46,7 +46,7 @@ func (e *Ensemble) member(id ID) *Member {
 	return &e.Members[i]
 }
 
-// membersAt returns the members in the slot at address. There are two while one replaces another.
+// membersAt returns the members that have the given address. There are two while one replaces another.
 func (e *Ensemble) membersAt(address string) (members []Member) {
 	for _, m := range e.Members {
 		if m.Address == address {
@@ -75,7 +75,7 @@ func (e *Ensemble) memberSlots() []string {
 	return append(slices.Clone(e.Wanted), e.Learner)
 }
 
-// wantsMemberAt reports whether the slot at address should have a member, either a voter or the learner.
+// wantsMemberAt reports whether the ensemble should have a member at address, either a voter or the learner.
 func (e *Ensemble) wantsMemberAt(address string) bool {
 	return slices.Contains(e.memberSlots(), address)
 }
@@ -100,7 +100,7 @@ type Answer struct {
 	List   []string `json:"list"`
 	Record *Record  `json:"record,omitempty"`
 
-	// Data is set if a member was ever started in the slot.
+	// Data is set if an etcd member was ever started at this address, so that it has data on disk.
 	Data bool `json:"data"`
 
 	// Log is the end of the write-ahead log. It is only set if the request's query has "log".
@@ -117,15 +117,16 @@ type Answer struct {
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-// hasNeverJoined reports whether the slot never joined an ensemble.
+// hasNeverJoined reports whether the address whose state is a has never been part of an ensemble.
 func (a *Answer) hasNeverJoined() bool { return a.Record == nil && !a.Data }
 
-// runsMember reports whether member is running in the slot. a is nil if the slot has not answered.
+// runsMember reports whether member is running at the address whose state is a. a is nil if that address has not
+// answered.
 func (a *Answer) runsMember(member ID) bool {
 	return a != nil && a.Member != nil && a.Member.ID == member
 }
 
-// belongsTo reports whether the slot has joined ensemble, according to its membership file.
+// belongsTo reports whether the membership file in a names ensemble.
 func (a *Answer) belongsTo(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
 
 // members returns the members of the slot's ensemble, as its running member reports them or else as its membership file

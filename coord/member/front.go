@@ -315,8 +315,8 @@ func (e *Ensemble) parseKeys(keys map[string]string) {
 	}
 }
 
-// addressOf returns the address of the slot of member id. It prefers the address in e.Confirmed, and otherwise looks
-// for the slot whose peer address equals peer.
+// addressOf returns the client address of the member id. It prefers the address in e.Confirmed, and otherwise looks for
+// the one whose peer address equals peer.
 func (e *Ensemble) addressOf(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address

@@ -168,7 +168,7 @@ func (h *Host) Known() []string {
 // lacks the certificates for that.
 func (h *Host) Refused() <-chan error { return h.foundingRefused }
 
-// Waits returns the reasons why no member runs yet in the slots of this machine, or "".
+// Waits returns the reasons why this machine's etcd members do not run yet, or "".
 func (h *Host) Waits() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

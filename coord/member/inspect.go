@@ -26,7 +26,7 @@ type Report struct {
 	Size  int64
 	InUse int64
 
-	// Err says why the slot has no running member, or is nil.
+	// Err says why no member is running at this address, or is nil.
 	Err error
 }
 

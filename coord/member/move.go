@@ -36,7 +36,7 @@ func changedPeerAddresses(s observedState) (peers map[ID]string, missing string)
 	for _, m := range members {
 		peers[m.ID] = now[m.ID]
 		if peers[m.ID] == "" && e != nil {
-			// The member's slot has not answered. Use the peer address that the running ensemble has stored for the
+			// The member's machine has not answered. Use the peer address that the running ensemble has stored for the
 			// member, because the member itself has reported it.
 			peers[m.ID] = m.Peer
 		}

@@ -74,7 +74,7 @@ func (h *Host) keepRegisteredAsCandidate(c *etcd.Client, slot string) {
 func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedState) {
 	own := s.answers[s.self]
 	if own == nil || own.Member == nil || !own.Member.Ensemble.Serves {
-		// Without a majority, this machine may be the one that is cut off, so do not count the other slots as down.
+		// Without a majority, this machine may be the one that is cut off, so do not count the other members as down.
 		h.downSince = nil
 		return
 	}

@@ -26,13 +26,13 @@ const (
 // A desiredMembership lists the addresses at which an ensemble should have voters or a learner. Its fields
 // have the form in which they are stored in etcd.
 type desiredMembership struct {
-	// targetVoters is the number of voters to aim for. It is 0 if only the operator chooses the slots.
+	// targetVoters is the number of voters to aim for. It is 0 if only the operator chooses the members.
 	targetVoters int
 
-	// wanted lists the slots that have or will have voters, separated by commas.
+	// wanted lists the addresses that have or will have voters, separated by commas.
 	wanted string
 
-	// learner is the slot that has or will have a learner, or is empty.
+	// learner is the address that has or will have a non-voting member, or is empty.
 	learner string
 }
 

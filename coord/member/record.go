@@ -47,20 +47,20 @@ type Record struct {
 	// Token is a random value that the founder has chosen, and from which the ensemble's id is derived.
 	Token string `json:"token"`
 
-	// Founder is the address of the slot that founded the ensemble.
+	// Founder is the address of the first member of the ensemble.
 	Founder string `json:"founder"`
 
-	// Address is the address under which the ensemble knows this slot.
+	// Address is the address under which the ensemble knows the local member.
 	Address string `json:"address"`
 
-	// Wanted lists the addresses of the slots that should have a voter.
+	// Wanted lists the addresses that should have a voting member.
 	Wanted []string `json:"wanted,omitempty"`
 
 	// Former lists the addresses that were once in Wanted, so that this ensemble is recognized when a process is
 	// started with an outdated cluster list.
 	Former []string `json:"former,omitempty"`
 
-	// Members lists the members, as this slot's member last reported them.
+	// Members lists the ensemble's members, as the local one last reported them.
 	Members []Member `json:"members,omitempty"`
 
 	// Ancestors has the id of the ensemble, and the ids of the ensembles that it has replaced.
@@ -71,7 +71,7 @@ type Record struct {
 type Member struct {
 	ID ID `json:"id"`
 
-	// Address is the address of the member's slot.
+	// Address is the member's host and client port, in the form that ParseSlots reads.
 	Address string `json:"address"`
 
 	// Peer is the host:port at which the other members reach it.

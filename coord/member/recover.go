@@ -170,14 +170,14 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 type survivingMemberData struct {
 	slot Slot
 
-	// isLocal is set if the slot is on this machine.
+	// isLocal is set if the data are on this machine.
 	isLocal bool
 
-	// logEnd is the end of the slot's write-ahead log.
+	// logEnd is the position of the last entry in the write-ahead log.
 	logEnd logPosition
 	record *Record
 
-	// members lists the ensemble's members according to the slot's data.
+	// members lists the ensemble's members according to these data.
 	members []Member
 }
 
@@ -219,8 +219,8 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 	return left, nil
 }
 
-// isEnsembleSuperseded reports whether any slot has data of an ensemble that has replaced the ensemble of r. bySlot has
-// the remaining data of all slots, by address.
+// isEnsembleSuperseded reports whether there are data of an ensemble that has replaced the ensemble of r. bySlot has
+// the remaining data at each address.
 func (r survivingMemberData) isEnsembleSuperseded(bySlot map[string]survivingMemberData) bool {
 	for _, other := range bySlot {
 		if other.record != nil && other.record.Ensemble != r.record.Ensemble && slices.Contains(other.record.Ancestors, r.record.Ensemble) {
@@ -231,7 +231,7 @@ func (r survivingMemberData) isEnsembleSuperseded(bySlot map[string]survivingMem
 }
 
 // hasMajorityWithData reports whether most voters of r's ensemble still have their data. bySlot has the remaining data
-// of all slots, by address.
+// at each address.
 func (r survivingMemberData) hasMajorityWithData(bySlot map[string]survivingMemberData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
@@ -262,8 +262,8 @@ func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, dest
 		}
 	}
 
-	// A slot that does not answer may hold acknowledged writes that all others lack. Recovering without it would lose
-	// them.
+	// A machine that does not answer may hold acknowledged writes that all others lack. Recovering without it would
+	// lose them.
 	if len(silent) > 0 {
 		return best, fmt.Errorf("no answer from %s; start a process there, or, if the disk is lost for good: --destroyed %s",
 			joinAddresses(silent), shell.Quote(joinAddresses(slices.Concat(destroyed, silent))))

@@ -259,7 +259,7 @@ func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error 
 	return etcd.AdvanceIDs(ctx, c, time.Now())
 }
 
-// installRestoredData replaces the slot's data by the data in replacementDir, and reports whether there was any. If a
+// installRestoredData replaces the etcd data in f by those in replacementDir, and reports whether there were any. If a
 // crash interrupts the replacement, the next call completes it.
 func (f memberFolder) installRestoredData(now time.Time) (bool, error) {
 	r, err := readRecord(f.path(replacementDir))

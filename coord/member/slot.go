@@ -60,13 +60,13 @@ type slotHost struct {
 	defragmentAfter time.Duration
 	insecure        bool
 
-	// foundingRefused receives an error if the slot should found an ensemble, but must not because it lacks
+	// foundingRefused receives an error if this process should found an ensemble, but must not because it lacks
 	// certificates; see ErrInsecure.
 	foundingRefused chan<- error
 
 	lock *memberFolderLock
 
-	// clientSocket listens on the slot's port for clients. The member inherits it.
+	// clientSocket listens on etcd's client port. The member's process inherits it.
 	clientSocket *os.File
 
 	// statusServer answers on clientSocket while no member runs.
@@ -89,7 +89,7 @@ type slotHost struct {
 	// lastSnapshot is when the database was last copied.
 	lastSnapshot time.Time
 
-	// damageReason says why the slot's data cannot be used, or is empty.
+	// damageReason says why the local member's data cannot be used, or is empty.
 	damageReason string
 
 	// targetVoters is how many voters an ensemble that chooses its members should have. It is 0 unless Config.Offer is
@@ -122,7 +122,7 @@ type slotHost struct {
 	// that the ensemble wants a member here.
 	stateRequested atomic.Bool
 
-	// joinToken is the random value that identifies the slot's pending request to join an ensemble, or nil.
+	// joinToken is the random value that identifies this process's pending request to join an ensemble, or nil.
 	joinToken atomic.Pointer[string]
 
 	mu sync.Mutex
@@ -233,8 +233,8 @@ func listenInheritable(ctx context.Context, addr netip.Addr, port int) (*os.File
 	return file, errors.Join(err, l.Close())
 }
 
-// startStatusServer starts an HTTP server on the slot's client port, which reports the slot's state to other slots
-// while no member runs.
+// startStatusServer starts an HTTP server on etcd's client port, which reports the local state to other machines while
+// no member runs.
 func (h *slotHost) startStatusServer() error {
 	l, err := net.FileListener(h.clientSocket)
 	if err != nil {
@@ -280,8 +280,7 @@ func (h *slotHost) stopStatusServer() {
 
 var errUnencrypted = errors.New("the ensemble accepts only processes with certificates: --tls")
 
-// isEncrypted reports whether the slot belongs to an encrypted ensemble, or will
-// found one.
+// isEncrypted reports whether the local member belongs to an encrypted ensemble, or will found one.
 func (h *slotHost) isEncrypted() bool {
 	r, err := readRecord(string(h.folder))
 	if r == nil {
@@ -322,7 +321,7 @@ func (h *slotHost) observeState(ctx context.Context) observedState {
 	}
 	own := map[string]*Answer{}
 
-	// Ask this slot's member first, so that the others' answers are newer than its list of members.
+	// Ask the local member first, so that the others' answers are newer than its list of members.
 	if h.child != nil {
 		own = fetchSlotStates(ctx, h.client, []string{s.self})
 		if a := own[s.self]; a != nil && a.Member != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// This file starts and stops a slot's member.
+// This file starts and stops the local etcd member.
 
 // checkCanStart returns an error if a member could not run here now, because its peer port is taken or the disk is
 // nearly full. It is called before anything is written.
@@ -66,7 +66,7 @@ func (h *slotHost) reportMissingCertificates() {
 	}
 }
 
-// bootstrapEnsemble founds an ensemble, with this slot's member as the only one.
+// bootstrapEnsemble founds an ensemble whose only member is the local one.
 func (h *slotHost) bootstrapEnsemble() error {
 	r, err := newBootstrapRecord(h.Slot, h.initialSlots, h.certs != nil)
 	if err != nil {
@@ -98,8 +98,8 @@ func (h *slotHost) warnOfDataAtOtherAddress() {
 	}
 }
 
-// joinEnsemble asks the ensemble e to admit a new member for this slot, records the membership on disk, and starts that
-// member.
+// joinEnsemble asks the ensemble e to admit a new member at this host's address, records the membership on disk, and
+// starts that member.
 func (h *slotHost) joinEnsemble(ctx context.Context, s observedState, e *Ensemble) error {
 	admitted, err := h.requestToJoin(ctx, s, e.ID)
 	if err != nil {
@@ -152,8 +152,8 @@ func (h *slotHost) stopMember() {
 	h.handleMemberExit()
 }
 
-// handleMemberExit records why the member's process has ended, and takes over the client port to report the slot's
-// state meanwhile.
+// handleMemberExit records why the member's process has ended, and takes over the client port to report the local state
+// meanwhile.
 func (h *slotHost) handleMemberExit() {
 	c := h.child
 	h.child = nil

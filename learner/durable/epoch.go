@@ -70,7 +70,7 @@ func (r *journalRecorder) resetModelFlags() {
 	r.modelLacksChanges.Store(false)
 }
 
-// clear empties the model for the given epoch, and journals that. The caller has shut the gate.
+// clear empties the model for the given epoch, and journals that. The caller has blocked all updates.
 func (r *journalRecorder) clear(ctx context.Context, epoch uint64) error {
 	err := r.replica.Clear(ctx, epoch, func() {
 		r.replica.ResetVersions()
@@ -84,7 +84,7 @@ func (r *journalRecorder) clear(ctx context.Context, epoch uint64) error {
 }
 
 // replaceModel calls commit, which replaces the model, and refuses changes until the new model is saved. The caller has
-// shut the gate.
+// blocked all updates.
 func (r *journalRecorder) replaceModel(commit func()) {
 	r.setUnsavedModelError(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
@@ -95,7 +95,7 @@ func (r *journalRecorder) replaceModel(commit func()) {
 }
 
 // adoptPeerModel calls replace, which installs another server's model. If that model may lack changes in this server's
-// journal, it then calls replay, and returns the number of replayed changes. The caller has shut the gate.
+// journal, it then calls replay, and returns the number of replayed changes. The caller has blocked all updates.
 func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
 	// Flush first, because the replay reads the journal from its files and would miss buffered records.
 	if err := r.ignoreErrorIfBestEffort(r.journal.Flush()); err != nil {
@@ -130,7 +130,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 
 // dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that its earlier
 // changes are never replayed. It also clears the data that the engine has kept through the adoption. The caller has
-// shut the gate.
+// blocked all updates.
 func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()

@@ -190,8 +190,8 @@ func (r *journalRecorder) Changed(c engine.Change) {
 	} else {
 		r.record(c)
 	}
-	// Skip changes without a method, such as the end of a call in parts. They are recorded without the model's lock,
-	// which guards afterLastUpdate.
+	// Skip changes without a method, such as the marker after the last record of a long call. They are recorded without
+	// the model's lock, which guards afterLastUpdate.
 	if c.Method != "" {
 		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
@@ -205,8 +205,8 @@ func (r *journalRecorder) record(c engine.Change) {
 	}
 
 	wait.Wake(r.wakeCheckpointer)
-	// A change without a method, such as the end of a call in parts, is recorded without the model's lock. It must
-	// therefore not use r.headerBuf and r.clock, which that lock guards.
+	// A change without a method, such as the marker after the last record of a long call, is recorded without the
+	// model's lock. It must therefore not use r.headerBuf and r.clock, which that lock guards.
 	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendRecordHeader(nil, &c), c.Args)
@@ -314,7 +314,7 @@ func (r *journalRecorder) Pause(ctx context.Context) (resume func()) {
 }
 
 // rotateJournal starts a new segment of the journal, and returns the description of a checkpoint at that point. last is
-// the record number of the previous checkpoint. The caller has shut the gate.
+// the record number of the previous checkpoint. The caller has blocked all updates.
 func (r *journalRecorder) rotateJournal(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {

@@ -24,8 +24,8 @@ type Mixing struct {
 
 // journalPrescan is what a first pass over the journal has found. The replay needs it to know which records to skip.
 type journalPrescan struct {
-	// endedCalls is the set of the calls that were recorded in parts and have ended. The others were never answered,
-	// and are not replayed.
+	// endedCalls is the set of the calls that have several records in the journal, including the one that marks their
+	// end. Calls without that marker were never answered, and are not replayed.
 	endedCalls map[uint64]bool
 	// unfinishedMix is the number of the record at which a diff was sent for a MIX whose result is not in the journal,
 	// or 0.
@@ -205,8 +205,8 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		return 0, err
 	}
 	defer v.Close()
-	// The oldest records that the model lacks may have been deleted already: the cluster's low-water mark allowed that,
-	// and was lowered later.
+	// The oldest records that the model lacks may have been deleted already. That happens if all models were once
+	// required to contain them (Options.Floor), and that requirement was relaxed later.
 	if first := v.First(); from < first {
 		r.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
 		from = first

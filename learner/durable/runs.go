@@ -107,5 +107,5 @@ func (r *journalRecorder) firstNeededRecord(from uint64, kept changes.Set) (uint
 	return from, nil
 }
 
-// floorTimeout is how long a checkpoint waits for Options.Floor.
+// floorTimeout is how long a checkpoint waits for Options.Floor to say which journal records may be deleted.
 const floorTimeout = 10 * time.Second

@@ -9,10 +9,10 @@ import (
 // Recorder receives the changes that calls make to the model, in order. Replaying them on an engine with the same model
 // and state makes the same changes again.
 type Recorder interface {
-	// Changed is called after each change, with the model still locked. A call that makes its changes in parts ends
-	// with one more Change, which has no Method, even if the call fails.
+	// Changed is called after each change, with the model still locked. A long call may make several changes, and
+	// unlock the model in between. It then ends with one more Change, which has no Method, even if the call fails.
 	Changed(c Change)
-	// Between is called after each part of a call that makes its changes in parts, with the model unlocked.
+	// Between is called between two changes of one long call, with the model unlocked.
 	Between()
 }
 
@@ -25,7 +25,8 @@ type Change struct {
 
 	// Outside contains the nondeterministic values that the call has used, such as new ids and the time.
 	Outside []byte
-	// Call identifies the call if this is only a part of it, and is 0 otherwise.
+	// Call is 0 if this is the only change of its RPC call. If a long call makes several changes, they all have the
+	// same number here, which no other call has.
 	Call uint64
 	// Time is when the change was made, in nanoseconds since 1970, or 0 if the Recorder has to
 	// set it.
@@ -41,7 +42,7 @@ type changeRecording struct {
 	// callID identifies the call in the changes that are parts of it.
 	callID uint64
 
-	// inParts is set if the call makes its changes in parts.
+	// inParts is set if the call makes several changes, and unlocks the model in between.
 	inParts bool
 
 	// changeEmitted is set once the embedded Change has been passed to recorder.
@@ -68,8 +69,8 @@ func (c *Call) Record(to Recorder, method string, call uint64) {
 	r.Change = Change{Method: method, N: c.N, Args: c.Args.Rest(), Outside: r.outsideBuffer[:0]}
 }
 
-// Recorded ends the recording that Record has begun. It unlocks the model and, if the call has made its changes in
-// parts, tells the recorder that there are no more.
+// Recorded ends the recording that Record has begun. It unlocks the model and, if the call has made several changes,
+// tells the recorder that there are no more.
 func (c *Call) Recorded() {
 	c.Unlock()
 	if r := &c.record; r.inParts {

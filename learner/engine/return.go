@@ -104,8 +104,8 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 }
 
 // isRealFailure reports whether err is a failure, as opposed to nil or the answer of a node that has nothing to compare
-// or, like the original, lacks the method. It examines the text, because implementations of Peers need not keep more of
-// an error.
+// or, like the original Jubatus, lacks the method. It examines the text, because implementations of Peers need not keep
+// more of an error.
 func isRealFailure(err error) bool {
 	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

@@ -30,7 +30,7 @@ type Client struct {
 	dial  func(ctx context.Context, addr string) (net.Conn, error)
 	pool  *rpc.Pool
 
-	// transfers is only used to make calls in parts, never to answer them.
+	// transfers is only used to make chunked calls, never to answer them.
 	transfers chunkedTransfers
 }
 

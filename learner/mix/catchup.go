@@ -36,7 +36,7 @@ func (m *linearMixer) catchUp(ctx context.Context) error {
 }
 
 // copyFromDonor is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if all
-// their models lack changes that the cluster's low-water mark requires.
+// their models lack changes that the cluster requires of every model.
 func (m *linearMixer) copyFromDonor(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
@@ -160,7 +160,7 @@ func (m *linearMixer) fetchEpochFromActiveNode(ctx context.Context) uint64 {
 	return 0
 }
 
-// parseModel returns the packed model in result, a result of the original's get_model.
+// parseModel returns the packed model in result, a result of the original Jubatus's get_model.
 func parseModel(result []byte) ([]byte, error) {
 	r := mpack.NewReader(result)
 	if err := r.Tuple(2); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
-// protocolVersion is the first element of the result of get_model. The original has the same.
+// protocolVersion is the first element of the result of get_model. It must equal that of the original Jubatus.
 const protocolVersion = 1
 
 // peerRetryDelay is how long a node waits before it retries something that failed because other nodes were not ready.
@@ -81,7 +81,7 @@ func (m *linearMixer) onStateChange(check bool) {
 	}
 }
 
-// dial returns a function that makes calls in parts to other nodes, and one that closes its connections.
+// dial returns a function that makes chunked calls to other nodes, and one that closes its connections.
 func (m *linearMixer) dial() (member.Caller, func()) {
 	pool := m.newPool()
 	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
@@ -240,8 +240,8 @@ func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
 		if err == nil && followsClosely && m.isModelCurrent() {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
-		// If the MIX only failed because all models are below the low-water mark, a node that is not current continues
-		// with catching up.
+		// If the MIX only failed because all models lack changes that the cluster requires, a node that is not current
+		// continues with catching up.
 		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}
@@ -297,8 +297,8 @@ func (m *linearMixer) mixWithBroadcasts(ctx context.Context, seal func(member.Ro
 	return r, err
 }
 
-// leadRound leads a round among the nodes in r.Nodes whose models are not below the cluster's low-water mark, and fills
-// in the rest of r.
+// leadRound leads a round of MIX among the nodes in r.Nodes, and fills in the rest of r. It leaves out the diffs of
+// nodes whose models lack changes that the cluster requires of every model.
 func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
 	if err := m.master.checkStillMaster(ctx); err != nil {
 		return err

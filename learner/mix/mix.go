@@ -68,8 +68,8 @@ type Settings struct {
 	// AcceptLoss lets the cluster continue with the newest model that is left, even if that lacks changes which its
 	// servers once had on disk.
 	AcceptLoss bool
-	// FloorPeriod is the minimum time between two raises of the cluster's low-water mark by one node. Each raise lets
-	// the servers delete old records of their journals. Zero means one minute.
+	// FloorPeriod is how often, at most, a node raises the cluster's low-water mark: the set of changes that every
+	// model must contain. Each raise lets the servers delete old records of their journals. Zero means one minute.
 	FloorPeriod time.Duration
 
 	// Prompt makes the linear mixer share updates at once, at most once a
@@ -293,7 +293,8 @@ func (m *mixer) newPool() *rpc.Pool {
 	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(maxTenureIdleTime, client.TLS)})
 }
 
-// skipIntegerArgument checks that req has an integer argument, which the original's methods require and do not use.
+// skipIntegerArgument checks that req has an integer argument, which the original Jubatus's methods require and do not
+// use.
 func skipIntegerArgument(req *rpc.Request) error {
 	args, _, err := readArguments(req, 1)
 	if err != nil {
@@ -303,7 +304,7 @@ func skipIntegerArgument(req *rpc.Request) error {
 	return err
 }
 
-// unusedArgument is the encoded params [0], for the original's methods that require an integer and ignore it.
+// unusedArgument is the encoded params [0], for the original Jubatus's methods that require an integer and ignore it.
 var unusedArgument = []byte{0x91, 0x00}
 
 // readArguments returns a reader for the arguments of req, and their number. It fails if there are fewer than n.
@@ -316,8 +317,8 @@ func readArguments(req *rpc.Request, n int) (args mpack.Reader, argc int, err er
 	return args, argc, err
 }
 
-// appendRaw appends payload to b as a MessagePack raw, as the original's methods need it. It fails if payload is too
-// large for that.
+// appendRaw appends payload to b as a MessagePack raw, as the original Jubatus's methods need it. It fails if payload
+// is too large for that.
 func appendRaw(b, payload []byte) ([]byte, error) {
 	if len(payload) > math.MaxUint32 {
 		return nil, tooLargeError(len(payload))

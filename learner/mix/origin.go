@@ -123,8 +123,8 @@ func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.
 }
 
 // resultVersionOf returns the version information for the result of adding diffs to model, or nil if there are no
-// diffs. If the version of model is unknown (Foreign), the result is assumed to contain all changes in floor, the
-// low-water mark.
+// diffs. If the version of model is unknown (Foreign), the result is assumed to contain floor, the changes that the
+// cluster requires of every model.
 func resultVersionOf(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil

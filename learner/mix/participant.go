@@ -113,8 +113,8 @@ func (p *participant) registerMethods() {
 	services["get_model"].mayRunLong.Store(true)
 	services["get_checkpoint"].mayRunLong.Store(true)
 
-	// Register the chunked methods (put_part and get_part) before the original's methods. chunkedTransfers.fetch relies
-	// on that order to distinguish a starting node from one that lacks them.
+	// Register the chunked methods (put_part and get_part) before the original Jubatus's methods.
+	// chunkedTransfers.fetch relies on that order to distinguish a starting node from one that lacks them.
 	p.transfers.serve(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
@@ -183,8 +183,8 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	return b, nil
 }
 
-// putDiff handles the original's method put_diff. Nodes of this implementation send two more arguments, which the
-// original ignores; see diffOrigin.
+// putDiff handles the original Jubatus's method put_diff. Nodes of this implementation send two more arguments, which
+// the original ignores; see diffOrigin.
 func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 1)
 	if err != nil {
@@ -373,7 +373,7 @@ func (p *participant) confirmModelOnDisk(argument []byte, working func()) (paylo
 	return payload{}, p.journal.Flush(p.ctx)
 }
 
-// describeTransition returns the original's log line for t, the effect of a mixed diff on the node.
+// describeTransition returns the original Jubatus's log line for t, the effect of a mixed diff on the node.
 func describeTransition(t member.Transition) string {
 	switch {
 	case !t.Before.Current && t.After.Current:

@@ -71,7 +71,7 @@ type payload struct {
 	mapped bool
 }
 
-// chunkedMethod is a method that other nodes call in parts, so that its argument and result can have any size.
+// chunkedMethod is a method whose argument and result are transferred in chunks, so that they can have any size.
 type chunkedMethod struct {
 	// do executes the method. It calls working once it has locked the model and no longer waits for other nodes. From
 	// then on, the caller's timeout no longer applies.
@@ -82,7 +82,7 @@ type chunkedMethod struct {
 	mayRunLong atomic.Bool
 }
 
-// chunkedTransfers makes and answers calls in parts: calls whose argument and result are split into chunks, so that
+// chunkedTransfers makes and answers chunked calls. Their argument and result are split over several messages, so that
 // they can have any size.
 type chunkedTransfers struct {
 	services map[string]*chunkedMethod
@@ -105,8 +105,8 @@ type chunkedTransfers struct {
 	wg sync.WaitGroup
 }
 
-// chunkedTransfer is the state of one call in parts. It belongs either to the request that is being served, or to
-// chunkedTransfers.open.
+// chunkedTransfer is the state of one call whose data are transferred in chunks. It belongs either to the request that
+// is being served, or to chunkedTransfers.open.
 type chunkedTransfer struct {
 	argument partBuffer
 
@@ -371,7 +371,7 @@ func (b *partBuffer) add(part []byte) error {
 // size.
 //
 // If turn is not nil, call fetches only the first chunk of the result until turn is closed. That lets a master receive
-// one large diff at a time. Nodes of the original and of the first release return rpc.ErrMethodNotFound.
+// one large diff at a time. Nodes of the original Jubatus and of the first release return rpc.ErrMethodNotFound.
 func (t *chunkedTransfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	return t.callWatcher.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
 		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
@@ -432,8 +432,8 @@ func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, ad
 }
 
 // fetch calls method, which is get_diff or get_model, and returns the payload together with its version. Until turn is
-// closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the original's method,
-// and passes the reply to parse.
+// closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the original Jubatus's
+// method, and passes the reply to parse.
 func (t *chunkedTransfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
@@ -446,9 +446,9 @@ func (t *chunkedTransfers) fetch(ctx context.Context, pool *rpc.Pool, addr, meth
 	if err != nil {
 		return nil, err
 	}
-	// The node has answered the original's method, so if it was only starting, it has registered all methods by now.
-	// Retry the chunked call, because only that returns the version of the payload. Without the version, the node's
-	// changes would be missing from the version vector, and would count twice when the node replays them.
+	// The node has answered the original Jubatus's method, so if it was only starting, it has registered all methods by
+	// now. Retry the chunked call, because only that returns the version of the payload. Without the version, the
+	// node's changes would be missing from the version vector, and would count twice when the node replays them.
 	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err
 	}

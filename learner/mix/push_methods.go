@@ -15,8 +15,8 @@ var (
 	errPushShape = errors.New("push failed")
 )
 
-// getPullArgument handles the original's method get_pull_argument, which returns a summary of the rows that this node
-// has.
+// getPullArgument handles the original Jubatus's method get_pull_argument, which returns a summary of the rows that
+// this node has.
 func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
@@ -24,7 +24,8 @@ func (m *pushMixer) getPullArgument(_ context.Context, req *rpc.Request, out []b
 	return appendRaw(out, m.summarizeOwnRows(func() {}))
 }
 
-// pull handles the original's method pull. Given a peer's summary of its rows, it returns the rows that the peer lacks.
+// pull handles the original Jubatus's method pull. Given a peer's summary of its rows, it returns the rows that the
+// peer lacks.
 func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	argument, err := rawArgument(req)
 	if err != nil {
@@ -37,7 +38,7 @@ func (m *pushMixer) pull(_ context.Context, req *rpc.Request, out []byte) ([]byt
 	return appendRaw(out, rows)
 }
 
-// push handles the original's method push, which adds the rows that a peer has sent to the model.
+// push handles the original Jubatus's method push, which adds the rows that a peer has sent to the model.
 func (m *pushMixer) push(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	rows, err := rawArgument(req)
 	if err != nil {

@@ -73,8 +73,8 @@ type roundResult struct {
 	// contributors lists the nodes whose diffs are in the result.
 	contributors []coord.Identity
 
-	// diffs has the version information of the diffs in the result. Diffs of the original and of the first release have
-	// none.
+	// diffs has the version information of the diffs in the result. Diffs of the original Jubatus and of the first
+	// release have none.
 	diffs []changes.Diff
 
 	// result is the version information of the model after the round. It is nil if no diff had any.
@@ -244,19 +244,19 @@ type encodedResult struct {
 	// compact is the mixed diff in the compact format, for the nodes that support it.
 	compact []byte
 
-	// originalSize is the size of the diff in the original's format.
+	// originalSize is the size of the diff in the original Jubatus's format.
 	originalSize int
 
-	// params is the params of the original's put_diff: the diff as a raw, and its origin.
+	// params is the params of the original Jubatus's put_diff: the diff as a raw, and its origin.
 	params []byte
 
-	// chunkedArgument is the mixed diff in the original's format, followed by its origin, as the argument of a chunked
-	// put_diff. It is params without the MessagePack headers, and is sent to nodes that support chunked calls, but not
-	// the compact format.
+	// chunkedArgument is the mixed diff in the original Jubatus's format, followed by its origin, as the argument of a
+	// chunked put_diff. It is params without the MessagePack headers, and is sent to nodes that support chunked calls,
+	// but not the compact format.
 	chunkedArgument []byte
 }
 
-// newEncodedResult encodes a mixed diff and its origin in the compact format, in the original's, or in
+// newEncodedResult encodes a mixed diff and its origin in the compact format, in the original Jubatus's, or in
 // both.
 func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, compact, original bool) (r encodedResult) {
 	if compact {

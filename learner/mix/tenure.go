@@ -21,18 +21,19 @@ type lockTenure struct {
 	lockNodeName string
 	began        time.Time
 
-	// requests carries other servers' requests for a round. The keeper closes each after the next round.
+	// requests carries other servers' requests for a round. This server closes each after the next round.
 	requests chan chan<- struct{}
 
-	// ended is closed when the keeper leads no further round in this tenure.
+	// ended is closed when this server leads no further round before it releases the master lock.
 	ended chan struct{}
 
 	// contested is set once another process has queued for the lock, or the lock cannot be read.
 	contested atomic.Bool
 }
 
-// holdLockAcrossRounds begins a tenure after a round that began at the time lastRound, and leads further rounds
-// until it ends. This server has the lock, and must release it afterwards without using it for anything else.
+// holdLockAcrossRounds keeps the master lock after a round that began at the time lastRound, and leads further rounds
+// for as long as that pays off. This server has the lock, and must release it afterwards without using it for anything
+// else.
 func (m *linearMixer) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) error {
 	t := &lockTenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
 	if !m.lockTenureState(t, lastRound).mayKeepLock() {
@@ -42,11 +43,11 @@ func (m *linearMixer) holdLockAcrossRounds(ctx context.Context, lastRound time.T
 		return nil
 	}
 
-	// Publish the tenure in m.tenure before writing this server's address into the lock's coordination node. Other
-	// servers call that address, and delete the node if this server does not know the tenure.
+	// Store t in m.tenure before writing this server's address into the lock's coordination node. Other servers call
+	// that address, and delete the node if this server denies that it holds the lock.
 	m.tenure.Store(t)
 	defer close(t.ended)
-	// Wake the mixer when the tenure ends, because it may have ended so that other work, such as a commit, can be done.
+	// Wake the mixer afterwards, because the lock may be released so that other work, such as a commit, can be done.
 	defer m.scheduler.wake()
 	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.lockNodeName, []byte(m.Self.Addr())); err != nil {
 		return err
@@ -128,8 +129,8 @@ func (m *linearMixer) needsLockOnlyForRounds() bool {
 	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()
 }
 
-// watchLock marks t as contested when another process queues for the lock, until ctx is done. If the tenure's own node
-// is deleted, it calls lost, which also abandons a round in progress.
+// watchLock marks t as contested when another process queues for the master lock, until ctx is done. If this server's
+// node of the lock is deleted, it calls lost, which also abandons a round in progress.
 func (m *linearMixer) watchLock(ctx context.Context, t *lockTenure, lost context.CancelCauseFunc) {
 	dir := m.master.lockPath()
 	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {

@@ -21,7 +21,8 @@ import (
 // a round. After false, the server never uses that node again.
 const askKeeperMethod = "ask_keeper"
 
-// keeperRequestTimeout is how long a server waits for the keeper's answer before it queues for the lock.
+// keeperRequestTimeout is how long a server waits for an answer from the holder of the master lock, before it queues
+// for the lock itself.
 const keeperRequestTimeout = time.Second
 
 // handleAskLockHolder answers another server's call of ask_keeper. It returns whether this server still holds the
@@ -55,7 +56,7 @@ func (t *lockTenure) answerLockHolderRequest(ctx context.Context, round bool) (k
 	for requests := t.requests; ; {
 		select {
 		case requests <- served:
-			// The goroutine that leads the tenure has received the request, so do not send it again, and only wait for
+			// The goroutine that leads the rounds has received the request, so do not send it again, and only wait for
 			// the round.
 			requests = nil
 		case <-served:
@@ -95,14 +96,14 @@ func (m *master) askLockHolder(ctx context.Context, round bool) {
 	m.conns.release(pool, err == nil)
 
 	if hasLockTenureEnded(answer, err) {
-		// If the deletion fails, the node still disappears when the keeper's session ends.
+		// If the deletion fails, the lock's node still disappears when its holder's session ends.
 		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name)
 	}
 }
 
-// hasLockTenureEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the tenure has ended.
-// That is also so if no process listens at the keeper's address, or one of an earlier release. A keeper that does not
-// answer may still be leading a round.
+// hasLockTenureEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the called server no
+// longer holds the master lock. That is also so if no process listens at its address, or one of an earlier release. A
+// server that does not answer may still be leading a round.
 func hasLockTenureEnded(answer []byte, err error) bool {
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)

@@ -5,28 +5,28 @@ import "time"
 // Getting and releasing the master lock are two writes to the coordination service, which cost far more than a
 // small round. So a master keeps the lock while rounds follow each other closely. That period is its tenure.
 const (
-	// maxTenureIdleTime is the longest time between two rounds of a tenure. If rounds are further apart, the master
-	// releases the lock after each.
+	// maxTenureIdleTime is the longest time for which a master keeps its lock without leading a round. If rounds are
+	// further apart, it releases the lock after each.
 	maxTenureIdleTime = 5 * time.Second
 	// maxTenure limits how long a master keeps the lock, for the sake of programs that only try the lock without
 	// queuing, which the master cannot notice.
 	maxTenure = time.Minute
 )
 
-// lockTenureState is what a master knows after a round, from which it decides whether to keep the lock. The zero value
-// ends a tenure.
+// lockTenureState is what a master knows after a round, from which it decides whether to keep its lock for the next
+// one. With the zero value, it releases the lock.
 type lockTenureState struct {
 	// needsLockOnlyForRounds is set if the server needs the master lock only for ordinary rounds. A commit or a copy of
 	// a model needs a lock that is newly acquired, because other servers may break one that is held across rounds.
 	needsLockOnlyForRounds bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
-	// of the original and of the first release send no versions. They also do not queue for the lock, so they could not
-	// get it during a tenure.
+	// of the original Jubatus and of the first release send no versions. They also do not queue for the master lock, so
+	// they could never get it if this server kept it.
 	allDiffsCurrent bool
 	// contested is set if another process or another task of this one waits for the lock.
 	contested bool
 
-	// idle is the time since the latest round began, and age the time since the tenure began.
+	// idle is the time since the latest round began, and age how long the master has kept its lock.
 	idle time.Duration
 	age  time.Duration
 }
@@ -36,7 +36,7 @@ func (f lockTenureState) mayKeepLock() bool {
 	return f.needsLockOnlyForRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
 }
 
-// timeLeft returns the time after which the tenure ends, unless there is another round.
+// timeLeft returns the time after which the master must release its lock, unless there is another round.
 func (f lockTenureState) timeLeft() time.Duration {
 	return min(maxTenureIdleTime-f.idle, maxTenure-f.age)
 }

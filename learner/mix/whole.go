@@ -121,9 +121,9 @@ func mappedModel(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// adoptModel installs another node's model by calling commit, unless that model is below the cluster's low-water mark.
-// described is the model's version, or nil if that is not known. If this node has a journal, its changes that the new
-// model lacks are replayed.
+// adoptModel installs another node's model by calling commit, unless that model lacks changes that the cluster requires
+// of every model. described is the model's version, or nil if that is not known. If this node has a journal, its
+// changes that the new model lacks are replayed.
 func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()

@@ -138,8 +138,8 @@ func withOwnLocking(m Method) Method {
 	return m
 }
 
-// notCountedAsUpdate returns m, marked so that its calls do not count as updates, as in the original for weights and
-// graphs. That matters when the number of updates triggers a MIX.
+// notCountedAsUpdate returns m, marked so that its calls do not count as updates, as in the original Jubatus for
+// weights and graphs. That matters when the number of updates triggers a MIX.
 func notCountedAsUpdate(m Method) Method {
 	m.Counts = false
 	return m

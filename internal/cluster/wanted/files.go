@@ -69,8 +69,8 @@ func (f Files) Add(file string, content io.Reader) error {
 	return out.Commit()
 }
 
-// Link adds the local file at path under the name file. It uses a hard link if it can, so the original must never
-// change.
+// Link adds the local file at path under the name file. It uses a hard link if it can, so the original file must
+// never change.
 func (f Files) Link(file, path string) error {
 	if err := f.createDir(); err != nil {
 		return err
@@ -79,8 +79,8 @@ func (f Files) Link(file, path string) error {
 		return err
 	}
 
-	// A hard link has the modification time of the original. Reset it, or deleteUnneeded could delete the file as
-	// abandoned.
+	// A hard link has the modification time of the original file. Reset it, or deleteUnneeded could delete the file
+	// as abandoned.
 	return os.Chtimes(f.Path(file), time.Time{}, time.Now())
 }
 
