@@ -56,7 +56,7 @@ func (p *Proxy) watchCalls() {
 		clock.time.Add(int64(elapsed))
 		last = now
 		idle++
-		if w.examineCallsInFlight(elapsed) {
+		if w.checkCallsInFlight(elapsed) {
 			idle = 0
 		}
 		if idle < restAfter {
@@ -103,10 +103,10 @@ type overdueCall struct {
 	hedgeIndex int
 }
 
-// examineCallsInFlight hedges the calls in flight that are late, cancels those that are no longer needed, and checks
+// checkCallsInFlight hedges the calls in flight that are late, cancels those that are no longer needed, and checks
 // their servers' health. elapsed is how far the clock has advanced since the previous examination. It reports whether
 // any call was in flight.
-func (w *callWatcher) examineCallsInFlight(elapsed time.Duration) (busy bool) {
+func (w *callWatcher) checkCallsInFlight(elapsed time.Duration) (busy bool) {
 	w.servers = w.p.backends.appendServersWithCallsInFlight(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
@@ -125,7 +125,7 @@ func (w *callWatcher) examineCallsInFlight(elapsed time.Duration) (busy bool) {
 		// Skip response handlers that are not a *call. A search for a prediction's server, for example, waits for its
 		// own requests and is not hedged.
 		if c, ok := h.(*call); ok {
-			w.examineCall(c, i, now)
+			w.hedgeOrCancelIfNeeded(c, i, now)
 		}
 	})
 	for i, l := range w.overdueCalls {
@@ -149,10 +149,10 @@ func (w *callWatcher) examineCallsInFlight(elapsed time.Duration) (busy bool) {
 	return true
 }
 
-// examineCall checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge and appends
-// c to w.overdueCalls. If the client no longer needs the attempt, it marks it to be canceled. The connection pool keeps
-// the call from ending meanwhile.
-func (w *callWatcher) examineCall(c *call, i int, now time.Duration) {
+// hedgeOrCancelIfNeeded checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge
+// and appends c to w.overdueCalls. If the client no longer needs the attempt, it marks it to be canceled. The
+// connection pool keeps the call from ending meanwhile.
+func (w *callWatcher) hedgeOrCancelIfNeeded(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
 
 	// Subtract one tick to get a lower bound, because the clock advances only in ticks.

@@ -88,7 +88,7 @@ func TestCheckpointOfAnotherProcess(t *testing.T) {
 		s.push("a")
 		test.before(s)
 
-		err := s.checkpointInChild(t.Context(), s.last.Load(), memoryAtLastGC())
+		err := s.checkpointInChildProcess(t.Context(), s.last.Load(), memoryAtLastGC())
 		const afterFirstCall = 2
 		if adopted := s.newest() == afterFirstCall; adopted != test.adopted || (err == nil) != test.adopted {
 			t.Errorf("%s: the checkpoint is adopted: %t, with the error %v", name, adopted, err)

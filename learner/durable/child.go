@@ -51,7 +51,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 	// Jubatus (Foreign) has no version, so this process must copy it.
 	if child && c.Checkpoint != nil && !c.rec.needsCheckpoint() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
-			err := c.checkpointInChild(ctx, last, m)
+			err := c.checkpointInChildProcess(ctx, last, m)
 			switch {
 			// Nothing is left to do if a checkpoint was written, or another model was loaded meanwhile.
 			case c.last.Load() != last:
@@ -86,12 +86,12 @@ func (c *checkpointer) awaitMix(ctx context.Context) {
 	}
 }
 
-// checkpointInChild lets a child process write a checkpoint with all changes until now. last is the previous
+// checkpointInChildProcess lets a child process write a checkpoint with all changes until now. last is the previous
 // checkpoint.
-func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
+func (c *checkpointer) checkpointInChildProcess(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
 	defer os.RemoveAll(c.childProcessDir()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
-	x, err := c.prepareChildDir(ctx, last)
+	x, err := c.prepareChildProcessDir(ctx, last)
 	if err == nil {
 		err = c.runChildProcess(ctx, last)
 	}
@@ -99,12 +99,12 @@ func (c *checkpointer) checkpointInChild(ctx context.Context, last *checkpointIn
 		return err
 	}
 	x.heapBytes = m.used
-	return c.adoptChildCheckpoint(x, last, start)
+	return c.adoptChildProcessCheckpoint(x, last, start)
 }
 
-// adoptChildCheckpoint verifies the checkpoint that the child process has written, and links it into the state
+// adoptChildProcessCheckpoint verifies the checkpoint that the child process has written, and links it into the state
 // directory. x describes the cut of the journal, and start is when the work began.
-func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
+func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if c.last.Load() != last {
@@ -137,9 +137,9 @@ func (c *checkpointer) adoptChildCheckpoint(x checkpointInfo, last *checkpointIn
 	return err
 }
 
-// prepareChildDir starts a new segment of the journal, and links the checkpoint last and the segments since then into
-// childProcessDir.
-func (c *checkpointer) prepareChildDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
+// prepareChildProcessDir starts a new segment of the journal, and links the checkpoint last and the segments since then
+// into childProcessDir.
+func (c *checkpointer) prepareChildProcessDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if c.last.Load() != last {

@@ -106,9 +106,9 @@ func TestNoProcessForAReplacedModel(t *testing.T) {
 	before := s.last.Load()
 	succeed(t, s.load("loaded"))
 
-	_, err := s.prepareChildDir(t.Context(), before)
+	_, err := s.prepareChildProcessDir(t.Context(), before)
 	expectError(t, "part", err, errModelReplaced)
-	expectError(t, "adopt", s.checkpointer.adoptChildCheckpoint(checkpointInfo{}, before, time.Now()), errModelReplaced)
+	expectError(t, "adopt", s.checkpointer.adoptChildProcessCheckpoint(checkpointInfo{}, before, time.Now()), errModelReplaced)
 }
 
 // A checkpoint waits for the result of a MIX, but not forever, and not while it is the only way to save the model.
@@ -202,7 +202,7 @@ func TestFailureOfAnotherProcess(t *testing.T) {
 			s.push("a")
 
 			last := s.last.Load()
-			if err := s.checkpointInChild(t.Context(), last, memoryAtLastGC()); err == nil || s.last.Load() != last {
+			if err := s.checkpointInChildProcess(t.Context(), last, memoryAtLastGC()); err == nil || s.last.Load() != last {
 				t.Errorf("checkpoint %d is adopted, with the error %v", s.last.Load().nextRecord, err)
 			}
 		})
@@ -220,7 +220,7 @@ func TestAdoptedCheckpoint(t *testing.T) {
 	open := s.journal.Stats().Next
 	s.Sent()
 
-	succeed(t, s.checkpointInChild(t.Context(), s.last.Load(), memoryAtLastGC()))
+	succeed(t, s.checkpointInChildProcess(t.Context(), s.last.Load(), memoryAtLastGC()))
 	if next := s.last.Load().nextRecord; next != open || !maps.Equal(s.Kept(), mixed) {
 		t.Errorf("checkpoint %d is adopted, and the changes %v are kept", next, s.Kept())
 	}

@@ -93,7 +93,7 @@ func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {
 
 // evaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
 func evaluationMethod(doc, typ string) Method {
-	m := forQueryRole(readMethod("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
+	m := allowForQueryOnlyCallers(readMethod("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
@@ -119,15 +119,15 @@ func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
-// forQueryRole returns m, marked so that callers with the role query may call it. Its result must contain no values of
-// learned rows, except for values that package redact removes.
-func forQueryRole(m Method) Method {
+// allowForQueryOnlyCallers returns m, marked so that callers with the role query may call it. Its result must contain
+// no values of learned rows, except for values that package redact removes.
+func allowForQueryOnlyCallers(m Method) Method {
 	m.Query = true
 	return m
 }
 
-// forAdminRole returns m with the role Admin.
-func forAdminRole(m Method) Method {
+// requireAdminRole returns m with the role Admin.
+func requireAdminRole(m Method) Method {
 	m.Role = Admin
 	return m
 }
@@ -156,19 +156,19 @@ var doneResult = resultSpec{"done", "bool", "True."}
 
 // clearMethod returns the method clear, which all services have.
 func clearMethod(doc string) Method {
-	return markDeleteOnly(forAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
+	return markDeleteOnly(requireAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
 }
 
 var commonMethods = []Method{
-	forQueryRole(readMethod("get_config", "Returns the configuration.", nil,
+	allowForQueryOnlyCallers(readMethod("get_config", "Returns the configuration.", nil,
 		resultSpec{"config", "string", "The configuration's JSON text, as it was given."})),
-	forAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
+	requireAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
 		argSpecs{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		resultSpec{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
-	forAdminRole(withOwnLocking(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
+	requireAdminRole(withOwnLocking(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
 		argSpecs{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
-	forQueryRole(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
+	allowForQueryOnlyCallers(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
 		resultSpec{"status", "{string: {string: string}}", "For each server, its values by name."})),
 }
 

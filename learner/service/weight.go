@@ -9,7 +9,7 @@ var weightService = &Service{
 	Methods: []Method{
 		notCountedAsUpdate(writeMethod("update", "Counts a datum as a document and returns its features.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
-		forQueryRole(readMethod("calc_weight", "Returns the features of a datum without counting it.",
+		allowForQueryOnlyCallers(readMethod("calc_weight", "Returns the features of a datum without counting it.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
 		getColumns,
 		notCountedAsUpdate(clearMethod("Deletes all counts of documents.")),
