@@ -18,9 +18,9 @@ func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mp
 		if !ok {
 			s = new(S)
 		}
-		current, ok := any(s).(interface{ set(c *Call) })
+		current, ok := any(s).(interface{ setCall(c *Call) })
 		if ok {
-			current.set(c)
+			current.setCall(c)
 		}
 		before := c.Args.Pos() + len(c.Out)
 		err := runHandler(c, s, do, args)

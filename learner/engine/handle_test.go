@@ -53,6 +53,32 @@ func TestHandle(t *testing.T) {
 	}
 }
 
+// A state that embeds Current has the call while it reads the arguments, also when an earlier call has used that state.
+func TestHandlePassesTheCall(t *testing.T) {
+	type state struct{ engine.Current }
+
+	var received *engine.Call
+	record := func(_ *mpack.Reader, s *state) error {
+		received = s.Call
+		return nil
+	}
+	handler := engine.Handle(func(out []byte, _ *state) ([]byte, error) { return out, nil }, record)
+
+	var model sync.RWMutex
+	for i := range 3 {
+		current := call(&model, "")
+		err := handler(current)
+		current.Unlock()
+
+		if err != nil {
+			t.Fatal(err)
+		}
+		if received != current {
+			t.Errorf("call %d: the state has the call %p, want %p", i, received, current)
+		}
+	}
+}
+
 // number is a part of a model.
 type number uint64
 
