@@ -49,7 +49,7 @@ func NewRing(entries map[string]Identity) *Ring {
 	return r
 }
 
-// Len returns the number of entries.
+// Len returns the number of hashes on the ring. A server has several of them.
 func (r *Ring) Len() int { return len(r.hashes) }
 
 // Successors appends to dst the first n distinct servers on the ring for key, starting at the first entry at or after

@@ -166,7 +166,7 @@ func (n *Node) configureFromFile() error {
 	return n.buildEngine(text, n.opts.ConfigPath, false)
 }
 
-// readConfig reads the local file.
+// readConfig returns the text of the model's configuration file, whose path is Options.ConfigPath.
 func (n *Node) readConfig() (string, error) {
 	path := n.opts.ConfigPath
 	n.log.Info("load config from local file: " + path)

@@ -186,7 +186,7 @@ func (r *nodeRunner) enterCluster(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// listen opens the port.
+// listen opens the node's RPC port, unless Options.Listener already provides a listener.
 func (r *nodeRunner) listen() (err error) {
 	if r.listener = r.opts.Listener; r.listener == nil {
 		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)

@@ -12,10 +12,11 @@ import (
 // callConcurrency is the mean number of concurrent calls of one kind, such as queries, between two surveys of the
 // servers' load.
 type callConcurrency struct {
-	// executing counts the calls from all clients that the model's servers were executing.
+	// executing is the mean number of calls, from all clients, that the model's servers were executing at the same
+	// time.
 	executing float64
 
-	// unanswered counts the calls that this proxy had received and not answered yet.
+	// unanswered is the mean number of calls that this proxy had received and not answered yet.
 	unanswered float64
 }
 

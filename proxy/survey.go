@@ -41,8 +41,8 @@ type loadSurvey struct {
 	reports map[*backend]workload.Report
 }
 
-// currentLoadEstimate returns the latest estimate of the cluster's load, and starts the next survey of its servers if
-// that is due. The cluster must have active servers.
+// currentLoadEstimate returns the latest estimate of the cluster's load. If the estimate is outdated, it also starts to
+// ask the servers for their load again, in the background. The cluster must have active servers.
 func (c *cluster) currentLoadEstimate(ctx context.Context, b *rpc.Batch) *loadEstimate {
 	s := &c.survey
 	d := s.latestEstimate.Load()

@@ -93,7 +93,8 @@ type replyQueue struct {
 // isBusy reports whether calls are in flight. a may be nil.
 func (a *replyQueue) isBusy() bool { return a != nil && a.inFlight.Load() > 0 }
 
-// startAsync starts the call in c.req.
+// startAsync starts the connection's current request, c.req, with the asynchronous method m, which sends its reply
+// later.
 func (c *conn) startAsync(m *method) {
 	a := c.async
 	if a == nil {

@@ -19,7 +19,7 @@ func (r *Request) Attach(body []byte, release func()) {
 	r.attached = &attachedBody{body, release}
 }
 
-// releaseAttachment releases what was attached, if anything.
+// releaseAttachment calls the release function of the body that Attach has added to the call's result, if there is one.
 func (r *Request) releaseAttachment() {
 	if a := r.attached; a != nil {
 		r.attached = nil

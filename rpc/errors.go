@@ -30,12 +30,14 @@ var ErrServerClosed = errors.New("server closed")
 
 var errPanic error = outcome.Internal
 
-// These constants encode the errors that are integers on the wire, and the result that accompanies an argument error.
+// Most errors are sent as strings, but an unknown method and wrong arguments are sent as these integers.
 const (
 	codeMethodNotFound = 1
 	codeArgument       = 2
-	badCast            = "std::bad_cast"
 )
+
+// badCast is the text in the result field of a reply whose error is codeArgument, as in the original C++ Jubatus.
+const badCast = "std::bad_cast"
 
 // appendError appends the error and result of a reply to a failed call.
 func appendError(out []byte, err error) []byte {
@@ -108,7 +110,7 @@ func (e *SystemError) Error() string {
 // Text returns the system's message, such as "Connection reset by peer".
 func (e *SystemError) Text() string { return errno.Text(e.Errno) }
 
-// Unwrap returns the error number.
+// Unwrap returns the operating system's error number, so that errors.Is can match it.
 func (e *SystemError) Unwrap() error { return e.Errno }
 
 // CallError is the error of a call that got no response. Its message is that of the field Kind.

@@ -134,7 +134,8 @@ func (q *fairQueue) push(client any, wake chan struct{}) {
 	q.n++
 }
 
-// pop returns the next call, or nil.
+// pop removes the waiting call whose turn is next, and returns the channel that wakes it. It returns nil if the queue
+// is empty.
 func (q *fairQueue) pop() (wake chan struct{}) {
 	if q.n == 0 {
 		return nil

@@ -343,7 +343,8 @@ func (c *child) isAwaitingStopSignal() bool {
 	return c.State == Stopping && c.PID != 0 && !c.Due.IsZero()
 }
 
-// takeDueActions returns the actions that are due.
+// takeDueActions returns the starts, stop signals and kills of child processes whose time has come by now. It removes
+// them from the schedule, so the caller must carry them out.
 func (p *childScheduler) takeDueActions(now time.Time) []childAction {
 	var actions []childAction
 	for _, c := range p.children {

@@ -214,7 +214,7 @@ type wireChild struct {
 	Output   string `msgpack:"output"`
 }
 
-// append appends the encoded child.
+// append appends c to b, encoded as MessagePack.
 func (c Child) append(b []byte) []byte {
 	return plain.Append(b, wireChild{
 		Program:  c.Program,

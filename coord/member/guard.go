@@ -42,7 +42,8 @@ func isPublicCall(method string, req any) bool {
 // membershipKeys are prefixes of the etcd keys that determine which addresses have members.
 var membershipKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnKeys}
 
-// writesMembershipKeys reports whether a request writes membershipKeys.
+// writesMembershipKeys reports whether the etcd request req changes a key that begins with one of the prefixes in
+// membershipKeys.
 func writesMembershipKeys(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:

@@ -61,8 +61,8 @@ func countSurplusSnapshots(sizes []int64, limit int64) int {
 	return 0
 }
 
-// takeSnapshotIfDue copies the member's database if that is due, and deletes old
-// copies.
+// takeSnapshotIfDue copies the member's database if the last copy is at least snapshotPeriod old, or if there is none
+// firstSnapshotDelay after the member's start. It then deletes old copies.
 func (h *slotHost) takeSnapshotIfDue(ctx context.Context) error {
 	now := time.Now()
 	if !isSnapshotDue(now, h.lastSnapshot, h.child.started) {

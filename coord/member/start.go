@@ -123,7 +123,7 @@ func (h *slotHost) joinEnsemble(ctx context.Context, s observedState, e *Ensembl
 	return h.startMember(launchSpec{Initial: admitted.Initial})
 }
 
-// startMember starts the member.
+// startMember completes l with this host's settings, and starts the local etcd member with it.
 func (h *slotHost) startMember(l launchSpec) (err error) {
 	l.Secret = newSecret()
 	if h.certs != nil {

@@ -131,7 +131,7 @@ func (u *spaceReclaimer) run() {
 }
 
 // freeSpace pushes large entries out of the Raft log (see padRaftLog), compacts old revisions and defragments the
-// database, as far as each is due.
+// database. It skips each step that is not needed yet.
 func (u *spaceReclaimer) freeSpace(ctx context.Context) error {
 	index := u.server.CommittedIndex()
 	if n := raftLogPaddingCount(index-u.writtenSinceIndex, u.bytesWritten.Load()); n > 0 {

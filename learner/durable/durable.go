@@ -163,7 +163,7 @@ func (s *Store) Open(ctx context.Context) error {
 	}
 }
 
-// tryOpen is one attempt of Open.
+// tryOpen tries once to open the state directory. Open may repeat it after a disk error.
 func (s *Store) tryOpen(ctx context.Context) error {
 	if err := s.directory.acquire(ctx); err != nil {
 		return err

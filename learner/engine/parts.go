@@ -12,7 +12,7 @@ type Part interface {
 // Parts is a model that consists of several parts.
 type Parts []Part
 
-// Pack appends an array of the parts.
+// Pack appends the model to b, as a MessagePack array with one element for each of its parts.
 func (p Parts) Pack(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, len(p))
 	for _, part := range p {

@@ -63,7 +63,7 @@ func (s *State) Reading() bool { return s.in != nil }
 // More reports whether there is more to read.
 func (s *State) More() bool { return s.in != nil && s.reader.Len() > 0 }
 
-// Uint64 writes or reads *n.
+// Uint64 appends *n to the state if s is being written, and reads the next value into *n if s is being read.
 func (s *State) Uint64(n *uint64) {
 	if s.in != nil {
 		*n = s.in.Uint64()
@@ -72,7 +72,7 @@ func (s *State) Uint64(n *uint64) {
 	}
 }
 
-// Float64 writes or reads *x.
+// Float64 appends *x to the state if s is being written, and reads the next value into *x if s is being read.
 func (s *State) Float64(x *float64) {
 	if s.in != nil {
 		*x = s.in.Float64()

@@ -27,7 +27,8 @@ type shareBacklog struct {
 	lastShared time.Time
 }
 
-// noteUpdate records an update.
+// noteUpdate records that the model has been updated. If no earlier update is still waiting to be shared, the wait
+// counts from now.
 func (b *shareBacklog) noteUpdate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

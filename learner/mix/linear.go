@@ -72,8 +72,8 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 	return m
 }
 
-// onStateChange is called after the node's membership state has changed. It wakes the mixer if something may have
-// become due, or in any case if the flag check is set.
+// onStateChange is called after the node's membership state has changed. It wakes the mixer's loop unless the mixer is
+// idle. If the argument check is true, it also wakes an idle mixer.
 func (m *linearMixer) onStateChange(check bool) {
 	m.master.stopWaitingIfUnneeded()
 	if check || !m.isIdle() {

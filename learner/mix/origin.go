@@ -48,7 +48,8 @@ func appendDiffOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte
 // readDiffOrigin reads from args the origin of a mixed diff, as appendDiffOrigin has written it. node is the receiving
 // node. If args has no origin, the master runs the original Jubatus, and the diff of node is assumed to be included.
 func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
-	// An error can be ignored, because every MIX repeats all topic positions.
+	// If the positions in Kafka topics cannot be read, continue without them. Every MIX carries all positions, not only
+	// the changed ones, so the next one supplies them.
 	reached, _ := positions.ReadTrailer(args.Rest())
 	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {

@@ -99,7 +99,8 @@ func (m *pushMixer) Status(set func(key, value string)) {
 	set("push_mixer.ticktime", fmt.Sprint(last.Unix()))
 }
 
-// run exchanges rows when that is due.
+// run is the mixer's main loop. It exchanges changed rows with other nodes once at the start, and then whenever the
+// scheduler says that enough updates or time have accumulated.
 func (m *pushMixer) run() {
 	first := true
 	for m.ctx.Err() == nil {

@@ -30,7 +30,8 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if !accepted {
 				return false, err
 			}
-			// An error can be ignored, because every MIX repeats all topic positions.
+			// If the positions in Kafka topics cannot be read, continue without them. Every MIX carries all positions,
+			// not only the changed ones, so the next one supplies them.
 			reached, _ := positions.ReadTrailer(b)
 			stored.Positions.Merge(reached)
 			return true, nil

@@ -149,7 +149,7 @@ func (c *mixScheduler) unsharedUpdates() (updates uint64, last time.Time) {
 	return c.updates - c.sharedUpdates, c.lastMixEnd
 }
 
-// requestRound makes a MIX due as one update would.
+// requestRound asks for a MIX although there may be no update. The MIX is scheduled as if one update had arrived.
 func (c *mixScheduler) requestRound() {
 	c.mu.Lock()
 	c.roundRequested = true
@@ -267,5 +267,5 @@ func (p roundPacer) timeUntilRound(now time.Time, young bool) time.Duration {
 	return gap - now.Sub(p.began)
 }
 
-// wake makes the mixer check at once what is due.
+// wake interrupts the wait of the mixer's loop, so that it checks at once whether it has work, such as a MIX.
 func (c *mixScheduler) wake() { wait.Wake(c.wakeups) }

@@ -74,7 +74,7 @@ func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Ident
 	return slices.Clone(s.nodes)
 }
 
-// list returns the stragglers.
+// list returns a copy of the list of nodes that have missed the latest round of MIX.
 func (s *stragglers) list() []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
