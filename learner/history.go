@@ -273,15 +273,15 @@ func (h *versionHistory) Save(ctx context.Context, path string, room func(int64)
 	if err = cmp.Or(failed, err); err != nil {
 		return nil, err
 	}
-	return r.Examples, linkVersion(from, path, room)
+	return r.Examples, linkOrCopyModelFile(from, path, room)
 }
 
-// linkVersion links or copies the model file at the path from to path. It first calls room with the file's size to
-// check the disk space, and returns its error.
-func linkVersion(from, path string, room func(int64) error) error {
+// linkOrCopyModelFile links or copies the model file at the path from to path. It first calls checkSpace with the
+// file's size, and returns the error if the disk has no room for it.
+func linkOrCopyModelFile(from, path string, checkSpace func(size int64) error) error {
 	info, err := os.Stat(from)
 	if err == nil {
-		err = room(info.Size())
+		err = checkSpace(info.Size())
 	}
 	if err != nil {
 		return err

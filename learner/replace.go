@@ -158,7 +158,7 @@ func (r replacedModel) Reports(context.Context) ([]versions.Report, error) {
 }
 
 func (r replacedModel) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.previous.withFile(ctx, &r.previousModel, func(from string) error { return linkVersion(from, path, room) })
+	return r.report.Examples, r.n.previous.withFile(ctx, &r.previousModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
 }
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }

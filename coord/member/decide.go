@@ -64,9 +64,9 @@ func (a slotAction) String() string {
 	return [...]string{"wait", "found", "join", "run", "set aside", "forget", "abstain"}[a]
 }
 
-// A slotStep is what a process has decided to do next with its local etcd member, such as to found or join an ensemble:
-// an action and its arguments.
-type slotStep struct {
+// A memberDecision is what a process has decided to do next with its local etcd member, such as to found or join an
+// ensemble: an action and its arguments.
+type memberDecision struct {
 	slotAction
 
 	// ensemble is the ensemble to join or to be a client of. It is nil if none is known.
@@ -82,12 +82,12 @@ type slotStep struct {
 
 // decideStep returns what to do next with the local etcd member, given the observed state s. The first case that
 // applies wins. Unusable data are first moved aside, and a later step then joins the ensemble as a new member.
-func decideStep(s observedState) slotStep {
+func decideStep(s observedState) memberDecision {
 	r := s.record
 	if r != nil {
 		if e := s.successorEnsemble(); e != nil {
 			if s.hasData {
-				return slotStep{slotAction: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
+				return memberDecision{slotAction: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
 			}
 			return s.stepForExistingEnsemble(e)
 		}
@@ -97,18 +97,18 @@ func decideStep(s observedState) slotStep {
 		e := s.joinedEnsembleWithQuorum()
 		switch {
 		case s.damageReason != "":
-			return slotStep{slotAction: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
+			return memberDecision{slotAction: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
 		case e != nil && e.member(r.Member) == nil:
-			return slotStep{slotAction: actionSetAside, reason: "this slot's member was removed from the ensemble"}
+			return memberDecision{slotAction: actionSetAside, reason: "this slot's member was removed from the ensemble"}
 		case forming && s.isMajorityLost():
-			return slotStep{slotAction: actionDiscardMembership, reason: "most members of the ensemble were lost before it opened"}
+			return memberDecision{slotAction: actionDiscardMembership, reason: "most members of the ensemble were lost before it opened"}
 		case forming && s.shouldAbandonEnsemble():
-			return slotStep{slotAction: actionDiscardMembership, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
+			return memberDecision{slotAction: actionDiscardMembership, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
 		}
-		return slotStep{slotAction: actionRun}
+		return memberDecision{slotAction: actionRun}
 	}
 	if forming {
-		return slotStep{slotAction: actionDiscardMembership, reason: "the member never started"}
+		return memberDecision{slotAction: actionDiscardMembership, reason: "the member never started"}
 	}
 	if e := s.joinedEnsembleWithQuorum(); e != nil {
 		return s.stepForExistingEnsemble(e)
@@ -118,25 +118,25 @@ func decideStep(s observedState) slotStep {
 	// Only a slot without a membership file, which has never joined an ensemble, may found one. A slot that has merely
 	// lost its data would create a second ensemble beside the first.
 	if reason == "" && r == nil {
-		return slotStep{slotAction: actionBootstrapEnsemble}
+		return memberDecision{slotAction: actionBootstrapEnsemble}
 	}
-	return slotStep{slotAction: actionWait, reason: reason}
+	return memberDecision{slotAction: actionWait, reason: reason}
 }
 
 // stepForExistingEnsemble returns the step for a slot without data that has discovered the running ensemble e. It joins
 // if e should have a member at its address. Otherwise, it remains a client, or waits while e is still being founded.
-func (s observedState) stepForExistingEnsemble(e *Ensemble) slotStep {
+func (s observedState) stepForExistingEnsemble(e *Ensemble) memberDecision {
 	if len(e.Wanted) == 0 {
-		return slotStep{slotAction: actionWait, reason: "the ensemble is being founded"}
+		return memberDecision{slotAction: actionWait, reason: "the ensemble is being founded"}
 	}
 	if !e.wantsMemberAt(s.self) {
 		reason := fmt.Sprintf("the ensemble has its members at %s", joinAddresses(e.Wanted))
 		if e.Voters == 0 {
 			reason += "; to host one here as well: jubatus cluster add " + shell.Quote(s.self)
 		}
-		return slotStep{slotAction: actionStayClient, ensemble: e, reason: reason}
+		return memberDecision{slotAction: actionStayClient, ensemble: e, reason: reason}
 	}
-	return slotStep{slotAction: actionJoin, ensemble: e}
+	return memberDecision{slotAction: actionJoin, ensemble: e}
 }
 
 // findEnsembleWithQuorum returns the first ensemble in the answers that has a majority and satisfies f, or nil.

@@ -9,7 +9,7 @@ import (
 
 // rules are those that a simulation follows.
 type rules struct {
-	decide func(observedState) slotStep
+	decide func(observedState) memberDecision
 	next   func(observedState) maintenanceTask
 
 	keepIdentity bool // an emptied slot starts again under its old identity
@@ -52,7 +52,7 @@ func TestSimulationFindsMistakes(t *testing.T) {
 			}
 		}},
 		"a learner counts as one that never joined": {true, func(r *rules) {
-			r.decide = func(s observedState) slotStep {
+			r.decide = func(s observedState) memberDecision {
 				for address, a := range s.answers {
 					if address != s.self && a.Record != nil && slices.ContainsFunc(a.members(), func(m Member) bool { return m.ID == a.Record.Member && m.Learner }) {
 						s = s.with(address, &Answer{Address: a.Address, List: a.List}, nil)
@@ -62,15 +62,15 @@ func TestSimulationFindsMistakes(t *testing.T) {
 			}
 		}},
 		"an ensemble that is forming is never forgotten": {false, func(r *rules) {
-			r.decide = func(s observedState) slotStep {
+			r.decide = func(s observedState) memberDecision {
 				if t := decideStep(s); t.slotAction != actionDiscardMembership || !s.hasData {
 					return t
 				}
-				return slotStep{slotAction: actionRun}
+				return memberDecision{slotAction: actionRun}
 			}
 		}},
 		"an ensemble is only forgotten if its founder is empty": {false, func(r *rules) {
-			r.decide = func(s observedState) slotStep {
+			r.decide = func(s observedState) memberDecision {
 				t := decideStep(s)
 				if t.slotAction != actionDiscardMembership || !s.hasData || t.onlyIfSoleVoter {
 					return t
@@ -78,11 +78,11 @@ func TestSimulationFindsMistakes(t *testing.T) {
 				if a := s.answers[s.record.Founder]; a != nil && a.hasNeverJoined() {
 					return t
 				}
-				return slotStep{slotAction: actionRun}
+				return memberDecision{slotAction: actionRun}
 			}
 		}},
 		"a removed slot deletes its record": {true, func(r *rules) {
-			r.decide = func(s observedState) slotStep {
+			r.decide = func(s observedState) memberDecision {
 				t := decideStep(s)
 				if t.slotAction == actionSetAside && s.damageReason == "" {
 					t.slotAction = actionDiscardMembership
