@@ -22,8 +22,8 @@ const (
 	tlsHandshakeByte = 0x16
 	// handshakeTimeout is how long a client may take for the TLS handshake.
 	handshakeTimeout = 10 * time.Second
-	// anonymousIdleTimeout and anonymousMaxFrame limit connections without a role, and connections above the server's
-	// limits.
+	// anonymousIdleTimeout and anonymousMaxFrame limit the idle time and the message size of a connection whose caller
+	// has no role, or that exceeds the server's limits on the number of connections.
 	anonymousIdleTimeout = 10 * time.Second
 	anonymousMaxFrame    = 64 << 10
 	// maxWrongTokens is how many wrong tokens a connection may present.
@@ -35,8 +35,9 @@ const (
 // methodAuthenticate is the method with which a caller presents a token.
 const methodAuthenticate = "authenticate"
 
-// methodMix is the method that starts a MIX. It needs the role admin, but its calls are not audited: agents make one
-// for every archived version and every backup.
+// methodMix is the method that starts a MIX. It needs the role admin, and calls of such methods are normally audited.
+// But a call of methodMix from a node is not audited, because the agents on the cluster's machines make one for every
+// archived version of a model and for every backup.
 const methodMix = "do_mix"
 
 // callerState is what a server knows about the caller on a connection.
@@ -60,7 +61,8 @@ type callerState struct {
 	// certName is the name in the caller's certificate.
 	certName string
 
-	// certExpiry is when the certificate of a client expires, or zero.
+	// certExpiry is when the caller's certificate expires. It is zero if the caller has none, or is a node; see
+	// clientCertExpiry.
 	certExpiry time.Time
 }
 
@@ -93,8 +95,8 @@ func (s *Server) assignRequiredRole(m *method) {
 	}
 }
 
-// identifyCaller determines the role of a new connection. For an in-memory connection, it is taken from the parameter
-// as, which is nil for network connections.
+// identifyCaller determines the role of the caller on a new connection. The parameter "as" is the caller of an
+// in-memory connection. It is nil for a network connection, whose caller the access policy determines.
 func (c *conn) identifyCaller(as *cert.Caller) {
 	switch {
 	case c.s.opt.Access == nil:
@@ -127,7 +129,7 @@ func (c *conn) setSizeAndIdleLimits() {
 }
 
 // acceptTLS completes the TLS handshake that the client has begun, and waits for the first decrypted bytes. more is
-// false if there will be none.
+// false if no bytes will arrive, for example because the handshake has failed.
 func (c *conn) acceptTLS() (more bool, err error) {
 	a := c.s.opt.Access
 	t := sock.NewTLS(c.nc, c.in.buf[c.in.r:c.in.w], c.s.opt.RawSyscalls, a.Certs.ServerHTTP1())
@@ -157,9 +159,9 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	return c.read()
 }
 
-// clientCertExpiry returns when the connection of caller must end because its certificate expires. It returns zero for
-// nodes: a machine renews its certificate but keeps its connections, and closing these would fail the calls that it is
-// making.
+// clientCertExpiry returns when the connection of caller must end because its certificate expires. It returns zero if
+// the caller is a node, that is, a process of the cluster. A node keeps its connections when its machine renews the
+// certificate, and closing them when the old certificate expires would fail the calls in flight.
 func clientCertExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	if caller.Role == cert.Node || len(state.PeerCertificates) == 0 {
 		return time.Time{}
@@ -204,8 +206,9 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// admitMemberOrDeny is called if the caller's role does not include m. If the caller's address belongs to a member of
-// the cluster, it grants the role node and returns m. Otherwise it returns a method that fails.
+// admitMemberOrDeny handles a call of m for which the caller's role is not sufficient. If the caller's address belongs
+// to a member of the cluster, it grants the caller the role node and returns m. Otherwise it returns a substitute for m
+// whose handler fails.
 func (c *conn) admitMemberOrDeny(m *method) *method {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
@@ -227,10 +230,10 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// auditAndRedaction says how a call must be audited and its result redacted. It is copied from the request, which may
-// no longer be valid when the call ends.
+// auditAndRedaction says how a call must be audited and its result redacted. This is determined when the call starts,
+// because the Request may no longer be valid when the call ends.
 type auditAndRedaction struct {
-	// redact filters the result, unless it is nil.
+	// redact removes from the result what the caller may not see. It is nil if the caller may see everything.
 	redact access.Redactor
 
 	// audited is set if the call must be written to the audit file, with the name of its model.
@@ -310,10 +313,10 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 }
 
 // applyToken verifies secret, a token that caller has presented. It returns caller with the rights that the token
-// grants, the token, and whether it is valid.
+// grants, the token, and whether the token is valid.
 //
-// The higher of the two roles applies. But if either right is limited to some models, the new token replaces the
-// earlier rights instead of adding to them.
+// The caller gets the higher of its present role and the token's role. But if the present rights or those of the token
+// are limited to some models, the token's rights replace the present ones.
 func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
@@ -345,8 +348,8 @@ func (s *Server) closeUnauthorizedConns() {
 
 		s.mu.Lock()
 		if len(s.conns) > 0 {
-			// Refill s.connAdded, which the wait above has drained. Otherwise the next iteration would block until a
-			// new connection arrives, and not check the open ones.
+			// Signal s.connAdded again, because the first select above has consumed its signal. Otherwise the next
+			// iteration would block until a new connection arrives, and not check the open ones.
 			wait.Wake(s.connAdded)
 		}
 		for c := range s.conns {
@@ -384,8 +387,8 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 	return caller, nil
 }
 
-// Permit returns an error, and records the refusal, if the caller of an HTTP request lacks the role need. what names
-// the request in the error and the log.
+// Permit returns an error, and records the refusal, if the caller of an HTTP request lacks the required role, need. The
+// parameter "what" names the request in the error and the log.
 func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, need role.Role) error {
 	if role.Parse(caller.Role).Includes(need) {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file holds back a proxy's queries while their model is overloaded; see package overload. The connection is not
-// read meanwhile, which keeps its calls in order and bounds their memory.
+// This file makes a proxy delay queries while the queried model is overloaded; see package overload. While a query
+// waits, the proxy reads no further requests from its connection. That keeps the connection's calls in order and bounds
+// the memory that they occupy.
 
 const (
 	// admissionPollInterval is the time between two checks whether the client of a query that waits for admission is still
@@ -20,8 +21,8 @@ const (
 	maxAdmissionWait = 30 * time.Second
 )
 
-// A queryAdmission is the receipt of a query that the server's overload gate has let through, with which the gate is
-// told of the query's end. It is zero for other calls.
+// A queryAdmission records how a query has passed the server's overload gate. leaveOverloadGate needs it to tell the
+// gate that the query has ended. It is the zero value for calls that are not queries.
 type queryAdmission struct {
 	isQuery bool
 
@@ -29,7 +30,8 @@ type queryAdmission struct {
 	modelHash uint64
 	ticket    *overload.Ticket
 
-	// clientGone is set if the client had closed the connection, or only its sending side.
+	// clientGone is set if the client had been seen to close the connection before the query was forwarded. The client
+	// may have closed only its sending side, and still be waiting for replies.
 	clientGone bool
 }
 

@@ -6,8 +6,10 @@ import (
 	"time"
 )
 
-// This file lets a gateway tell a client that a slow query needs no hedge. The signal is the first byte of the reply,
-// which is the same for all results. It thus needs no new message, and also proves that the call's own connection works.
+// This file lets a gateway (a proxy) tell a client that a slow query is in progress, so that the client need not hedge
+// it, that is, send it to a second gateway. As the signal, the gateway sends the first byte of the reply early; that
+// byte is the same for all results. The protocol thus needs no new message, and the byte also proves that the call's
+// own connection works.
 
 // Announce sends the first byte of the reply ahead of the rest, which shows the client that its call is in progress. It
 // must not be called during or after Send or Fail.
@@ -59,7 +61,8 @@ type probingHosts struct {
 func (p *probingHosts) add(client net.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// Bound the map by emptying it when it is full. Hosts that still wait will send another probe.
+	// Bound the map by emptying it when it is full. A host that still waits for a reply will send another probe, and so
+	// be added again.
 	if p.lastProbeByHost == nil || len(p.lastProbeByHost) == maxProbers {
 		p.lastProbeByHost = map[string]time.Time{}
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxInFlight is how many asynchronous calls of a connection may be
-	// unanswered; then the connection is not read further.
+	// maxInFlight is how many asynchronous calls of a connection may be unanswered. At this limit, the server stops
+	// reading from the connection.
 	maxInFlight = 256
 	// largeParamsSize is the size of params above which a call only starts when no other is in flight. Otherwise
 	// maxInFlight large requests could occupy memory at once.
@@ -73,10 +73,11 @@ type replyQueue struct {
 	// closed is set once further replies are dropped.
 	closed bool
 
-	// outOfOrderBytes is the memory of replies that were ready before earlier ones.
+	// outOfOrderBytes is how many bytes the replies that were ready before earlier ones count against the memory
+	// budget.
 	outOfOrderBytes int
 
-	// writingBytes is the memory of the buffer that is being written.
+	// writingBytes is how many bytes the buffer that is being written counts against the memory budget.
 	writingBytes int
 
 	// countedBytes is how much of Options.Memory all buffers occupy.
@@ -128,8 +129,8 @@ func (c *conn) startAsync(m *method) {
 	c.releaseThread()
 }
 
-// invokeAsync calls an asynchronous handler. A panic before it has replied is
-// an error.
+// invokeAsync calls the asynchronous handler of m, unless the call has been aborted. It returns an error if the call
+// has been aborted, or if the handler panics before it has replied.
 func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
 	defer func() {
 		if err != nil && !r.isUnanswered() {
@@ -324,7 +325,8 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 	a.signalChange()
 }
 
-// updateMemoryBudget updates Options.Memory with the size of all buffers. The caller holds a.mu.
+// updateMemoryBudget adjusts the amount charged to Options.Memory to the present size of the queue's buffers. The
+// caller holds a.mu.
 func (a *replyQueue) updateMemoryBudget() {
 	size := 0
 	if !a.closed {
@@ -373,7 +375,8 @@ func (a *replyQueue) waitUntilOrCanceled(canceled <-chan struct{}, ok func() boo
 		case <-canceled:
 		}
 		a.mu.Lock()
-		// signalChange clears a.waiting. If that is still set, the wait was canceled or the connection has ended.
+		// signalChange clears a.waiting. If the flag is still set, the select above has ended for another reason: the
+		// wait was canceled, or the connection has ended.
 		if a.waiting {
 			a.waiting = false
 			return false

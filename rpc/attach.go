@@ -6,15 +6,16 @@ import (
 	"github.com/jubatus/jubatus-go/internal/role"
 )
 
-// attachedBody is the end of a result that is sent without being copied.
+// attachedBody holds the last bytes of a call's result, which are sent without being copied; see Request.Attach.
 type attachedBody struct {
 	body    []byte
 	release func()
 }
 
-// Attach makes the result of a call end with body, which follows what the handler appends to out and is sent without
-// being copied. body must not change until release is called. That happens once, when body has been sent, the call has
-// failed or the connection has ended. A Handler may call Attach once, and an AsyncHandler must not call it.
+// Attach adds body to the end of the call's result, after what the handler appends to its output buffer. body is sent
+// without being copied, so it must not change until release is called. The server calls release once: when body has
+// been sent, the call has failed or the connection has ended. A Handler may call Attach once, and an AsyncHandler must
+// not call it.
 func (r *Request) Attach(body []byte, release func()) {
 	r.attached = &attachedBody{body, release}
 }
@@ -36,8 +37,8 @@ func (r *Request) MaxResult() int {
 	return r.conn.s.opt.Memory.MaxReply()
 }
 
-// reserveResultMemory charges the memory budget for a result that has made out grow, or that has an attached body. It
-// returns an error if the budget is exhausted, unless m is a method for other nodes.
+// reserveResultMemory charges the memory budget for a result that has enlarged the output buffer, out, or that has an
+// attached body. It returns an error if the budget is exhausted, unless m is a method for other nodes.
 func (c *conn) reserveResultMemory(m *method, out []byte) error {
 	memory, node := c.s.opt.Memory, m.role == role.Node
 	if !node {
@@ -64,8 +65,8 @@ func (c *conn) reserveResultMemory(m *method, out []byte) error {
 	return nil
 }
 
-// accountForOutBuffer charges the memory budget for a capacity of size bytes in c.out, in place of its previous
-// capacity.
+// accountForOutBuffer records that c.out now has a capacity of size bytes, and adjusts the amount charged to the memory
+// budget accordingly.
 func (c *conn) accountForOutBuffer(size int) {
 	size = max(minBufferSize, size)
 	c.memory.Add(size - c.chargedOutSize)
@@ -81,8 +82,8 @@ func (c *conn) sendAttachedBody() {
 	c.write(body)
 }
 
-// write writes b in parts, so that a large reply may take longer than writeTimeout if
-// the client continues to read.
+// write writes b in parts, and extends the write deadline for each. A large reply may thus take longer than
+// writeTimeout, as long as the client continues to read.
 func (c *conn) write(b []byte) {
 	for len(b) > 0 && !c.broken.Load() {
 		n := min(len(b), largeBufferSize)

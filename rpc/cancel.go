@@ -12,12 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file lets a proxy cancel single queries. It cannot close their connection as other clients do, because the
-// connection also carries the calls of other callers. A server reads each connection in order, so a cancellation must
-// use another connection to overtake its call.
+// This file lets a proxy cancel individual queries. Other clients cancel a query by closing its connection, but a proxy
+// cannot, because its connection also carries the calls of other callers. A server reads each connection in order, so a
+// cancellation must use another connection to overtake the call that it cancels.
 
-// methodCancel cancels calls. Its arguments are the port of another connection from the caller's host, and the ids of
-// calls on that connection. Servers that lack the method simply execute the calls.
+// methodCancel is the method that cancels calls on another connection from the caller's host. Its arguments are the
+// source port of that connection and the ids of the calls. A server that lacks this method simply executes the calls.
 const methodCancel = "__cancel__"
 
 const (
@@ -31,10 +31,13 @@ const (
 var errCanceled = errors.New("the call was canceled")
 
 // Cancel asks servers to end the calls in flight for which shouldCancel returns true. Each call still gets its
-// response, which may be an error. Cancel is meant for queries: a server with Options.Access ignores it for other
-// methods, but a server without cannot distinguish them. shouldCancel gets the handler and index that were passed to
-// Client.Start, and must neither block nor use p. The cancellations are sent over the pool via, and Cancel does not
-// wait for them.
+// response, which may be an error. The cancellations are sent over a second pool, via, and Cancel does not wait for
+// them.
+//
+// Cancel is meant for queries. A server with Options.Access ignores the cancellation of any other call, but a server
+// without that option cannot tell queries from other calls.
+//
+// shouldCancel gets the handler and index that were passed to Client.Start, and must neither block nor use p.
 func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
 		params := c.encodeCancellation(shouldCancel)
@@ -42,7 +45,7 @@ func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int)
 			continue
 		}
 
-		// Errors are ignored: the server then executes the calls, which does no harm.
+		// Errors are ignored. If the cancellation is lost, the server executes the calls, which does no harm.
 		if other, err := via.Client(c.addr, 0); err == nil {
 			_ = other.Start(new(Call), discardResponse{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
 		}
@@ -89,7 +92,8 @@ func (c *conn) isCancellation() bool {
 	return string(c.req.Method) == methodCancel && c.role.Includes(role.Admin)
 }
 
-// answerCancellation executes the current request, and appends error and result to c.out.
+// answerCancellation executes the current request, a call of methodCancel, and appends the error and result fields of
+// its reply to c.out.
 func (c *conn) answerCancellation() {
 	port, ids, err := parseCancellation(c.req.Params)
 	if err != nil {
@@ -135,7 +139,7 @@ func (s *Server) findConnFromPort(peer net.Addr, port int) *conn {
 
 // canceledCallIDs is the set of ids of a connection's canceled calls. Any goroutine may add to it.
 type canceledCallIDs struct {
-	// nonEmpty is set if ids has elements. It spares most calls the lock.
+	// nonEmpty is set if ids has elements. It lets most calls skip locking mu.
 	nonEmpty atomic.Bool
 	mu       sync.Mutex
 
@@ -155,8 +159,8 @@ func (x *canceledCallIDs) add(ids []uint32) {
 	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
-// has reports whether the call with the given id is canceled. It also forgets the ids of earlier calls, because the
-// client will reuse them.
+// has reports whether the call with the id current is canceled. It also forgets the ids of earlier calls, because the
+// client will reuse them for new calls when its ids wrap around.
 func (x *canceledCallIDs) has(current uint32) bool {
 	if !x.nonEmpty.Load() {
 		return false

@@ -17,21 +17,22 @@ type ClientOptions struct {
 	Timeout time.Duration
 	// ConnectTimeout bounds connecting; 0 means 10 seconds.
 	ConnectTimeout time.Duration
-	// RawSyscalls has the same effect as Options.RawSyscalls. It must only be set for the calls of a server that sets
-	// that option, too.
+	// RawSyscalls has the same effect as Options.RawSyscalls. It must only be set if the Client makes calls on behalf
+	// of a Server that sets that option too, as in a proxy.
 	RawSyscalls bool
 	// Memory is the budget for the buffers of responses, which other clients and servers may share; nil means no limit.
 	// A call fails if there is no memory for its response.
 	Memory *budget.Budget
-	// Dial replaces the network; nil means TCP.
+	// Dial opens the connection to addr. If it is nil, the Client connects over TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
-	// TLS returns the configuration for encrypting a new connection. If it, or what it
-	// returns, is nil, connections are not encrypted.
+	// TLS returns the configuration for encrypting a new connection. If TLS is nil or returns nil, the connection is
+	// not encrypted.
 	TLS func() *tls.Config
 	// Token is presented to the server after connecting, unless it is empty. Servers
 	// that do not know tokens ignore it.
 	Token string
-	// Relay marks calls as forwarded by a process that has other servers to call; see Request.Relayed.
+	// Relay marks the Client's calls as coming from a proxy or a server, which can turn to other servers if this one
+	// refuses a call; see Request.Relayed.
 	Relay bool
 }
 
@@ -39,8 +40,8 @@ type ClientOptions struct {
 // made at once; they wait for the connection.
 func NewClient(addr string, opt ClientOptions) *Client { return newClient(addr, opt, nil) }
 
-// Dial connects to a server. timeout bounds connecting and, separately, every
-// call; 0 means the default for the former and no bound for the latter.
+// Dial connects to a server. timeout bounds connecting and, separately, every call. If it is 0, connecting has the
+// default of ClientOptions.ConnectTimeout, and calls have no time limit.
 func Dial(ctx context.Context, addr string, timeout time.Duration) (*Client, error) {
 	c := NewClient(addr, ClientOptions{Timeout: timeout, ConnectTimeout: timeout})
 	if err := c.Ready(ctx); err != nil {
@@ -128,8 +129,9 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 		return nil, err
 	}
 	more := c.transferTimeOfQueuedRequests()
-	// A lone caller is going to wait anyway, so it writes the request itself if that is too small to block. Otherwise
-	// the writer goroutine combines the requests of several callers.
+	// If no other call is in flight, the caller writes the request itself, since it is going to wait anyway. The
+	// request must be small enough that the write does not block. In all other cases, the writer goroutine combines the
+	// requests of several callers.
 	if c.state == stateOpen && !c.writing && c.awaitedResponses == 1 && len(c.queuedBuffers) == 0 && len(c.out) <= minBufferSize {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
@@ -152,7 +154,8 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	c := p.c
 	kind := p.wait(ctx)
 	if kind != nil && !c.forgetCall(&p.call) {
-		// The response has arrived at the last moment, so wait for its handler and return it after all.
+		// The call has ended just as the wait gave up. Wait until its handler has run, and return the call's outcome
+		// after all.
 		<-p.done
 		kind = nil
 	}
@@ -170,8 +173,8 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	return nil, &CallError{Kind: kind, Addr: c.addr}
 }
 
-// wait returns nil when the call has ended, or the kind of error if ctx or the timeout ends first. The timeout is
-// extended while a large response is arriving.
+// wait waits for the call to end, and then returns nil. If ctx ends or the timeout expires first, it returns the
+// CallError.Kind for that. The timeout is extended while a large response is arriving.
 func (p *Pending) wait(ctx context.Context) (kind error) {
 	for used := time.Duration(0); ; {
 		select {
@@ -217,18 +220,17 @@ type Call struct {
 	canceled bool
 }
 
-// ResponseHandler receives the response to a call, exactly once, on any
-// goroutine, which it must not block. index is the argument of Start. The
-// result, one encoded object, is only valid during the call.
+// ResponseHandler receives the response to a call. HandleResponse is called exactly once per call, on any goroutine,
+// and must not block. index is the value that was passed to Start. result is one encoded object, and is only valid
+// until HandleResponse returns.
 type ResponseHandler interface {
 	HandleResponse(b *Batch, index int, result []byte, err error)
 }
 
-// Start sends a call and returns at once; h receives the response, unless
-// there is an error. The call fails with ErrTimeout at the deadline, if it has
-// one, but has more time for large messages, see TransferTime. params may be
-// changed afterwards. The request is written when b is flushed, as far as the
-// connection accepts it without blocking.
+// Start sends a call and returns at once. Unless Start returns an error, h later receives the call's response or error.
+// If deadline is not zero, the call fails with ErrTimeout at that time, which is extended for large messages; see
+// TransferTime. The caller may change params after Start has returned. When b is flushed, as much of the request is
+// written as the connection accepts without blocking.
 func (c *Client) Start(ca *Call, h ResponseHandler, index int, method string, params []byte, deadline time.Time, b *Batch) error {
 	*ca = Call{handler: h, index: index, deadline: deadline}
 	c.mu.Lock()

@@ -17,8 +17,8 @@ import (
 const (
 	// connectAttempts is how many times in a row a Client tries to connect.
 	connectAttempts = 3
-	// clientWriteTimeout is the least time for which a server that does not
-	// read may block requests before the connection is closed.
+	// clientWriteTimeout is how long a write may block because the server does not read. The connection is closed after
+	// at least this time; see writeDeadline.
 	clientWriteTimeout = 30 * time.Second
 )
 
@@ -83,7 +83,7 @@ type Client struct {
 	queuedBytes  uint64
 	writtenBytes uint64
 
-	// writingBytes is the memory of the buffer that is being written.
+	// writingBytes is how many bytes the buffer that is being written counts against the memory budget.
 	writingBytes int
 
 	// countedBytes is how much of ClientOptions.Memory is charged for c.out, c.spare and the buffer that is being
@@ -93,7 +93,7 @@ type Client struct {
 	// expiry fails the calls whose deadline has passed. It is nil until a call has a deadline.
 	expiry *time.Timer
 
-	// expireAt is when expiry fires, or zero if it is not set.
+	// expireAt is when the timer expiry fires, or zero if the timer is not running.
 	expireAt time.Time
 
 	// partialResponseBytes counts the bytes received so far of an incomplete response.
@@ -171,9 +171,9 @@ func (c *Client) closeWhenIdle() {
 	}
 }
 
-// markInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close it
-// before that call. The parameter expire is PoolOptions.Expire: if that is below a second, a connection that has been
-// unused for so long is not reused.
+// markInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close c
+// before that call. The parameter expire is PoolOptions.Expire. If expire is below a second, markInUse also reports
+// false if c has no calls in flight and the pool last handed it out at least expire ago.
 func (c *Client) markInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -241,7 +241,8 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	return nil
 }
 
-// transferTimeOfQueuedRequests returns how long it may take to send all requests so far. The caller holds c.mu.
+// transferTimeOfQueuedRequests returns how long it may take to send the requests that are queued or being written. The
+// caller holds c.mu.
 func (c *Client) transferTimeOfQueuedRequests() time.Duration {
 	return TransferTime(int(c.queuedBytes-c.writtenBytes) + c.currentWriteLen)
 }
@@ -290,7 +291,8 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.updateMemoryBudget()
 }
 
-// updateMemoryBudget updates ClientOptions.Memory with the size of the buffers for requests. The caller holds c.mu.
+// updateMemoryBudget adjusts the amount charged to ClientOptions.Memory to the present size of the buffers for
+// requests. The caller holds c.mu.
 func (c *Client) updateMemoryBudget() {
 	size := 0
 	if c.state != stateClosed {
@@ -330,8 +332,9 @@ func (c *Client) scheduleExpiry(deadline time.Time) {
 	c.expireAt = deadline
 }
 
-// expireCalls fails the calls whose deadline has passed. One timer serves all calls: a proxy's calls have the same
-// timeout, and most are answered before it fires. While a large response is arriving, all calls have more time.
+// expireCalls fails the calls whose deadline has passed. While a large response is arriving, all calls have more time.
+// One timer is enough for all calls, and rarely needs a reset: a proxy's calls have the same timeout, and most are
+// answered before the timer fires.
 func (c *Client) expireCalls() {
 	c.mu.Lock()
 	if c.state == stateClosed {

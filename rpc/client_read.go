@@ -66,8 +66,8 @@ func (c *Client) readLoop() {
 	}
 }
 
-// takeCall removes the pending call with the given id, and returns it, or nil if it has timed out. last is set if that
-// was the last call of a Client that accepts no new ones, which the caller must now close.
+// takeCall removes the pending call with the given id and returns it. It returns nil if the call has timed out. last is
+// set if c accepts no new calls and has no pending ones left; the caller must then close c.
 func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,7 +78,7 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	return ca, c.retired && len(c.pending) == 0
 }
 
-// refuseResponse fails the call whose response is arriving with reason, and skips the rest of that response.
+// refuseResponse skips the rest of the response that is arriving, and fails the response's call with the error reason.
 func (c *Client) refuseResponse(in *messageReader, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {

@@ -20,8 +20,8 @@ const (
 	// slowCallThreshold is the duration above which a method counts as slow. Finished replies are written before the
 	// next call of a slow method, so that they do not wait for it.
 	slowCallThreshold = time.Millisecond
-	// writeTimeout is the least time for which a client that does not read may
-	// block replies before the connection is closed.
+	// writeTimeout is how long a write may block because the client does not read. The connection is closed after at
+	// least this time; see writeDeadline.
 	writeTimeout = time.Minute
 	// drainTimeout is how long a connection continues to read when the server
 	// stops.
@@ -59,10 +59,10 @@ type conn struct {
 	// executing is set while the connection works through the requests that it has read.
 	executing atomic.Bool
 
-	// memory accounts for in.buf and out, as far as they exceed minBufferSize.
+	// memory charges the memory budget for the buffers in.buf and out. The first minBufferSize bytes of each are free.
 	memory *budget.Account
 
-	// chargedOutSize is the capacity of out that memory has been charged for.
+	// chargedOutSize is the capacity of out for which the account in the field memory has been charged.
 	chargedOutSize int
 
 	// flushThreshold is the number of buffered bytes in out at which the replies are written to the connection.
@@ -79,10 +79,11 @@ type conn struct {
 	messageBegan, readDeadline time.Duration
 	// idleAt is when the connection counts as idle, by the server's clock.
 	idleAt atomic.Int64
-	// idleGrace is how long the connection stays open after idleAt.
+	// idleGrace is how long the connection stays open after idleAt. It is only set if the caller is a proxy or another
+	// server; see extendIdleTimeoutForProxy.
 	idleGrace time.Duration
-	// drainUntil is when the connection stops reading after the server has
-	// stopped; 0 before that.
+	// drainUntil is when the connection stops reading during the server's shutdown, by the server's clock. It is 0
+	// until the connection notices the shutdown.
 	drainUntil time.Duration
 
 	// clientPipelines is set once the client has sent several requests at once.
@@ -91,7 +92,7 @@ type conn struct {
 	// refusingRequests is set once further requests are answered with Options.Stopping.
 	refusingRequests bool
 
-	// async is nil until the first asynchronous call. It is written with Server.mu held.
+	// async is nil until the first asynchronous call. Server.mu must be held to set it.
 	async    *replyQueue
 	batch    Batch
 	schedule callSchedule
@@ -109,8 +110,9 @@ type conn struct {
 	callerState
 }
 
-// newConn returns the server's state for nc. The parameter as is the caller of an in-memory connection, or nil. excess
-// is the error for a connection above the limits, or nil.
+// newConn returns the server's state for nc. The parameter "as" is the caller of an in-memory connection, and nil for a
+// network connection. excess is the error with which to refuse a connection that exceeds the server's connection
+// limits, and nil for other connections.
 func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess error) *conn {
 	c := &conn{
 		s: s, nc: nc, isInMemory: as != nil, limitErr: excess, chargedOutSize: minBufferSize, flushThreshold: busyBufferSize,
@@ -273,7 +275,8 @@ func (c *conn) dispatch() {
 		c.async.waitUntilIdle()
 		c.cachedNow = c.s.now()
 	}
-	// Write the finished replies before a slow call. They may be batched with later replies, but must not wait long.
+	// Write the finished replies before a slow call. Replies are normally held back to be written together with later
+	// ones, but they must not wait for a slow call.
 	if m != nil && m.lastCallSlow.Load() && len(c.out) > 0 {
 		c.flush()
 	}
@@ -308,8 +311,8 @@ func (c *conn) dispatch() {
 	}
 }
 
-// execute calls a handler, for which a thread has been acquired, and appends
-// error and result to c.out.
+// execute calls the handler of m, and appends the error and result fields of the reply to c.out. The caller must have
+// acquired a thread for the call, and execute releases it.
 func (c *conn) execute(m *method) {
 	start := c.cachedNow
 	head := len(c.out)
@@ -324,7 +327,8 @@ func (c *conn) execute(m *method) {
 		c.auditCall(m, c.auditAndRedactionFor(m), err)
 	}
 	switch {
-	// A canceled call is not counted as a failure, because a proxy also cancels the slower call of a hedged pair.
+	// A canceled call is not counted as a failure, because cancellations also occur in normal operation: a proxy that
+	// has sent a query to two servers (hedging) cancels the slower call.
 	case errors.Is(err, errCanceled):
 		c.req.releaseAttachment()
 		c.out = appendError(c.out[:head], err)
@@ -422,8 +426,8 @@ func (c *conn) flush() {
 	}
 }
 
-// commit makes what calls have changed durable. If that fails, all replies that have not been
-// sent become errors.
+// commit makes the changes of the executed calls durable. If that fails, all replies that have not been sent become
+// errors.
 func (c *conn) commit() {
 	c.uncommitted = false
 	err := c.s.opt.Commit()
@@ -453,8 +457,8 @@ func replaceRepliesWithError(replies []byte, err error) (failed []byte, ok bool)
 	return failed, true
 }
 
-// countBytes adds received and sent to the server's statistics. It skips local connections, whose bytes are counted as
-// HTTP traffic.
+// countBytes adds received and sent to the server's statistics. It skips in-memory connections, whose bytes are counted
+// as HTTP traffic.
 func (c *conn) countBytes(received, sent uint64) {
 	if !c.isInMemory {
 		c.s.stats.received.Add(received)
@@ -469,9 +473,9 @@ func (c *conn) abort() {
 	c.nc.Close()
 }
 
-// closeWriteAndDiscardInput is called after an invalid message. It closes the sending side, and discards incoming bytes
-// for a moment. Closing a connection with unread bytes would reset it, and the client could lose replies that are on
-// their way.
+// closeWriteAndDiscardInput is called after an invalid message, or when the server has refused the caller. It closes
+// the sending side, and discards incoming bytes for a moment. Closing a connection with unread bytes would reset it,
+// and the client could lose replies that are on their way.
 func (c *conn) closeWriteAndDiscardInput() {
 	half, ok := c.nc.(interface{ CloseWrite() error })
 	if !ok || c.broken.Load() || half.CloseWrite() != nil {

@@ -55,8 +55,9 @@ func (s *Server) maxConnections() int {
 	return DefaultConnections
 }
 
-// addConnection counts a new connection from the address from. excess is the error for a connection above the limits,
-// and ok is false if it must be closed at once. The caller holds s.mu.
+// addConnection counts a new connection from the address from. If the connection exceeds the limits, excess is the
+// error with which to refuse it. ok is false if the connection must be closed at once, without being sent that error.
+// The caller holds s.mu.
 func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	addr := access.Addr(from)
 	if excess = checkConnectionLimits(s.maxConnections(), s.connCounts.served, s.connCounts.countByAddr[addr]); excess == nil {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// writeDeadline manages the write deadline of a connection. It only updates the deadline occasionally, to save the
-// cost, so a write may take at least the timeout and at most twice that.
+// writeDeadline manages the write deadline of a connection. Setting a deadline for every write would be costly, so it
+// is only moved occasionally. A blocked write therefore fails after between one and two times the timeout.
 type writeDeadline struct {
 	timeout time.Duration
 	until   time.Time
@@ -20,7 +20,7 @@ func (d *writeDeadline) extend(nc net.Conn) {
 	}
 }
 
-// TransferTime returns how long it may take to transfer n bytes: a second per MiB. Calls of
-// a Client have this time in addition to their timeout, for requests that are not sent yet
-// and for what has arrived of a response.
+// TransferTime returns how long it may take to transfer n bytes: a second per MiB. A Client extends the timeout of a
+// call by the transfer time of the requests that it has not sent yet, and by that of the bytes that have arrived of an
+// incomplete response.
 func TransferTime(n int) time.Duration { return time.Duration(n>>16) * (time.Second / 16) }

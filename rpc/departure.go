@@ -13,10 +13,10 @@ var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
 func (r *Reply) Abandoned() bool { return r.a.callerLeft.Load() || r.a.c.ctx.Err() != nil }
 
-// probeForDisconnect finds out whether a client that has calls in flight, but has ended its requests, is gone. It may
-// have closed only its sending side, and still wait for the replies. TCP shows the difference only by failing the
-// second write after a close, which then ends the connection. So probeForDisconnect writes the first bytes of the next
-// reply, one at a time, as probes.
+// probeForDisconnect finds out whether a client is gone, after the server has read the end of its input while calls are
+// still in flight. The client may have closed only its sending side, and still wait for the replies. TCP shows the
+// difference only to a writer: if the client has closed both sides, the second write fails, and that failure ends the
+// connection. So probeForDisconnect writes the first bytes of the next reply, one at a time, as probes.
 func (a *replyQueue) probeForDisconnect() {
 	for _, pause := range probePauses {
 		ctx, cancel := context.WithTimeout(context.Background(), pause)

@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// maxDirectParamsSize is the size of the largest params for Execute. Larger calls use a connection, whose cost is then
-// negligible, and which enforces the limits on requests.
+// maxDirectParamsSize is the size of the largest params that Execute supports. Larger calls use a connection from Dial,
+// which enforces the limits on requests. The overhead of a connection is negligible for calls of that size.
 const maxDirectParamsSize = largeBufferSize
 
 // Executes reports whether Execute supports a call of method whose params have size bytes. If not, the call must be
@@ -25,8 +25,8 @@ func (s *Server) Executes(method string, size int) bool {
 	return m != nil && uint64(size) <= min(maxDirectParamsSize, s.maxFrame()/2)
 }
 
-// Execute makes a call for an HTTP handler in its goroutine, and returns what a Client on a connection
-// from Dial would. The same roles, threads, limits, logs and counts apply. When ctx ends, the client
+// Execute runs a call for an HTTP handler directly in the handler's goroutine. It returns what a Client would return
+// over a connection from Dial, and the same roles, threads, limits, logs and counters apply. When ctx ends, the client
 // counts as disconnected. An asynchronous call then continues, but Execute returns.
 func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, method string, params []byte) ([]byte, error) {
 	s.mu.Lock()
@@ -61,8 +61,8 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 }
 
 // yieldBeforeFlush yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can
-// then add their requests to the same connections, and one write sends them all. It waits for no timer and no network,
-// and a lone call does not yield at all.
+// then add their requests to the same connections, and one write sends them all. It only yields the processor, and
+// waits for neither a timer nor the network. It does nothing if no other call of Execute is in progress.
 func (s *Server) yieldBeforeFlush(b *Batch) {
 	if len(b.toFlush) > 0 && s.activeExecuteCalls.Load() > 1 {
 		runtime.Gosched()
@@ -141,8 +141,8 @@ func (c *inProcessConn) abandon() {
 	c.release(nil)
 }
 
-// release caches c in the HTTP connection web for its next call. It closes c instead if web is nil or has already
-// cached another.
+// release stores c in the HTTP connection web, for reuse by the next call on that connection. It closes c instead if
+// web is nil or already stores another inProcessConn.
 func (c *inProcessConn) release(web *httpConn) {
 	c.conn.memory.Close()
 	c.ctx, c.reply, c.conn.req = nil, nil, Request{}
@@ -155,7 +155,7 @@ func (c *inProcessConn) release(web *httpConn) {
 }
 
 // Read never returns data, and serves only to detect a disconnected client. It returns io.EOF once the call's context
-// has ended, and a timeout until then.
+// has ended, and a timeout error until then.
 func (c *inProcessConn) Read([]byte) (int, error) {
 	if c.ctx.Err() != nil {
 		return 0, io.EOF

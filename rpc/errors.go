@@ -39,13 +39,14 @@ const (
 // badCast is the text in the result field of a reply whose error is codeArgument, as in the original C++ Jubatus.
 const badCast = "std::bad_cast"
 
-// appendError appends the error and result of a reply to a failed call.
+// appendError appends to out the last two fields of the reply to a call that has failed with err: the error and the
+// result.
 func appendError(out []byte, err error) []byte {
 	var remote *RemoteError
 	switch {
 	case errors.As(err, &remote):
-		// An argument error of another server does not mean that this
-		// client's arguments are wrong.
+		// Send another server's error as text, even if it is an argument error: it does not mean that the arguments of
+		// this server's own client are wrong.
 	case mpack.IsCast(err), errors.Is(err, ErrArgument):
 		out = mpack.AppendUint(out, codeArgument)
 		return mpack.AppendRaw(out, badCast)
@@ -124,7 +125,8 @@ type CallError struct {
 
 func (e *CallError) Error() string { return e.Kind.Error() }
 
-// Unwrap returns the kind, the cause if there is one, and an internal error that says how far the call got.
+// Unwrap returns e.Kind, e.Cause if there is one, and an error of package outcome that says how far the call got: its
+// TLS handshake failed, its request was not sent, or it was not answered.
 func (e *CallError) Unwrap() []error {
 	if e.Cause == nil {
 		return []error{e.Kind, e.errorKind()}

@@ -78,9 +78,9 @@ var fixedLengths = func() (t [256]uint8) {
 	return t
 }()
 
-// messageScanner finds the end of a message while its bytes arrive, and records where
-// the first elements of the message start. It examines every byte only once,
-// but does not store any: scan receives all bytes of the message so far.
+// messageScanner finds the end of a message while its bytes arrive, and records where the first elements of the message
+// start. It examines every byte only once. It stores no bytes, so each call of scan must be given all bytes of the
+// message that have arrived so far.
 type messageScanner struct {
 	// objectsLeft counts the objects still to come in each open container.
 	objectsLeft [mpack.MaxDepth + 1]uint64
@@ -219,7 +219,8 @@ func (s *messageScanner) scan(b []byte) (done bool, err error) {
 }
 
 // minMessageSize returns a lower bound of the message's length, assuming one byte for each object that has not arrived.
-// The message's type and id are not counted, because a proxy may replace the id by a longer one.
+// The message's type and id are not counted: a proxy may replace the id by a longer one, and a request that met the
+// size limit at the proxy must also meet it at the server.
 func (s *messageScanner) minMessageSize() uint64 {
 	n := uint64(s.pos) + s.rawBytesLeft
 	for _, left := range s.objectsLeft[:s.depth+1] {
@@ -310,8 +311,8 @@ func (s *messageScanner) parseRequest(b []byte, r *Request) (ok bool) {
 	return true
 }
 
-// parsePartialRequest is like parseRequest for a message of which only the beginning has arrived. ok is
-// false unless that includes the whole method.
+// parsePartialRequest is like parseRequest for a message of which only the beginning has arrived. ok is false unless
+// that beginning includes the whole name of the method.
 func (s *messageScanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
 	params := 3
@@ -339,8 +340,8 @@ func readUint32(b []byte) (uint32, bool) {
 	return v, err == nil
 }
 
-// responseID reads the beginning of the message b, which must be a response. It may be
-// incomplete.
+// responseID returns the id in the response b, which may be incomplete. ok is false if b is not a response, or too
+// little of it has arrived.
 func (s *messageScanner) responseID(b []byte) (id uint32, ok bool) {
 	typ, ok := readUint32(s.element(b, 0))
 	if !ok || typ != typeResponse || s.elemCount < 3 {

@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// threadLimits limits how many short and how many long calls a server executes at once.
+// threadLimits limits how many short and how many long calls a server executes at once. Every call starts as a short
+// one, and can become a long one after it has run for a while; see Request.Check.
 type threadLimits struct{ short, long threadGroup }
 
 // newThreadLimits returns the limits for concurrent calls. The parameter short is the maximum number of short calls.
@@ -17,7 +18,8 @@ func newThreadLimits(short, processors int) *threadLimits {
 	return t
 }
 
-// threadGroup limits how many calls of a kind execute at the same time.
+// threadGroup limits how many calls of one kind, short or long, execute at the same time. Its "threads" are not threads
+// of the operating system, but slots, of which each executing call occupies one.
 type threadGroup struct {
 	size int
 
@@ -63,7 +65,7 @@ func (g *threadGroup) forceEnter() {
 	g.mu.Unlock()
 }
 
-// enqueue admits a call of client as soon as a thread is free, and then sends to wake.
+// enqueue admits a call of client as soon as a thread is free, and signals the admission by sending a value on wake.
 func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -8,16 +8,16 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// Histogram counts durations by size. A bucket is at most a quarter as wide as the
-// durations in it. The zero value is empty.
+// Histogram counts durations in buckets of increasing width. From 4 µs on, the width of a bucket is at most a quarter
+// of its lower bound. The zero value is an empty histogram.
 type Histogram struct {
 	Buckets [histogramSize]uint64
 	Sum     time.Duration
 }
 
 const (
-	// Each power of two of microseconds has 4 buckets. The last bucket has
-	// everything from 2³⁰ µs, 18 minutes, on.
+	// The range between two consecutive powers of two, in microseconds, is divided into 4 buckets. The last bucket
+	// holds all durations of 2³⁰ µs (18 minutes) or more.
 	histogramSize       = 29*4 + 1
 	longestMicroseconds = 1 << 30
 )
@@ -77,8 +77,8 @@ func (h *Histogram) Since(earlier *Histogram) Histogram {
 	return d
 }
 
-// Quantile returns a duration that a share q of all durations do not exceed, or
-// 0 if there are none.
+// Quantile estimates the q-quantile of the recorded durations: it returns the upper bound of the bucket that contains
+// the quantile. It returns 0 if h is empty.
 func (h *Histogram) Quantile(q float64) time.Duration {
 	left := uint64(q * float64(h.Count()))
 	for i, n := range h.Buckets {
@@ -106,8 +106,8 @@ func (h *Histogram) Below(exponent int) (n uint64) {
 
 // An atomicHistogram is a Histogram that goroutines may update concurrently.
 //
-// The sum is placed beside the buckets of short calls, so that recording one touches only one cache line. The padding
-// keeps read-only fields out of that line.
+// The sum is placed beside the buckets of the shortest durations, so that recording such a duration touches only one
+// cache line. The padding keeps the read-only fields of an enclosing struct out of that line.
 type atomicHistogram struct {
 	_       cpu.CacheLinePad
 	sum     atomic.Int64

@@ -12,12 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// HandleHTTP makes the server answer HTTP on its port, too: h serves the
-// connections whose first byte is a letter. Every HTTP request begins with one,
-// and no RPC message does. HandleHTTP must be called before Serve. The server
+// HandleHTTP makes the server answer HTTP on its port, too: h serves the connections whose first byte is a letter.
+// Every HTTP request begins with a letter, and no RPC message does. HandleHTTP must be called before Serve. The server
 // starts and stops h and sets its ConnState, BaseContext and ConnContext.
 //
-// Handlers make calls with Execute or through Dial. Shutdown lets requests finish.
+// The HTTP handlers call the server's RPC methods with Execute or through Dial. Shutdown lets HTTP requests in progress
+// finish.
 func (s *Server) HandleHTTP(h *http.Server) {
 	h.BaseContext = func(net.Listener) context.Context { return s.ctx }
 	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).setState(state) }
@@ -27,9 +27,9 @@ func (s *Server) HandleHTTP(h *http.Server) {
 	s.http = &httpListener{server: h, conns: make(chan *httpConn), closed: make(chan struct{})}
 }
 
-// Dial connects to the server in memory, for its HTTP handlers. The arguments become the Remote and the Caller of the
-// connection's requests. The server does not close the connection when it is idle, and Shutdown waits for the HTTP
-// request to end first.
+// Dial returns an in-memory connection to the server, over which its HTTP handlers can make calls. The arguments become
+// Request.Remote and Request.Caller of these calls. The server does not close the connection when it is idle, and
+// Shutdown closes it only after the handler's HTTP request has ended.
 func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
 	near, far := net.Pipe()
 	if !s.startConn(&pipeConn{Conn: far, from: from}, &as) {
@@ -48,7 +48,7 @@ func (c *pipeConn) RemoteAddr() net.Addr { return c.from }
 // errHTTP means that a connection speaks HTTP.
 var errHTTP = errors.New("HTTP request")
 
-// isLetter reports whether an HTTP request may begin with b.
+// isLetter reports whether b is an ASCII letter, as the first byte of every HTTP request is.
 func isLetter(b byte) bool { return 'A' <= b&^0x20 && b&^0x20 <= 'Z' }
 
 // httpListener is the listener that passes connections to the HTTP server.
@@ -139,8 +139,8 @@ func (c *httpConn) setState(state http.ConnState) {
 }
 
 // setShutdownReadDeadline is called when the server stops. If the connection's first request has not arrived yet, it
-// sets a deadline for that, so that a silent client does not delay the shutdown. The HTTP server itself closes idle
-// connections.
+// sets a deadline for that request, so that a silent client does not delay the shutdown. Connections that are idle
+// between requests need no deadline, because the HTTP server itself closes them.
 func (c *httpConn) setShutdownReadDeadline() {
 	if http.ConnState(c.state.Load()) == http.StateNew {
 		c.SetReadDeadline(time.Now().Add(drainTimeout))

@@ -48,7 +48,8 @@ type messageReader struct {
 	// lastReadFilledBuffer is set if the last read filled a buffer smaller than busyBufferSize.
 	lastReadFilledBuffer bool
 
-	// smallReadCount counts the reads since the last message above busyBufferSize.
+	// smallReadCount counts the reads into an empty buffer larger than busyBufferSize since the last message that
+	// needed such a buffer; see smallReadsUntilShrink.
 	smallReadCount int
 
 	// mayPreallocate is set if buf may grow as soon as a string's header has arrived, to the size that the header
@@ -125,8 +126,8 @@ func (in *messageReader) next() ([]byte, error) {
 	return nil, nil
 }
 
-// skip makes next skip the present message, which is not complete, and releases the
-// memory that it occupies.
+// skip discards the present message, which is not complete, and releases the memory that it occupies. The method next
+// discards the rest of the message as it arrives.
 func (in *messageReader) skip() {
 	in.skipping = true
 	in.skipScanned()
@@ -198,7 +199,7 @@ func (in *messageReader) makeRoom() error {
 	return in.resize(size)
 }
 
-// resize moves what has not been consumed to the beginning of a buffer of this size.
+// resize moves the bytes that have not been consumed to the beginning of a buffer of the given size.
 func (in *messageReader) resize(size int) error {
 	to, released := in.buf, 0
 	if size != len(to) {
