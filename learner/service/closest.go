@@ -9,7 +9,8 @@ import (
 // Closest returns the name of the public method of s that is most similar to name. The methods of Common count too.
 func (s *Service) Closest(name string) string { return Nearest(name, s.publicNames()) }
 
-// Suggest is like Closest, but returns "" unless name is a near miss of a method that deletes no data.
+// Suggest is like Closest, but returns "" unless name looks like a misspelling of a method's name. It never suggests a
+// method that deletes or replaces data.
 func (s *Service) Suggest(name string) string { return suggest.Action(name, s.publicNames()) }
 
 func (s *Service) publicNames() (names []string) {

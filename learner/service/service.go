@@ -36,7 +36,8 @@ const (
 // Lock is how a method locks the model.
 type Lock uint8
 
-// The modes in which a method locks the model. None means that the handler locks the model itself.
+// The modes in which a method locks the model. Update is for methods that change the model, and Analysis for those that
+// only read it. None means that the handler locks the model itself.
 const (
 	None Lock = iota
 	Update
@@ -72,7 +73,8 @@ type Method struct {
 	// Doc describes the method in one sentence.
 	Doc string
 
-	// Args lists the arguments after the cluster's name, which every method takes first.
+	// Args lists the arguments after the cluster's name, which every method takes first, except for those that Unnamed
+	// returns.
 	Args    []Field
 	Result  Field
 	Role    Role
@@ -82,14 +84,16 @@ type Method struct {
 	Copies int
 	Lock   Lock
 
-	// Counts is set if a call counts as an update, and so brings the next MIX closer.
+	// Counts is set if a call counts as an update of the model. A server can be configured to start a MIX after a
+	// certain number of updates.
 	Counts bool
 
 	// Deletes is set if the method only deletes data.
 	Deletes     bool
 	Aggregation Aggregation
-	// Commits is set for a Broadcast method that no server may miss. In a cluster with a manifest, proxies send its
-	// calls to only one server, which distributes them to all others with the result of a MIX.
+	// Commits is set for a Broadcast method whose calls no server may miss. In a cluster with a manifest (see package
+	// manifest), proxies send such a call to only one server. That server distributes the call to all others, together
+	// with the result of a MIX.
 	Commits bool
 	// Query is set if callers with the restricted role query may call the method, too. The method must have the role
 	// Read.
@@ -114,25 +118,24 @@ const NotReady = outcome.NotReadyText
 // NotExecuted is the suffix of a NotLearning error message if the call has had no effect, so that it can be retried.
 const NotExecuted = outcome.NotExecuted
 
-// NotEvaluated is the error of get_evaluation if the server does not evaluate
-// its answers.
+// NotEvaluated is the error of get_evaluation if the server does not measure how good its answers are.
 const NotEvaluated = outcome.NotEvaluatedText
 
 // Service declares the RPC methods of one type of engine, such as the classifier.
 type Service struct {
-	// Type names the service, as in the program juba<type> and in the coordination tree.
+	// Type names the service, as in the program name juba<type> and in the paths in the coordination service.
 	Type string
 
 	// Doc describes the service in one sentence.
 	Doc string
 
-	// Usage says what its server does, for lists of commands.
+	// Usage says what the service's server program does, for lists of commands.
 	Usage string
 
-	// Ring is set if its servers register on the hash ring.
+	// Ring is set if the service's servers register on the consistent hash ring, which assigns keys to servers.
 	Ring bool
 
-	// IDs is set if its servers generate ids that are unique in their cluster.
+	// IDs is set if the service's servers generate ids that are unique in their cluster.
 	IDs bool
 
 	// Divided is set if each server of a cluster has data that the others lack, even after a MIX.
@@ -140,8 +143,8 @@ type Service struct {
 	Methods []Method
 }
 
-// RoleOf returns the role that a caller of method needs. Besides the methods of s, it knows those that tools and
-// proxies call on every server. Any other name requires the role Node.
+// RoleOf returns the role that a caller of method needs. Besides the methods of s, RoleOf knows the methods that tools
+// and proxies call on every server. Any other name requires the role Node.
 func (s *Service) RoleOf(method string) Role {
 	if m, ok := s.Method(method); ok {
 		return m.Role
@@ -155,7 +158,8 @@ func (s *Service) RoleOf(method string) Role {
 	// The HTTP overview, proxies, "jubatus model compare" and consumers of topics call these.
 	case "get_activity", "get_manifest", "get_trial", "get_positions":
 		return Read
-	// "jubatus cluster check" calls these, and so do servers that may have withdrawn.
+	// "jubatus cluster check" calls these. So do servers, even while they have withdrawn from their cluster because of
+	// a fault.
 	case "check_health", "probe_link":
 		return Read
 	// Clients that call predict also call this method, so it needs the same role.
@@ -179,7 +183,7 @@ func (m *Method) Grows() bool {
 	return (m.Role == Write || m.Role == Node) && m.Lock != Analysis && !m.Deletes
 }
 
-// Public reports whether method is in the tables of s, and is meant for clients instead of other nodes.
+// Public reports whether method is one of s.Methods or of Common, and is meant for clients rather than for other nodes.
 func (s *Service) Public(method string) bool {
 	m, ok := s.Method(method)
 	return ok && m.Role != Node

@@ -21,7 +21,8 @@ var (
 	predictionID = fieldSpec{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 
-// Servers call these methods on each other to compare their copies of rows, as clients have sent them.
+// Servers call these methods on each other to compare their copies of rows. The rows are compared in the form in which
+// clients have sent them.
 var (
 	clearsArg = fieldSpec{"clears", "uint64", "How often the caller's model was cleared or replaced."}
 	listRows  = internalRead("list_rows_here", "Returns digests of rows on this server.",

@@ -1,6 +1,6 @@
 package service
 
-// Services returns all services by type. The caller must not modify them.
+// Services returns all services, sorted by their Type. The caller must not modify them.
 func Services() []*Service { return services }
 
 // Lookup returns the service with the given type.
@@ -21,7 +21,7 @@ func Common() []Method { return commonMethods }
 // get_proxy_status on proxies. The caller must not modify them.
 func Unnamed() []Method { return unnamedMethods }
 
-// Method returns a method by name, including common ones.
+// Method returns the method with the given name. It searches s.Methods and the methods of Common.
 func (s *Service) Method(name string) (*Method, bool) {
 	for i := range s.Methods {
 		if s.Methods[i].Name == name {
@@ -84,7 +84,8 @@ func keyedWrite(name string, copies int, doc string, a argSpecs, r resultSpec, m
 	return m
 }
 
-// broadcastRead returns a method that only reads, and that proxies send to all servers. They merge the resulting maps.
+// broadcastRead returns a method that only reads, and that proxies send to all servers. The proxy merges the maps that
+// the servers return.
 func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {
 	m := readMethod(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, Merge
@@ -119,8 +120,9 @@ func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
-// allowForQueryOnlyCallers returns m, marked so that callers with the role query may call it. Its result must contain
-// no values of learned rows, except for values that package redact removes.
+// allowForQueryOnlyCallers returns m, marked so that callers with the restricted role query may call it. Such callers
+// must not see learned data, so the result of m must contain no values of learned rows, except for values that package
+// redact removes.
 func allowForQueryOnlyCallers(m Method) Method {
 	m.Query = true
 	return m
@@ -138,8 +140,9 @@ func withOwnLocking(m Method) Method {
 	return m
 }
 
-// notCountedAsUpdate returns m, marked so that its calls do not count as updates, as in the original Jubatus for
-// weights and graphs. That matters when the number of updates triggers a MIX.
+// notCountedAsUpdate returns m, marked so that its calls do not count as updates. That matters when the number of
+// updates triggers a MIX. The original Jubatus does not count the calls of some methods of the weight and graph
+// services either.
 func notCountedAsUpdate(m Method) Method {
 	m.Counts = false
 	return m
