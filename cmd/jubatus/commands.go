@@ -42,8 +42,8 @@ const (
 	categoryProxies        = "proxies"
 )
 
-// registerCommands returns a registry with all commands. called maps a command's name to the words with which the user
-// invokes it, for messages.
+// registerCommands returns a registry with all commands. The function called maps a command's name to the words with
+// which the user invokes the command, such as "jubatus jubactl". Messages use these words.
 func registerCommands(called func(name string) string, stdout, stderr io.Writer) *commandRegistry {
 	r := &commandRegistry{invocation: called, stdout: stdout, stderr: stderr, mains: make(map[string]programMain)}
 	r.add(categoryGettingStarted, demo.Command())
@@ -130,8 +130,8 @@ func programUsage(name string) string {
 	return text.String()
 }
 
-// setProcessName sets the process name for ps and pkill, which is that of the
-// executable by default. It only works on Linux.
+// setProcessName sets the process name that ps shows and pkill matches. By default, it is the name of the executable.
+// setProcessName only works on Linux.
 func setProcessName(name string) { _ = os.WriteFile("/proc/self/comm", []byte(name), 0) }
 
 // commandRegistry collects the subcommands of jubatus, including the original Jubatus's programs.
@@ -141,8 +141,8 @@ type commandRegistry struct {
 
 	commands []*cli.Command
 
-	// programs lists the commands that are separate programs in the original Jubatus, and mains has their functions by
-	// name.
+	// programs lists the names of the commands that are separate programs in the original Jubatus. mains maps each of
+	// these names to the function that runs the program.
 	programs []string
 	mains    map[string]programMain
 }
@@ -150,7 +150,8 @@ type commandRegistry struct {
 // programMain runs one of the original Jubatus's programs and returns its exit code.
 type programMain func(called string, args []string) int
 
-// add adds c to the category kind of the help text, and enables its audit.
+// add registers the command c under the category kind of the help text, and makes it record itself in the audit trail;
+// see enableAudit.
 func (r *commandRegistry) add(kind string, c *cli.Command) {
 	c.Category = kind
 	enableAudit("", c)
@@ -187,7 +188,7 @@ func (r *commandRegistry) addServer(s *service.Service) {
 	})
 }
 
-// addProxy adds the proxy program of a service. It needs no engine.
+// addProxy adds the proxy program of a service. Unlike a server, a proxy needs no learning engine.
 func (r *commandRegistry) addProxy(s *service.Service) {
 	r.addProgram("juba"+s.Type+"_proxy", categoryProxies, "forward calls to the servers of "+s.Type+" clusters", func(called string, args []string) int {
 		p := programs.Proxy{Service: s, Called: called, Stdout: r.stdout, Stderr: r.stderr}

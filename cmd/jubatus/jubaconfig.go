@@ -29,8 +29,8 @@ type configTool struct {
 	log                      *slog.Logger
 }
 
-// jubaconfig runs the program jubaconfig. A signal stops it and releases its
-// locks.
+// jubaconfig runs the program jubaconfig and returns its exit code. On SIGINT or SIGTERM, the program stops and
+// releases the locks that it holds in the coordination service.
 func jubaconfig(t coordination.Tool, args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()

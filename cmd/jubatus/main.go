@@ -70,7 +70,8 @@ func run(argv []string, stdout, stderr io.Writer) int {
 	}
 }
 
-// maxErrorLineLength is the maximum length of a line in an error message. The message may come from another host.
+// maxErrorLineLength is the maximum length of a printed line of an error message. It is limited because the message may
+// come from another host.
 const maxErrorLineLength = 8000
 
 // guide is the output of "jubatus" without arguments.
