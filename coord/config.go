@@ -16,9 +16,8 @@ type StoredConfig struct {
 	Text       []byte
 }
 
-// WriteConfig stores a cluster's config, byte for byte. It fails while a server
-// of the cluster runs. Prepare must have been called. Scripts look for the
-// texts of its errors.
+// WriteConfig stores a cluster's config, byte for byte. It fails while a server of the cluster runs. Prepare must have
+// been called. The texts of its errors must not change, because users' scripts search for them.
 func WriteConfig(ctx context.Context, c Coordinator, typ, name string, text []byte) error {
 	return withConfigLock(ctx, c, typ, name, func() error {
 		path := ConfigPath(typ, name)

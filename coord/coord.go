@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Errors that callers distinguish. Coordinators wrap them.
+// These are the errors that callers need to tell apart. A Coordinator may wrap them, so test for them with errors.Is.
 var (
 	ErrNoNode    = errors.New("no node")
 	ErrExists    = errors.New("node exists")
@@ -57,9 +57,9 @@ type Coordinator interface {
 	// with the same version, at most one succeeds, unless the node is deleted and created again in the meantime.
 	//
 	// If it returns ErrChanged or ErrNoNode, Replace has certainly changed nothing. It returns ErrUncertain if the
-	// service's answer was lost and the node has changed or was deleted since: Replace may have replaced the data
-	// first. After any other error, it may have replaced the data or may still do so. The caller then reads the node
-	// again.
+	// service's answer was lost and the node has changed or was deleted since, so that it is unknown whether this call
+	// has replaced the data. After any other error, the data may have been replaced, or may still be replaced later. To
+	// find out, the caller must read the node again.
 	Replace(ctx context.Context, path string, data []byte, version int64) (newVersion int64, err error)
 
 	// Create creates a node and returns its path, which for a sequential node
@@ -95,10 +95,9 @@ type Coordinator interface {
 	// behaves like that of Watch.
 	SessionChanges(ctx context.Context) <-chan struct{}
 
-	// CheckSession asks the service whether the current session still exists.
-	// It returns nil only if the service has confirmed that after the call
-	// began, and ErrNoSession if the session is lost. That shows whether an
-	// ephemeral node that is missing was deleted by another process or ended
+	// CheckSession asks the service whether the current session still exists. It returns nil only if the service has
+	// confirmed the session after this call began, and ErrNoSession if the session is lost. A caller that finds one of
+	// its ephemeral nodes missing can thus tell whether another process has deleted the node, or the node has vanished
 	// with its session.
 	CheckSession(ctx context.Context) error
 

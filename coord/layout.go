@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The fixed directories of the tree.
+// The fixed directories of the tree of nodes in the coordination service.
 const (
 	Root        = "/jubatus"
 	Supervisors = Root + "/supervisors"
@@ -55,8 +55,8 @@ func isServerNode(path string) bool { return strings.HasSuffix(parentPath(path),
 // get calls.
 func ActivesPath(typ, name string) string { return ClusterPath(typ, name) + "/actives" }
 
-// ActivePath returns the path of the ephemeral node that a server has while its model is up to date, so that it may get
-// calls.
+// ActivePath returns the path of the ephemeral node that marks a server as active. The node exists while the server's
+// model is up to date, which means that the server may be sent calls.
 func ActivePath(typ, name string, id Identity) string {
 	return ActivesPath(typ, name) + "/" + id.String()
 }
@@ -68,8 +68,9 @@ func RingPath(typ, name string) string { return ClusterPath(typ, name) + "/cht" 
 // cluster's servers merge their models.
 func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "/master_lock" }
 
-// FloorPath returns the path of the node with a cluster's floor, or low-water mark: the changes that a model must
-// contain before a server may begin with it. Only clusters whose servers have state directories use it.
+// FloorPath returns the path of the node that stores a cluster's floor, or low-water mark. The floor is the set of
+// changes that a model must contain before a server may start with that model. Only clusters whose servers have state
+// directories use it.
 func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
 // IsFloor reports whether a path is the FloorPath of any cluster.
@@ -82,8 +83,8 @@ func IDPath(typ, name string) string { return ClusterPath(typ, name) + "/id" }
 // Servers hold it for reading as long as they run.
 func ConfigLockPath(typ, name string) string { return ClusterPath(typ, name) + "/config_lock" }
 
-// IDGeneratorPath returns the path of the node whose version counts a cluster's
-// global ids.
+// IDGeneratorPath returns the path of the node that generates a cluster's unique ids. The node's version serves as the
+// counter; see NextID.
 func IDGeneratorPath(typ, name string) string { return ClusterPath(typ, name) + "/id_generator" }
 
 // IsIDGenerator reports whether a path is the IDGeneratorPath of any cluster.
@@ -94,8 +95,8 @@ func isPathBelowCluster(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
-// nodeKindForLog returns what log lines call the ephemeral node at path, as in "actor created: PATH". It returns "" for
-// nodes of the ring, which are not logged.
+// nodeKindForLog returns the word that log lines use for the ephemeral node at path, such as "actor" in "actor created:
+// PATH". It returns "" for nodes of the ring, which are not logged.
 func nodeKindForLog(path string) string {
 	dir := parentPath(path)
 	switch {

@@ -20,7 +20,7 @@ const (
 // NoLimit makes Lock and RLock wait until their context ends.
 const NoLimit time.Duration = math.MaxInt64
 
-// lockNodeDeleteTimeout is how long a failed attempt to lock may take to delete its node.
+// lockNodeDeleteTimeout limits the time for deleting the node that a failed attempt to lock has created.
 const lockNodeDeleteTimeout = time.Second
 
 // Lock is a distributed lock on a directory of the tree, for one writer or many readers. Each process that wants the
@@ -34,8 +34,9 @@ type Lock struct {
 	// Waiting, if not nil, is called when Lock or RLock begins to wait for
 	// other processes. It must be set before the lock is used.
 	Waiting func()
-	// AwaitSession makes Lock and RLock wait for a valid session until their context ends, and begin again
-	// in a new one, instead of returning ErrNoSession. It must be set before the lock is used.
+	// AwaitSession changes what Lock and RLock do if there is no valid session, or if the session is lost while they
+	// wait. Instead of returning ErrNoSession, they then try again until there is a valid session or their context
+	// ends. It must be set before the lock is used.
 	AwaitSession bool
 
 	c   Coordinator
@@ -45,7 +46,8 @@ type Lock struct {
 	sem chan struct{}
 	mu  sync.Mutex
 
-	// node is the path of the node that holds the lock, or is empty.
+	// node is the path of the sequential node through which this Lock holds the lock. It is empty if the lock is not
+	// held.
 	node string
 
 	// session is the ID of the session to which node belongs.
@@ -90,9 +92,10 @@ func (l *Lock) Held() bool {
 	return l.node != "" && session.Valid && session.ID == l.session
 }
 
-// Unlock releases the lock, if it is held. If it fails, this Lock no longer
-// holds it, but may still exclude others until the next call of another method
-// or the end of the session.
+// Unlock releases the lock, if it is held. If the lock's node cannot be deleted, Unlock returns an error and this Lock
+// no longer holds the lock. The node may then still exclude other processes until Clean or the next attempt to lock
+// deletes it, or until the session ends. If ctx ends before Unlock has had its turn among the calls of l, Unlock
+// returns an error and changes nothing.
 func (l *Lock) Unlock(ctx context.Context) error {
 	if err := l.beginCall(ctx); err != nil {
 		return err
@@ -113,10 +116,9 @@ func (l *Lock) Unlock(ctx context.Context) error {
 	return nil
 }
 
-// Clean deletes nodes that a failed call may have left, which would exclude
-// others until the session ends. If no call has failed, it sends no request.
-// The methods that get the lock do the same first, so Clean is for a process
-// that no longer needs the lock.
+// Clean deletes any nodes that a failed call of l has left behind, because they would exclude other processes until the
+// session ends. If no call has failed, it sends no request. The methods that get the lock begin with the same cleanup,
+// so only a process that no longer needs the lock has to call Clean.
 func (l *Lock) Clean(ctx context.Context) error {
 	if err := l.beginCall(ctx); err != nil {
 		return err
@@ -213,8 +215,8 @@ func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) 
 // errLockNodeDeleted ends an attempt to get a lock, because another process has deleted the attempt's node.
 var errLockNodeDeleted = errors.New("the node of this attempt was deleted")
 
-// awaitTurn waits until no other node excludes the node named ourNode, which was created in session. It reports false
-// after limit.
+// awaitTurn waits until no other node excludes the node named ourNode, which was created in session. It returns false
+// if that takes longer than limit.
 func (l *Lock) awaitTurn(ctx context.Context, ourNode, session string, limit time.Duration) (bool, error) {
 	timeout, waiting := time.After(limit), false
 	for {
@@ -270,8 +272,8 @@ func (l *Lock) waitDeleted(ctx context.Context, path, session string, timeout <-
 	}
 }
 
-// abandonNode deletes the node of a failed attempt, even if ctx has ended. Otherwise the node would exclude other
-// processes until session ends.
+// abandonNode deletes the node of a failed attempt to lock, even if ctx has ended. A node that was left behind would
+// exclude other processes until its session ends.
 func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockNodeDeleteTimeout)
 	defer cancel()
@@ -281,8 +283,8 @@ func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 	case now.ID == session:
 		l.mayHaveOrphans = l.c.Delete(ctx, node) != nil
 	default:
-		// The session has changed. If that happened before the node was created, the node belongs to the new session and
-		// still exists.
+		// The session has changed. If that happened before the node was created, the node belongs to the new session
+		// and still exists, so look for it among that session's nodes.
 		l.mayHaveOrphans = true
 		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // the next call tries again
 	}
@@ -327,8 +329,8 @@ func blockingPredecessor(ourNode string, names []string) (before string, present
 	return before, present
 }
 
-// sequenceNumber returns the number of a lock's node, as text of the same length for
-// all nodes.
+// sequenceNumber returns the sequence number in the name of a lock's node, or false if name is not such a name. The
+// number is returned as text. All numbers have the same length, so they can be compared as strings.
 func sequenceNumber(name string) (string, bool) {
 	if strings.HasPrefix(name, writePrefix) || strings.HasPrefix(name, readPrefix) {
 		return name[len(writePrefix):], true

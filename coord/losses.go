@@ -13,9 +13,9 @@ import (
 // lostServerRetention is how long Losses remembers a server whose session has ended while it was active.
 const lostServerRetention = 10 * time.Minute
 
-// Losses remembers the servers of a cluster that were lost: their sessions ended
-// while they were active. A server that stops properly first leaves the list of
-// active servers, and only later that of all servers.
+// Losses remembers the servers of a cluster that were lost, meaning that their sessions ended while they were active. A
+// lost server vanishes from the lists of active and of registered servers at once. A server that stops properly can be
+// told apart, because it first leaves the list of active servers, and only later that of registered servers.
 type Losses struct {
 	c                      Coordinator
 	activesPath, nodesPath string
@@ -73,8 +73,9 @@ func (l *Losses) run(ctx context.Context) {
 	}
 }
 
-// serversLostBetween returns the servers that have lost their sessions between two lists of active servers: they are in
-// the list before, but neither in the list now nor among the registered servers in nodes.
+// serversLostBetween compares two successive lists of active servers, before and now, and returns the servers that have
+// lost their sessions in between. These are the servers that are in before, but neither in now nor in nodes, which
+// lists all registered servers.
 func serversLostBetween(before, now, nodes []Identity) []Identity {
 	return slices.DeleteFunc(slices.Clone(before), func(id Identity) bool {
 		return slices.Contains(now, id) || slices.Contains(nodes, id)

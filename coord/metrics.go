@@ -9,8 +9,8 @@ var (
 		"Sessions in the coordination service that have ended although the process continued.")
 )
 
-// Metrics returns a collector for a process's session. It reports nothing while
-// connected returns nil.
+// Metrics returns a collector of metrics about a process's session. The function connected returns the process's
+// Coordinator. While it returns nil, the collector reports nothing.
 func Metrics(connected func() Coordinator) metrics.Collector {
 	return func(set metrics.Set) {
 		if c := connected(); c != nil {

@@ -39,7 +39,7 @@ func (m *missingDirCache) add(dir string, changes int) (watch bool) {
 		}
 		m.watchedParents[above] = true
 
-		// Do not record dir yet: a new watch always fires once, which clears the cache.
+		// Do not record dir yet. That would be useless, because a new watch always fires once and so clears the cache.
 		return true
 	}
 	if m.clearCount != changes {

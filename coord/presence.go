@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// attemptTimeout bounds one attempt to read or update the tree.
+	// attemptTimeout bounds one attempt to read or update nodes in the coordination service.
 	attemptTimeout = 5 * time.Second
 	// retryPause is the time between a failed request to the coordination service and its next attempt.
 	retryPause = 200 * time.Millisecond
@@ -23,11 +23,10 @@ const (
 	deletedChanCapacity = 64
 )
 
-// Presence is how a process registers with its cluster: it keeps the ephemeral
-// nodes by which others find the process in the tree, and the read locks that it
-// holds. After the loss of a session it creates all of them again in the new one,
-// in the order in which they were added. It also restores nodes that another process
-// deletes or replaces; see Deleted. Its methods may be called concurrently.
+// Presence registers a process with its cluster. It maintains the process's read locks, and the ephemeral nodes in the
+// coordination service by which other processes find it. After the loss of a session, it creates the nodes again in the
+// new session, in the order in which they were added, and then gets the locks again. It also restores nodes that
+// another process deletes or replaces; see Deleted. Its methods may be called concurrently.
 type Presence struct {
 	c            Coordinator
 	log          *slog.Logger
@@ -65,12 +64,12 @@ type managedNode struct {
 	// createErrors, if not nil, receives a failure to create the node, which is then not logged.
 	createErrors chan error
 
-	// createdInSession is the session in which the node was last created, or is empty. Only run uses it and the next
-	// three fields.
+	// createdInSession is the session in which the node was last created, or is empty. Only the goroutine of
+	// Presence.run uses it and the next three fields.
 	createdInSession string
 
-	// createAttemptSession is the session in which a request to create the node was last sent, so that the node may
-	// exist even if that request failed. It is empty if there is no such session.
+	// createAttemptSession is the session in which a request to create the node was last sent, or is empty if there is
+	// no such session. The node may exist in that session even if the request returned an error.
 	createAttemptSession string
 
 	// occupiedSince is when another process's node was first found at the path.
@@ -81,7 +80,7 @@ type managedNode struct {
 	mayHaveChanged atomic.Bool
 }
 
-// NewPresence returns a presence without nodes, which must be closed.
+// NewPresence returns a Presence that has no nodes yet. The caller must close it.
 func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 	ctx, stop := context.WithCancel(context.Background())
 	p := &Presence{
@@ -94,14 +93,12 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 	return p
 }
 
-// Keep creates an ephemeral node and keeps it in the tree until Drop is called.
-// It does not wait: the channel is closed when the node exists, or when Drop is
-// called.
+// Keep creates an ephemeral node and keeps it in the tree until Drop is called. It does not wait: the returned channel
+// is closed when the node exists, or when Drop is called.
 //
-// Missing parents are created. If the node exists, it belongs to an earlier
-// process with the same identity, and is replaced when that process's session
-// must have expired. If the path is kept already, the new data is used from the
-// next session on.
+// Missing parents are created. If there already is a node at path, it is taken to belong to an earlier process with the
+// same identity, and is replaced once enough time has passed for that process's session to expire. If p already keeps
+// path, the new data is used from the next session on.
 func (p *Presence) Keep(path string, data []byte) <-chan struct{} {
 	return p.addManagedNode(path, data, nil)
 }
@@ -149,17 +146,17 @@ func (p *Presence) Remove(ctx context.Context, path string) error {
 	return nil
 }
 
-// KeepReadLock makes p get l for reading again after the loss of a session. The caller must already hold l, and unlocks
-// it after Close.
+// KeepReadLock makes p acquire the read lock l again whenever it is lost with a session. The caller must already hold
+// l, and must unlock it after closing p.
 func (p *Presence) KeepReadLock(l *Lock) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.locks = append(p.locks, l)
 }
 
-// Deleted returns a channel that receives the path of each node that another
-// process deletes. A server's NodePath is no longer kept then, because deleting
-// it stops the server. All others are created again. The channel need not be read.
+// Deleted returns a channel that receives the path of each of p's nodes that another process deletes. If that node is a
+// server's NodePath, p does not create it again, because deleting it is the way to stop the server. All other nodes are
+// created again. The channel need not be read.
 func (p *Presence) Deleted() <-chan string { return p.deletedPaths }
 
 // Close deletes all nodes, in reverse order, until ctx ends. Any nodes that remain vanish with the session. To delete

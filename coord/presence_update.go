@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// run creates and deletes nodes so that the tree matches p.nodes. It does so whenever the session, a node or that list
-// changes, and retries after a failure.
+// run creates and deletes nodes in the coordination service so that they match p.nodes. It does so whenever the
+// session, one of the nodes or p.nodes changes, and retries after a failure.
 func (p *Presence) run() {
 	sessions := p.c.SessionChanges(p.ctx)
 	var retry <-chan time.Time
@@ -104,7 +104,7 @@ func (p *Presence) recordNodeExists(n *managedNode, exists bool) {
 	}
 }
 
-// forgetNode removes a node from the list. The caller holds the lock.
+// forgetNode removes n from p.nodes and stops watching it. The caller must hold p.mu.
 func (p *Presence) forgetNode(n *managedNode) {
 	closeOnce(n.settled)
 	if n.unwatch != nil {
@@ -162,12 +162,13 @@ func (p *Presence) createNode(ctx context.Context, n *managedNode, data []byte, 
 	return nil
 }
 
-// errOccupied is the result of an attempt to create a node while an earlier
-// process still has it, whose session may not have expired yet.
+// errOccupied means that a node cannot be created yet, because an earlier process has left a node at the same path, and
+// that process's session may not have expired.
 var errOccupied = errors.New("there is a node of an earlier process")
 
-// adoptOrDeleteExistingNode reports whether the node that already exists at n's path belongs to session. If the node
-// belongs to a session that must have expired, it deletes the node.
+// adoptOrDeleteExistingNode reports whether the node that already exists at n's path belongs to session. If it does
+// not, the node is deleted, unless it belongs to another process whose session may not have expired yet. In that case,
+// the error is errOccupied.
 func (p *Presence) adoptOrDeleteExistingNode(ctx context.Context, n *managedNode, session Session) (ours bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
@@ -190,8 +191,8 @@ func (p *Presence) adoptOrDeleteExistingNode(ctx context.Context, n *managedNode
 		n.createAttemptSession = ""
 		return false, errOccupied
 	}
-	// The node is from an earlier session of this process, or from a process that must have ended, because this one
-	// listens on its port. So it is safe to delete.
+	// The node is either from an earlier session of this process, or from an earlier process with the same address.
+	// Such a process must have ended, because this process now listens on its port. So the node is safe to delete.
 	return false, p.c.Delete(ctx, n.path)
 }
 
@@ -247,8 +248,8 @@ func (p *Presence) watchNode(n *managedNode) {
 	})
 }
 
-// reportFailure sends the failure of an attempt to the caller that waits for it, or logs
-// it. Temporary failures are only logged at debug level.
+// reportFailure reports that an attempt to update n has failed. It sends err to the call of Add that waits for n, or
+// logs err if there is no such call. A temporary failure is never sent, but only logged at debug level.
 func (p *Presence) reportFailure(n *managedNode, err error) {
 	if p.ctx.Err() != nil {
 		return

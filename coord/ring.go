@@ -33,7 +33,8 @@ type Ring struct {
 	owners []Identity
 }
 
-// NewRing returns a ring of entries, which map an entry's name to its server.
+// NewRing returns a ring with the given entries. The map's keys are the entries' names, which are their hashes, and its
+// values are their servers.
 func NewRing(entries map[string]Identity) *Ring {
 	r := &Ring{
 		hashes: make([]string, 0, len(entries)),
@@ -72,7 +73,8 @@ func (r *Ring) firstIndexAtOrAfter(key []byte) int {
 	sum := md5.Sum(key)
 	var text [2 * md5.Size]byte
 	hex.Encode(text[:], sum[:])
-	// The search is written out, because slices.BinarySearch would need text as a string, which allocates.
+	// The binary search is written by hand, because slices.BinarySearch would need the array text converted to a
+	// string, and that conversion would allocate.
 	low, high := 0, len(r.hashes)
 	for low < high {
 		middle := (low + high) / 2

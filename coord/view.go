@@ -15,8 +15,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// FetchNodes returns the processes that are registered in the directory path now, sorted bytewise by name. It skips
-// nodes whose names are no identities. A missing directory has none. To ask repeatedly, use a View.
+// FetchNodes returns the processes that are now registered in the directory path, sorted bytewise by name. It skips
+// nodes whose names do not have the form ip_port. A missing directory yields an empty list. To ask repeatedly, use a
+// View.
 func FetchNodes(ctx context.Context, c Coordinator, path string) ([]Identity, error) {
 	names, err := c.Children(ctx, path)
 	if err != nil {
@@ -56,9 +57,10 @@ func fetchRing(ctx context.Context, c Coordinator, path string, known map[string
 	return entries, nil
 }
 
-// View is a cache of the processes in directories and on hash rings, which watches keep up to date. While the service
-// is unavailable, it returns the last known state. Processes may lose their sessions in an outage, so after an outage,
-// the view keeps returning them until they have had time to register again. Its methods may be called concurrently.
+// View caches which processes are registered in directories and on hash rings, and uses watches to stay up to date.
+// While the coordination service is unavailable, it returns the last known state. Processes may lose their sessions in
+// such an outage, so afterwards the view keeps returning them until they have had time to register again. Its methods
+// may be called concurrently.
 type View struct {
 	c    Coordinator
 	log  *slog.Logger
@@ -91,8 +93,8 @@ type cachedDir struct {
 	isRing bool
 	state  atomic.Pointer[dirSnapshot]
 
-	// readWhileEmpty is set if a caller has read the directory while it was empty, since the last check whether its
-	// cache can be dropped.
+	// readWhileEmpty is set when a caller reads the directory while it is empty. The directory is then still in use,
+	// and stays in the cache. Each call of View.canDropDir resets the flag.
 	readWhileEmpty atomic.Bool
 }
 
@@ -101,8 +103,8 @@ const obsoleteCheckPeriod = 5 * time.Second
 
 // dirSnapshot is the content of a directory at one time. It is immutable.
 type dirSnapshot struct {
-	// names has the names of the directory's nodes. nodes has those of them that have the form ip_port, parsed. Both
-	// are empty if the directory is a hash ring.
+	// names has the names of all nodes in the directory. The field nodes has the identities parsed from those names
+	// that have the form ip_port. Both are empty if the directory is a hash ring.
 	names []string
 	nodes []Identity
 
@@ -132,14 +134,12 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 	return v
 }
 
-// Nodes returns the processes registered in a directory, sorted by name as
-// bytes. The caller must not change the slice. Only the first call for a
-// directory reads it and can fail; later ones return the cached state. If the
-// parent directory is missing or was deleted, later calls may read again.
+// Nodes returns the processes registered in a directory, sorted bytewise by name. The caller must not change the slice.
+// Only the first call for a directory reads it and can fail; later ones return the cached state. If the parent
+// directory is missing or was deleted, later calls may read again.
 //
-// The path may contain the name of a cluster that a client has sent. It need not
-// exist: the number of missing clusters that are cached is limited. Nothing else
-// in the path may come from a client.
+// The path may contain a cluster name that comes from a client. That cluster need not exist, because the view only
+// caches a limited number of missing clusters. No other part of the path may come from a client.
 func (v *View) Nodes(ctx context.Context, path string) ([]Identity, error) {
 	s, err := v.getSnapshot(ctx, path, false)
 	if err != nil {
@@ -185,8 +185,8 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSna
 		return v.emptySnapshot, nil
 	}
 
-	// Set a timeout if the caller has none. The caller may have expected the directory to be cached, but it can have
-	// been dropped from the cache.
+	// Set a timeout if ctx has none. A caller that expects the directory to be cached may not have set one, but the
+	// directory can have been dropped from the cache, and must then be read from the service.
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
@@ -202,8 +202,8 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSna
 			v.watchParentOfMissing(parentPath(dir))
 		}
 		if err != nil {
-			// Do not cache or watch a directory whose parent is missing or unreadable, because clients can send any number of
-			// such names.
+			// Do not cache or watch a directory whose parent is missing or unreadable. The path may contain a cluster
+			// name from a client, and clients can send any number of names that do not exist.
 			return s, nil
 		}
 	}
@@ -253,8 +253,8 @@ func (v *View) fetchSnapshot(ctx context.Context, path string, ring bool, old *d
 	return s, nil
 }
 
-// followDir watches the directory of e and keeps e up to date. It drops e from the cache once the directory's parent
-// is gone and no caller reads it.
+// followDir watches the directory of e and keeps e up to date. It drops e from the cache once the directory is empty,
+// its parent is gone, and callers no longer read it.
 func (v *View) followDir(e *cachedDir) {
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
@@ -285,8 +285,8 @@ func (v *View) followDir(e *cachedDir) {
 	}
 }
 
-// canDropDir reports whether the empty directory e is no longer read and its parent is gone, as after the
-// deletion of a model.
+// canDropDir reports whether the empty directory e can be dropped from the cache. It can if no caller has read it since
+// the previous check and its parent no longer exists, as after the deletion of a model.
 func (v *View) canDropDir(e *cachedDir) bool {
 	if e.readWhileEmpty.Swap(false) {
 		return false
@@ -347,10 +347,10 @@ func (s *dirSnapshot) merge(old *dirSnapshot) *dirSnapshot {
 	return &dirSnapshot{names: names, nodes: parseIdentities(names), hasDepartedNodes: true}
 }
 
-// updateOutageGracePeriod records the current state of the session, and returns what remains of the grace period, in
-// which nodes that have left the tree stay in the view. The period begins when this process's session is lost or not
-// valid, and again when it recovers. The service was then probably unavailable to all processes, which need time to
-// register again.
+// updateOutageGracePeriod records now as the current state of the session, and returns how much of the grace period
+// remains. During the grace period, nodes that have left the tree stay in the view. The period starts when this
+// process's session is lost or invalid, and starts anew when the session recovers. Such trouble probably means that the
+// service was unavailable to all processes, and they need time to register again.
 func (v *View) updateOutageGracePeriod(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()

@@ -6,9 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Call executes a method in the caller's goroutine, without a connection, and
-// returns what a Client would. Options do not apply, methods registered with
-// HandleAsync cannot be called, and panics are not recovered.
+// Call executes a method in the caller's goroutine, without a connection, and returns the result or error that
+// Client.Call would return. The server's Options do not apply, methods registered with HandleAsync cannot be called,
+// and panics are not recovered.
 func (s *Server) Call(ctx context.Context, method string, params []byte) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -13,9 +13,10 @@ import (
 type PoolOptions struct {
 	// Client configures the connections.
 	Client ClientOptions
-	// Expire is how long a connection without calls is kept. A value below half a second means one second. Idle
-	// connections are closed once per second. A value below one second is also checked before each call, and counts
-	// from the start of the previous call, so that it does not depend on the network's latency.
+	// Expire is how long an idle connection is kept. A value below half a second means one second. The pool looks for
+	// expired connections once per second. If Expire is less than one second, it also checks a connection before each
+	// call. That check measures from the start of the previous call, so that the outcome does not depend on the
+	// network's latency.
 	Expire time.Duration
 	// Size limits the number of servers to which there are connections; calls
 	// to others fail with ErrTooManySessions. 0 means no limit.
@@ -33,7 +34,7 @@ type Pool struct {
 	// connAdded wakes expireIdle when there is a new connection.
 	connAdded chan struct{}
 
-	// wg counts expireIdle and every client.
+	// wg counts the goroutine that runs expireIdle, and every client that has not ended.
 	wg sync.WaitGroup
 
 	mu sync.Mutex

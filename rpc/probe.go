@@ -7,8 +7,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// HandleProbe registers a method for health checks, which ignores its arguments and returns a number. All roles and
-// tokens may call it, and its calls are neither counted nor audited. For callers without a role, it does not exist.
+// HandleProbe registers a method for health checks. The method ignores its arguments and returns the result of probe.
+// Callers with any role or token may call it, and its calls are neither counted nor audited. Callers without a role are
+// answered as if the method did not exist.
 func (s *Server) HandleProbe(name string, probe func(context.Context) uint64) {
 	handler := func(ctx context.Context, _ *Request, out []byte) ([]byte, error) {
 		return mpack.AppendUint(out, probe(ctx)), nil

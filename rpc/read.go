@@ -70,20 +70,21 @@ func (c *conn) read() (more bool, err error) {
 	return false, nil
 }
 
-// messageDeadline returns when the present message must be complete, unless more of it arrives
-// until then.
+// messageDeadline returns the time at which the partly received message is overdue. The deadline moves later as more
+// bytes of the message arrive; see Allowance.
 func (c *conn) messageDeadline() time.Duration {
 	return c.messageBegan + Allowance(c.in.receivedBytes())
 }
 
-// setReadDeadline sets the read deadline to when the idle timeout expires, or an incomplete message is overdue if that
-// is earlier. To save a timer update for each request, the read loop only calls it when the deadline has passed, or is
-// too late for an incomplete message.
+// setReadDeadline sets the connection's read deadline to the end of the idle timeout, or to the deadline of a partly
+// received message if that is earlier. To avoid updating a timer for each request, the read loop only calls it when the
+// current read deadline has passed, or is later than the deadline of a partly received message.
 func (c *conn) setReadDeadline() {
 	c.readDeadline = math.MaxInt64
 	if t := c.idleTimeout; t > 0 {
 		c.readDeadline = c.idleDeadline()
-		// The idle time has passed, but calls are in flight, so check again after another timeout.
+		// If the idle timeout has already passed, calls in flight have kept the connection open. Check again after
+		// another timeout.
 		if now := c.s.now(); c.readDeadline <= now {
 			c.readDeadline = now + t
 		}
@@ -105,7 +106,8 @@ func (c *conn) setReadDeadline() {
 func (c *conn) idleDeadline() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
 
 // extendIdleTimeoutForProxy extends the idle timeout if the caller is a proxy or another server, so that the caller
-// closes an idle connection first. Otherwise its next call could race with the server closing the connection.
+// closes an idle connection before this server does. If this server closed it first, the caller could be sending its
+// next call at that very moment.
 func (c *conn) extendIdleTimeoutForProxy() {
 	if c.req.Relayed() && c.role != role.None {
 		c.idleGrace = max(idle.Relayed-c.idleTimeout, 0)
@@ -138,9 +140,9 @@ func (c *conn) drain() (more bool) {
 	return c.s.opt.Stopping != nil && c.clientPipelines && c.awaitRequestsDuringShutdown()
 }
 
-// awaitRequestsDuringShutdown waits briefly for further requests to a stopping server, and reports whether any arrived.
-// They are refused. A client that pipelines its calls always has some on their way, and needs these replies to know
-// that they were not executed.
+// awaitRequestsDuringShutdown waits briefly for further requests while the server stops, and reports whether any
+// arrived. These requests are answered with the error Options.Stopping. A client that pipelines its calls always has
+// some requests in transit, and needs these replies to know that the requests were not executed.
 func (c *conn) awaitRequestsDuringShutdown() (more bool) {
 	if c.async.isBusy() {
 		c.async.waitUntilIdle()
@@ -155,9 +157,8 @@ func (c *conn) awaitRequestsDuringShutdown() (more bool) {
 	return more
 }
 
-// interruptRead makes the connection stop waiting for requests. Local
-// connections are closed by the other end, when the HTTP request has been
-// answered.
+// interruptRead makes the connection stop waiting for requests. It does nothing for an in-memory connection, which
+// carries an HTTP request, and is closed by its other end once that request has been answered.
 func (c *conn) interruptRead() {
 	if !c.isInMemory {
 		c.nc.SetReadDeadline(time.Unix(1, 0))

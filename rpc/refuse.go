@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// maxFrame returns the maximum size of a message in bytes that any caller may send. Callers other than nodes may have a
-// lower limit.
+// maxFrame returns the upper limit for the size of a message in bytes. Nodes of the cluster may send that much, whereas
+// other callers may have a lower limit.
 func (s *Server) maxFrame() uint64 {
 	if s.opt.MaxFrame > 0 {
 		return uint64(s.opt.MaxFrame)
@@ -21,8 +21,9 @@ func (s *Server) maxFrame() uint64 {
 // ErrTooLarge is the error for a request above the size limit. The messages of all such refusals begin with its text.
 var ErrTooLarge error = outcome.TooLarge
 
-// handleTooLarge refuses the present message, which exceeds its limit. If it comes from another node, it raises the
-// limit instead.
+// handleTooLarge handles a partly received message that exceeds the connection's size limit. It normally refuses the
+// message. If another node of the cluster is calling a method reserved for nodes, it raises the limit to
+// Server.maxFrame instead.
 func (c *conn) handleTooLarge() error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errBadMessage

@@ -51,11 +51,13 @@ type Request struct {
 	attached *attachedBody
 }
 
-// relayBit is set in the ids of calls that a proxy or a server forwards. It needs no change of the protocol, because
-// servers accept any id, and ordinary clients count their calls from 0 or 1.
+// relayBit is set in the request ids of calls that a proxy or a server forwards. Marking calls in this way needs no
+// change of the protocol: servers accept any id, and ordinary clients number their calls from 0 or 1, so they rarely
+// reach this bit.
 const relayBit = 1 << 31
 
-// Relayed reports whether the call is probably from a client with ClientOptions.Relay.
+// Relayed reports whether the call was forwarded by a proxy or a server, that is, by a client with ClientOptions.Relay.
+// The answer is only a guess, because it relies on a bit of the request id that any client could set.
 func (r *Request) Relayed() bool { return r.ID&relayBit != 0 }
 
 // Commit makes the server call Options.Commit before it sends the reply.
@@ -78,22 +80,22 @@ type AsyncHandler func(ctx context.Context, req *Request, reply *Reply)
 
 // Options configure a Server. The zero value works.
 type Options struct {
-	// Threads is the maximum number of calls that execute at the same time; 0
-	// means no limit. Long calls are counted separately, see Request.Check.
+	// Threads is the maximum number of calls that execute at the same time; 0 means no limit. Calls that have run for a
+	// long time are moved to a separate limit; see Request.Check.
 	Threads int
 	Limits
 	// IdleTimeout closes a connection on which no call has finished for that long, unless a call is executing; 0 means
 	// never.
 	IdleTimeout time.Duration
-	// Stopping is the error for requests of pipelining clients that arrive during Shutdown and are not executed. If it
-	// is nil, they get no reply.
+	// Stopping is the error reply to requests that arrive during Shutdown and are therefore not executed. It is only
+	// sent to clients that pipeline their calls. If it is nil, such requests get no reply.
 	Stopping error
-	// MaxFrame is the largest size of a message in bytes; 0 means DefaultMaxFrame.
-	// Only other nodes may send more than MaxRequest.
+	// MaxFrame is the largest size of a message in bytes; 0 means DefaultMaxFrame. Callers that are not nodes of the
+	// cluster are also limited to MaxRequest bytes.
 	MaxFrame int64
-	// RawSyscalls makes the Go runtime unaware of the system calls for reading
-	// and writing. That is cheaper for a server that does little else, such as
-	// a proxy. Servers that compute answer faster without it.
+	// RawSyscalls makes the server read and write with raw system calls, of which the Go scheduler is not notified.
+	// That is cheaper for a server that does little else, such as a proxy. Servers that spend their time computing
+	// answer faster without it.
 	RawSyscalls bool
 	// Access decides who may call which methods. If it has certificates, the server
 	// also accepts TLS on its port. nil means that all callers may call everything.
@@ -113,11 +115,11 @@ type Options struct {
 type Limits struct {
 	// Memory limits the buffers for requests and replies; nil means no limit.
 	Memory *budget.Budget
-	// Connections is the maximum number of connections; 0 means DefaultConnections.
-	// One address may have half of them.
+	// Connections is the maximum number of connections; 0 means DefaultConnections. At most half of them may come from
+	// one IP address.
 	Connections int
-	// CallTimeout limits the time for which a call waits and runs, if its handler
-	// calls Request.Check: 0 means a minute, a negative duration no limit.
+	// CallTimeout limits the total time that a call spends waiting and running. A running call is only ended if its
+	// handler calls Request.Check. 0 means a minute, and a negative duration means no limit.
 	CallTimeout time.Duration
 }
 
@@ -220,15 +222,15 @@ func (s *Server) Handle(name string, h Handler) {
 	s.register(&method{name: name, sync: h, needsThread: true})
 }
 
-// HandleUnbounded registers a method whose calls do not count against
-// Options.Threads: one that waits for other nodes, which may in turn be
-// waiting for a thread of this one.
+// HandleUnbounded registers a method whose calls do not count against Options.Threads. It is meant for methods that
+// wait for other nodes. Those nodes may in turn be waiting for a call to this server, so occupying a thread meanwhile
+// could cause a deadlock.
 func (s *Server) HandleUnbounded(name string, h Handler) {
 	s.register(&method{name: name, sync: h})
 }
 
-// HandleAsync registers a method of which a connection may have several calls
-// in flight. Only starting them counts against Options.Threads.
+// HandleAsync registers an asynchronous method: a connection may have several calls of it in flight. Such a call only
+// counts against Options.Threads until h returns, not until its reply is sent.
 func (s *Server) HandleAsync(name string, h AsyncHandler) {
 	s.register(&method{name: name, async: h, needsThread: true})
 }
@@ -297,8 +299,9 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-// startConn begins to serve nc, and reports whether it did. It closes nc if the server is closed or far above its
-// limits. The parameter as is the caller of an in-memory connection, and nil for others.
+// startConn begins to serve nc, and reports whether it did. It closes nc instead if the server is closed, or far above
+// its connection limits. For an in-memory connection, the parameter "as" is the identity of the caller. It is nil for a
+// network connection.
 func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	local := as != nil
 	s.mu.Lock()

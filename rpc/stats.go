@@ -36,8 +36,8 @@ type Stats struct {
 	Memory            budget.Stats  // memory for requests and replies
 }
 
-// serverCounters are the server's statistics. All processors write them, so the padding keeps read-only fields out of
-// their cache lines.
+// serverCounters are the server's statistics. All processors write to them, so they are padded to keep them from
+// sharing a cache line with fields that are only read (false sharing).
 type serverCounters struct {
 	_                                         cpu.CacheLinePad
 	connections                               atomic.Int64
@@ -49,8 +49,8 @@ type serverCounters struct {
 	_                                         cpu.CacheLinePad
 }
 
-// Stats returns the counts. Calls are counted when their replies are written.
-// Bytes include those of HTTP.
+// Stats returns the server's statistics. Calls are counted when their replies are written. The byte counts include HTTP
+// traffic.
 func (s *Server) Stats() Stats {
 	c := &s.stats
 	return Stats{

@@ -14,14 +14,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 )
 
-// This file decides which calls execute, and for how long. Calls that take long
-// have threads of their own, so that they do not delay short ones.
+// This file decides which calls execute, and for how long. A "thread" here is a slot for one executing call, not a
+// thread of the operating system. A call counts as "long" once Request.Check finds that it has run for maxShortCallTime
+// while other calls compete for threads, or once its handler calls Request.Long. Long calls have a separate group of
+// threads, so that they do not delay short ones.
 
 const (
-	// maxShortCallTime is how long a call may run before it counts as long, and gives its thread to other calls; see
-	// Request.Check.
+	// maxShortCallTime is how long a call may run before Request.Check may move it to the threads for long-running
+	// calls, which frees its thread for other calls.
 	maxShortCallTime = 10 * time.Millisecond
-	// longCallTimeSlice is how long a long call runs before it gives its thread to another long call that waits.
+	// longCallTimeSlice is the time for which a long-running call keeps its thread while other long-running calls wait.
 	longCallTimeSlice = 100 * time.Millisecond
 	// clientCheckInterval is the least time between two checks whether the client of a call is still connected. After a
 	// call has waited for a thread, the shorter clientCheckAfterWait applies.
@@ -34,7 +36,8 @@ const (
 // errDisconnected ends calls whose result no client would receive.
 var errDisconnected = errors.New("the client has disconnected")
 
-// ThreadStats are the counts of waiting, long and ended calls of a Server.
+// ThreadStats counts the calls of a Server that are waiting, that are long-running (see Request.Check), or that were
+// ended early.
 type ThreadStats struct {
 	Waiting      int    // calls that wait for a thread now
 	Long         int    // long calls that run now
@@ -43,7 +46,7 @@ type ThreadStats struct {
 	TimedOut     uint64 // calls that took longer than Options.CallTimeout
 }
 
-// Threads returns the counts of waiting, long and ended calls.
+// Threads returns the counts of calls that are waiting, that are long-running, or that were ended early.
 func (s *Server) Threads() ThreadStats {
 	stats := ThreadStats{Disconnected: s.stats.disconnected.Load(), TimedOut: s.stats.timedOut.Load()}
 	if t := s.threads; t != nil {
@@ -56,9 +59,10 @@ func (s *Server) Threads() ThreadStats {
 // Check returns an error if the call should end, because its client has disconnected or it has exceeded
 // Options.CallTimeout. Handlers that can take long call it between steps.
 //
-// A call that has run for a while gives its thread to another call, and continues as one of a few long calls. If
-// mayWait is set, it waits for its turn among them. A handler that holds a lock must pass false, and then continues at
-// once.
+// Check also keeps slow calls from delaying others. A call that has run for a while gives up its thread, which is its
+// slot among the Options.Threads calls that may execute at once. It then counts as a "long call", and long calls take
+// turns on a few separate threads. If mayWait is set, Check waits for the call's turn. A handler that holds a lock must
+// pass false, and Check then returns without waiting.
 func (r *Request) Check(mayWait bool) error {
 	c := r.conn
 	if c == nil { // a call of Server.Call has no connection
@@ -89,9 +93,9 @@ func (r *Request) Check(mayWait bool) error {
 	return c.continueAsLongCall()
 }
 
-// Long must be called before a step that cannot be interrupted and may take very long. Unless the call already counts
-// as long, it gives the call's thread to another call, and waits for a turn among the long calls. It returns an error
-// if the call should end.
+// Long must be called before a step that cannot be interrupted and may take very long. It moves the call to the
+// separate threads for long-running calls (see Check), unless the call is already there: it frees the call's thread for
+// another call, and waits until one of the separate threads is free. It returns an error if the call should end.
 func (r *Request) Long() error {
 	c := r.conn
 	if c == nil {
@@ -104,8 +108,8 @@ func (r *Request) Long() error {
 	return c.continueAsLongCall()
 }
 
-// Pause calls wait, which waits for something other than a thread, and gives the call's thread
-// to others until that returns. It returns an error if the call should end.
+// Pause runs the function wait, and frees the call's thread for other calls until that function returns. The function
+// should block on something other than a thread. Pause returns an error if the call should end.
 func (r *Request) Pause(wait func()) error {
 	c := r.conn
 	if c == nil || c.schedule.group == nil {
@@ -120,7 +124,7 @@ func (r *Request) Pause(wait func()) error {
 	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
 }
 
-// continueAsLongCall moves the call to the threads for long calls, and waits for its turn there.
+// continueAsLongCall frees the call's thread, and waits for one of the separate threads for long-running calls.
 func (c *conn) continueAsLongCall() error {
 	c.releaseThread()
 	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.long); c.schedule.abortErr != nil {
@@ -129,9 +133,9 @@ func (c *conn) continueAsLongCall() error {
 	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
 }
 
-// GiveWay must be called by a handler, on its own goroutine, before it waits for another server. If the call counts as
-// long, GiveWay frees its thread for other long calls. Otherwise, two servers whose long calls wait for each other
-// could deadlock.
+// GiveWay must be called by a handler, on the handler's goroutine, before it waits for another server. If the call
+// holds one of the few threads for long-running calls (see Request.Check), GiveWay frees that thread. Without this, two
+// servers could deadlock, with the long-running calls of each holding the threads that the other one waits for.
 func GiveWay(ctx context.Context) {
 	if c, ok := ctx.Value(callConnContextKey{}).(*conn); ok && c.s.threads != nil && c.schedule.group == &c.s.threads.long {
 		c.releaseThread()
@@ -161,7 +165,7 @@ type callSchedule struct {
 	// abortErr says why the call must end early, or is nil.
 	abortErr error
 
-	// cancelable is set if the call is a query: its method needs at most the role read.
+	// cancelable is set if the call may be canceled because it only reads: its method requires no more than role.Read.
 	cancelable bool
 }
 
@@ -203,8 +207,8 @@ func (c *conn) releaseThread() {
 	}
 }
 
-// waitForTurn waits until the call may execute in g. It fails if the connection is closed or, for a long call, if the
-// call should end.
+// waitForTurn waits until the call gets a thread in g. It fails if the connection is closed. If g is the group for
+// long-running calls, it also fails if the call should end; see checkCallMayContinue.
 func (c *conn) waitForTurn(g *threadGroup) error {
 	t := &c.schedule
 	if t.wake == nil {
@@ -266,8 +270,8 @@ func (s *Server) callTimeout() time.Duration {
 	return max(cmp.Or(s.opt.CallTimeout, defaultCallTimeout), 0)
 }
 
-// isDisconnected reports whether the client has ended the connection or its sending
-// side: TCP has the same message for both.
+// isDisconnected reports whether the client has closed the connection, or only its own sending side. TCP signals both
+// in the same way, so they cannot be told apart.
 func (c *conn) isDisconnected() bool {
 	if !c.isInMemory {
 		return sock.Ended(c.nc)
@@ -279,8 +283,9 @@ func (c *conn) isDisconnected() bool {
 	return err == io.EOF
 }
 
-// fairQueueKey returns the key by which waiting calls are grouped as one client. That is the connection, or the host
-// for calls through HTTP, whose clients open a connection for each call in flight.
+// fairQueueKey returns the key that identifies the call's client in the queue of waiting calls. The key is normally the
+// connection. For a call through HTTP it is the client's host, because HTTP clients open a connection for each call in
+// flight.
 func (c *conn) fairQueueKey() any {
 	if c.isInMemory {
 		if host, _, err := net.SplitHostPort(c.req.Remote.String()); err == nil {

@@ -22,21 +22,23 @@ type Call struct {
 	// Name is the name of the cluster, as the client sent it.
 	Name []byte
 
-	// Args reads the arguments after the name, and N is their number.
+	// Args reads the arguments that follow the cluster's name, and N is their number.
 	Args mpack.Reader
 	N    int
 
 	// Out is the buffer to which the handler appends its result.
 	Out []byte
 
-	// Learned is the number of examples that the call has learned. Handlers set it if their method takes several
-	// examples, or does not count as an update.
+	// Learned is the number of examples that the call has learned. A call of a method that the service table counts as
+	// an update counts as at least one example anyway. So a handler only needs to set Learned if it learns several
+	// examples, or if its method is not counted as an update.
 	Learned int
 
 	// Limiter ends calls that take too long. If it is nil, there is no limit.
 	Limiter Limiter
 
-	// MaxOut is the size limit in bytes for the result of a method that takes a list of data. Zero means no limit.
+	// MaxOut is the size limit in bytes for the result, or 0 for no limit. The handlers of methods that take a list of
+	// data enforce it with CheckOut or CheckSize.
 	MaxOut int
 
 	// stepsSinceCheck counts the units of work passed to Steps since the last Check.
@@ -63,8 +65,8 @@ const (
 	lockedExclusive
 )
 
-// Begin prepares c for a call of a method that the service table declares with lock. model is the mutex that guards the
-// model.
+// Begin prepares c for a call. The parameter model is the mutex that guards the model, and lock is the lock mode that
+// the service table declares for the called method.
 func (c *Call) Begin(model *sync.RWMutex, lock service.Lock) {
 	c.model, c.declaredLock, c.lockHeld = model, lock, unlocked
 }
@@ -86,8 +88,8 @@ func (c *Call) Lock() { c.model.Lock(); c.lockHeld = lockedExclusive }
 // RLock locks the model for reading.
 func (c *Call) RLock() { c.model.RLock(); c.lockHeld = lockedShared }
 
-// Unlock releases the lock, if any. The node calls it after every handler,
-// however that ended.
+// Unlock releases the model's lock if the call holds it. The node calls Unlock after every handler, even if the handler
+// has failed or panicked.
 func (c *Call) Unlock() {
 	switch c.lockHeld {
 	case lockedShared:

@@ -17,8 +17,9 @@ type Limiter interface {
 const stepsPerCheck = 1024
 
 // Check returns an error if the call should end, because its client has disconnected or because it takes too long.
-// Handlers call it between the steps of long work, and return its error. If the model is not locked, Check may let
-// other calls run first. It never fails under the exclusive lock, which would leave a change half done. c may be nil.
+// Handlers call it between the steps of long work, and return its error. If the call does not hold the model's lock,
+// Check may let other calls run first. It never fails while the call holds the exclusive lock, because ending the call
+// then would leave a change half done. c may be nil.
 func (c *Call) Check() error {
 	if c == nil || c.Limiter == nil || c.lockHeld == lockedExclusive {
 		return nil
@@ -63,8 +64,8 @@ func (c *Call) Long() error {
 	return c.endErr
 }
 
-// CheckOut returns an error if the result in out, which is not in c.Out yet, is too
-// large. It also counts a step, as Steps does, for every few bytes of the result.
+// CheckOut returns an error if the result built so far is too large. The parameter out is c.Out with that result
+// appended. CheckOut also calls Steps, with one step for every 16 bytes by which the result has grown.
 func (c *Call) CheckOut(out []byte) error {
 	size := len(out) - len(c.Out)
 	if err := c.CheckSize(size); err != nil {

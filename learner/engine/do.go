@@ -63,8 +63,8 @@ func Do[A any, R Value](read func(r *mpack.Reader) (A, error), do func(A) (R, er
 	}
 }
 
-// Append0 returns the handler of a method without arguments. do appends the result itself, as lists and structures
-// require, and may return an error.
+// Append0 returns the handler of a method without arguments. The function do appends the encoded result to out itself,
+// which is necessary if the result is a list or a structure. Its signature may include an error result.
 func Append0[F func(out []byte) []byte | func(out []byte) ([]byte, error)](do F) Handler {
 	return func(c *Call) (err error) {
 		c.Acquire()
@@ -99,8 +99,8 @@ func Append1[A Value](do func(out []byte, a A) ([]byte, error)) Handler {
 	}
 }
 
-// readArg reads the next argument of c. If before is not nil, it returns that error instead, so that calls can be
-// chained.
+// readArg reads the next argument of c. The parameter before is the error from reading the previous argument. If it is
+// not nil, readArg reads nothing and returns it, so that a caller only has to check the last error.
 func readArg[A Value](c *Call, before error) (a A, err error) {
 	if before != nil {
 		return a, before

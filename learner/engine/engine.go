@@ -8,19 +8,20 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Factory builds an engine from its parsed configuration cfg. It returns the error types of package config.
+// Factory builds an engine from its parsed configuration cfg. It reports an invalid configuration with the error types
+// of package config.
 type Factory func(cfg *config.Value, env Env) (Engine, error)
 
 // Env describes the node to its engine.
 type Env struct {
-	// ID is this node's ip_port, by which shared rows name their owner.
+	// ID identifies this node, in the form ip_port. Rows that are shared with other nodes use it to name their owner.
 	ID string
 
 	// Cluster is set if the model will be mixed with those of other nodes.
 	Cluster bool
 
-	// Foreign is set if some nodes of the cluster may run the original Jubatus, so that the engine must keep its counts
-	// in the same way as the original.
+	// Foreign is set if some nodes of the cluster may run the original C++ Jubatus. The engine must then keep its
+	// counts, such as the document frequencies of features, in the same way as the original.
 	Foreign bool
 
 	// Peers gives access to the other nodes. It is nil outside a cluster.
@@ -28,31 +29,33 @@ type Env struct {
 	Now   func() time.Time
 	Log   *slog.Logger
 
-	// Predicted, if set, receives the label or value that a classifier or regression predicts for an example before it
-	// learns it. Slow methods predict only some examples. It is called with the model locked. Setting it makes the
-	// engine evaluate and learn the examples of a call one by one, in order.
+	// Predicted, if set, receives the label or value that a classifier or regression predicts for an example before
+	// learning that example. Slow learning methods predict only some examples. The engine holds the model's lock when
+	// it calls Predicted. If Predicted is set, the engine evaluates and learns the examples of a call one by one, in
+	// order.
 	Predicted func(label string, value float64)
 
 	// VersionBefore, if set, returns the number of the model's newest archived version that was made at or before the
 	// given time, or 0.
 	VersionBefore func(time.Time) uint64
 
-	// Clears returns how often the cluster's model was cleared or replaced. It may be nil, and must be called with the
-	// model locked, at least for reading.
+	// Clears returns how often the cluster's model was cleared or replaced. The function may be nil. Its caller must
+	// hold the model's lock, at least for reading.
 	Clears func() uint64
 
 	// Combine is set for an engine that answers no calls, but builds this node's model from the models that the nodes
-	// of another cluster have saved. Unpack is then called with each of these models. It adds the data that belong to
-	// this node, and replaces what all nodes share.
+	// of another cluster have saved. Unpack is then called with each of these models. From each, the engine adds the
+	// data that belong to this node, and takes over the part that all nodes share in place of its own.
 	Combine bool
 
-	// RemoteConfig is set if the configuration comes from another host. It may then only name files that all users of
-	// this machine can read, because its author could find out what the files contain.
+	// RemoteConfig is set if the configuration comes from another host. The configuration may then only name files that
+	// all users of this machine can read, because its author could use the engine to find out what the named files
+	// contain.
 	RemoteConfig bool
 }
 
-// Owns reports whether this node stores the data of key, if the cluster keeps that number of copies. A standalone node
-// stores all keys.
+// Owns reports whether this node stores the data of key, given that the cluster stores each key on as many nodes as the
+// parameter copies says. A standalone node stores all keys.
 func (e *Env) Owns(key []byte, copies int) bool { return e.Peers == nil || e.Peers.Owns(key, copies) }
 
 // Engine is a model with the methods that clients call on it. Unless stated
@@ -73,8 +76,8 @@ type Engine interface {
 	// Status reports the engine's own keys of get_status (shared lock).
 	Status(set func(key, value string))
 
-	// Mixables returns what MIX exchanges, in the order of the payloads. It
-	// always returns the same slice.
+	// Mixables returns the parts of the model that MIX exchanges, in the order in which their diffs appear in a MIX
+	// message. It always returns the same slice.
 	Mixables() []Mixable
 }
 
@@ -91,29 +94,30 @@ const (
 	FromPeer
 )
 
-// Keeper marks an Engine whose own data survive when it loads a peer's model, because it only takes the shared part of
-// that model. The node therefore need not replay its changes into the loaded model.
+// Keeper marks an Engine that, when it loads a peer's model, takes only the part that all nodes share, and keeps this
+// node's own data. The node therefore need not replay its own changes after loading a peer's model.
 type Keeper interface {
 	KeepsOwn()
 }
 
-// Mixable is a part of a model that nodes share by linear MIX. The mixer never
-// calls Diff and Put of a node's mixables concurrently.
+// Mixable is a part of a model that nodes share by linear MIX, in which one node collects the diffs of all nodes,
+// merges them with a Fold, and sends the result to all. The mixer never calls Diff and Put of a node's mixables
+// concurrently.
 type Mixable interface {
-	// Diff appends what this node has learned since the last MIX and marks it
-	// as sent (shared lock, so it must not change anything that handlers read).
+	// Diff appends to b what this node has learned since the last MIX, and marks that as sent. The caller only holds
+	// the shared lock, so Diff must not change anything that handlers read.
 	Diff(b []byte) []byte
 
 	// NewFold returns an empty accumulator of diffs, which does not access the
 	// model and needs no lock.
 	NewFold() Fold
 
-	// Put applies a folded diff (exclusive lock). What was sent is dropped;
-	// what was learned since stays for the next MIX. If the versions of diff
-	// and model differ, Put changes nothing and returns false.
+	// Put applies a folded diff, the merged diffs of all nodes (exclusive lock). It drops the local changes that Diff
+	// has marked as sent, and keeps those learned since then for the next MIX. If the versions of the diff and the
+	// model differ, Put changes nothing and returns false.
 	Put(r *mpack.Reader) (ok bool, err error)
 
-	// Version returns the number of diffs that have been put, for the log.
+	// Version returns how many diffs Put has applied. The number is used in log messages.
 	Version() uint64
 }
 
@@ -121,13 +125,13 @@ type Mixable interface {
 // folded diff lacks them, because they arrived too late or were not valid, the mixer calls Requeue before Put, so that
 // they are not lost.
 type Requeuer interface {
-	// Requeue marks what was sent as unsent, so that Put leaves all of it for
-	// the next MIX (exclusive lock).
+	// Requeue marks the changes that Diff has sent as unsent again, so that Put keeps all of them for the next MIX
+	// (exclusive lock).
 	Requeue()
 }
 
-// Compact is implemented by mixables, and by their folds, that also have a smaller format for
-// diffs. Put and Add read both.
+// Compact is implemented by a Mixable that can also write its diffs in a second, smaller format, and by its Fold.
+// Mixable.Put and Fold.Add then read both formats.
 type Compact interface {
 	// AppendCompact appends to b the same diff as Mixable.Diff or Fold.Append, but in the smaller format.
 	AppendCompact(b []byte) []byte
@@ -142,7 +146,7 @@ type Fold interface {
 	Append(b []byte) []byte
 }
 
-// Pusher is a Mixable that push mixers can exchange, too.
+// Pusher is a Mixable that also works with push mixers, which exchange diffs between pairs of nodes.
 type Pusher interface {
 	// PullArgument appends a description of what this node has received so far
 	// (shared lock).

@@ -7,9 +7,10 @@ import (
 )
 
 // Handle returns the handler of a method whose arguments need memory or preparation, such as data to convert. The
-// handler reads them into a state S by calling args in order, locks the model in the mode that the service table
-// declares for the method, and calls do, which appends the result. Only do is called with the model locked. Later calls
-// reuse the state, unless the call was large. A state that embeds Current receives the call.
+// handler first calls the functions in args in order, which read the arguments into a scratch value of type S, the
+// state. It then locks the model in the mode that the service table declares for the method, and calls do, which
+// appends the result. Only do runs with the model's lock held. Later calls reuse the state, unless this call's
+// arguments and result were large. If S embeds Current, its field Call is set to the call being executed.
 func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mpack.Reader, s *S) error) Handler {
 	const large = 1 << 18 // a state is not reused if the call's arguments and result have this many bytes
 	var pool sync.Pool    // holds unused *S values

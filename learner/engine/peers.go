@@ -5,11 +5,10 @@ import (
 	"errors"
 )
 
-// Peers gives engines access to the other nodes of a cluster, so that they can
-// store data on the nodes to which the hash ring assigns its key. Its methods
-// may wait for the network and must be called without the model lock, except
-// for Owns and Generation, which never wait. Clients may be sent the text of
-// errors.
+// Peers gives engines access to the other nodes of a cluster, so that they can store each piece of data on the nodes to
+// which the hash ring assigns its key. The methods may wait for the network and must be called without the model lock,
+// except for Owns and Generation, which never wait. The text of the errors that they return may be passed on to
+// clients.
 type Peers interface {
 	// NextID returns an id that is unique in the cluster. The first is 1.
 	NextID(ctx context.Context) (uint64, error)
@@ -26,14 +25,14 @@ type Peers interface {
 	// ring is known.
 	Generation() uint64
 
-	// Call calls a method on another node and returns the result. The arguments
-	// follow the cluster's name.
+	// Call calls a method on another node and returns the result. It sends the cluster's name as the first argument,
+	// followed by args.
 	Call(ctx context.Context, to Peer, method string, args ...[]byte) ([]byte, error)
 }
 
 // Peer is a node of the cluster.
 type Peer struct {
-	// ID is the node's ip_port, by which rows name their owners.
+	// ID identifies the node, in the form ip_port. Rows use it to name their owners.
 	ID string
 
 	// Addr is its ip:port, as used in messages.
@@ -43,8 +42,8 @@ type Peer struct {
 	Self bool
 }
 
-// Alone is the Peers of an engine that replays the changes of a node outside its cluster. It has no other nodes and no
-// ring.
+// Alone implements Peers for an engine that works on a cluster node's model without being connected to the cluster, for
+// example to replay that node's changes. It has no other nodes and no ring.
 type Alone struct{}
 
 var errNoOtherNodes = errors.New("there are no other nodes")

@@ -9,10 +9,12 @@ import (
 // Recorder receives the changes that calls make to the model, in order. Replaying them on an engine with the same model
 // and state makes the same changes again.
 type Recorder interface {
-	// Changed is called after each change, with the model still locked. A long call may make several changes, and
-	// unlock the model in between. It then ends with one more Change, which has no Method, even if the call fails.
+	// Changed is called after each change, while the model's exclusive lock is still held. A call that applies its
+	// argument in parts (see Call.Part) makes several changes, and unlocks the model in between. When such a call ends,
+	// even with an error, Changed is called once more, without the lock and with a Change that has no Method.
 	Changed(c Change)
-	// Between is called between two changes of one long call, with the model unlocked.
+	// Between is called after each change of a call that applies its argument in parts, once the model has been
+	// unlocked.
 	Between()
 }
 
@@ -25,8 +27,8 @@ type Change struct {
 
 	// Outside contains the nondeterministic values that the call has used, such as new ids and the time.
 	Outside []byte
-	// Call is 0 if this is the only change of its RPC call. If a long call makes several changes, they all have the
-	// same number here, which no other call has.
+	// Call is 0 if this is the only change of its RPC call. If a call applies its argument in parts (see Call.Part),
+	// all its changes have the same number here, and no other call has that number.
 	Call uint64
 	// Time is when the change was made, in nanoseconds since 1970, or 0 if the Recorder has to
 	// set it.
@@ -61,8 +63,9 @@ type changeRecording struct {
 	replayedValues *mpack.Reader
 }
 
-// Record makes c pass its changes to the Recorder to, as calls of method. call is a number that no other call has. Args
-// must already be set, and Recorded must be called when the handler has returned.
+// Record makes c record its changes as calls of method, and pass them to the given Recorder. The parameter call is a
+// number that identifies this call uniquely. c.Args must already be set, and the caller must call Recorded when the
+// handler has returned.
 func (c *Call) Record(to Recorder, method string, call uint64) {
 	r := &c.record
 	r.recorder, r.callID = to, call
@@ -85,14 +88,15 @@ func (c *Call) Repeat(change Change) {
 	c.record.replayedValues = &outside
 }
 
-// Repeated reports whether c replays a change. The handler must then make the same change to this node's model as
-// before, without calling other nodes. It must skip the checks of new input that precede locking the model: the change
-// has passed the checks of the release that recorded it.
+// Repeated reports whether c replays a recorded change. The handler must then make the same change to this node's model
+// as the original call, without calling other nodes. It must also skip the validation that it applies to new input
+// before locking the model, because the software version that recorded the change has already accepted the input.
 func (c *Call) Repeated() bool { return c.record.replayedValues != nil }
 
-// Instead declares that the next change is recorded as a call of method with args, which must change this node's model
-// in the same way. Handlers that also call other nodes use it, so that a replay stays local. Results of Number, Time
-// and Bytes so far are not recorded.
+// Instead makes the next change be recorded as a call of method with args, in place of the actual call. That substitute
+// must change this node's model in the same way as the actual call. Handlers that also call other nodes use Instead, so
+// that replaying the change does not call those nodes again. Any values that Number, Time and Bytes have returned so
+// far are dropped from the record.
 func (c *Call) Instead(method string, args ...[]byte) {
 	r := &c.record
 	if r.recorder == nil {
@@ -106,8 +110,9 @@ func (c *Call) Instead(method string, args ...[]byte) {
 	r.Outside, r.Time = r.Outside[:0], 0
 }
 
-// Part is called by a handler that applies its only argument, a list of length elements, in several steps. It makes the
-// next recorded change contain only the n elements of the current step, whose encoding is in elements.
+// Part is called by a handler whose only argument is a list, and that applies this list to the model in several steps.
+// It makes the next recorded change contain only the elements of the current step. The parameter elements is their
+// encoding, n is their number, and length is the length of the whole list.
 func (c *Call) Part(elements []byte, n, length int) {
 	r := &c.record
 	if r.recorder == nil || n == length {

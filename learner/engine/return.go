@@ -14,20 +14,22 @@ import (
 // Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX. A node that rejoins
 // its cluster with old data reconciles it with the data of the other nodes.
 type Returner interface {
-	// Return fetches what has changed while this node was away, and removes what was removed meanwhile. It also sends
-	// the other nodes what they lack. It is called before the node is active, when it is on the ring and answers other
-	// nodes, and again some seconds later, when all processes know the ring.
+	// Return reconciles this node's data with those of the other nodes when this node rejoins its cluster. It fetches
+	// what has changed while this node was away, removes what was removed meanwhile, and sends the other nodes what
+	// they lack. It is first called when the node is on the hash ring and answers other nodes, but is not yet active
+	// for clients. It is called again some seconds later, when all processes know the new ring.
 	//
-	// c has a context, the model and a recorder, but no method, and the model is not locked. After an error, the engine
-	// may lack changes of the nodes that the error names.
+	// c has a context, the model and a recorder, but no method. The caller does not hold the model's lock. If Return
+	// fails, the engine may lack changes from the nodes that the error names.
 	Return(c *Call) error
 }
 
 // Home is an Engine with data that MIX does not share, such as rows that only their owners store. It lets the node keep
 // these data when it loads a peer's model.
 type Home interface {
-	// KeepOwn is called before the model is replaced by that of a peer (shared lock). Afterwards,
-	// restore puts back the part that is not shared (exclusive lock).
+	// KeepOwn saves the data that MIX does not share. It is called with the shared lock held, before the model is
+	// replaced by that of a peer. After the replacement, the returned function restore is called with the exclusive
+	// lock held, and puts the saved data back.
 	KeepOwn() (restore func())
 }
 
@@ -103,9 +105,9 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	return answer, err
 }
 
-// isRealFailure reports whether err is a failure, as opposed to nil or the answer of a node that has nothing to compare
-// or, like the original Jubatus, lacks the method. It examines the text, because implementations of Peers need not keep
-// more of an error.
+// isRealFailure reports whether err means that a call to another node has failed. It returns false for nil, and for the
+// answer of a node that has nothing to compare or that, like the original Jubatus, lacks the method. It examines the
+// error's text, because an implementation of Peers need not preserve the error's type.
 func isRealFailure(err error) bool {
 	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Stateful is an Engine, or a part of one, with state that the original Jubatus's format of models has no place for:
-// random generators, the next id, and what was clustered last. What the engine learns later depends on this state.
+// Stateful is an Engine, or a part of one, with state that the model file format of the original Jubatus cannot store,
+// such as random generators, the next id, and what was clustered last. What the engine learns later depends on this
+// state.
 type Stateful interface {
 	// State passes each value of the state to s, always in the same order. If s is reading, that overwrites the values
 	// (exclusive lock). Otherwise it leaves them unchanged (shared lock).
