@@ -17,7 +17,8 @@ type Returner interface {
 	// Return reconciles this node's data with those of the other nodes when this node rejoins its cluster. It fetches
 	// what has changed while this node was away, removes what was removed meanwhile, and sends the other nodes what
 	// they lack. It is first called when the node is on the hash ring and answers other nodes, but is not yet active
-	// for clients. It is called again some seconds later, when all processes know the new ring.
+	// for clients. It is called again some seconds later, when all processes know the new ring, and may be called
+	// at later times too, whenever the copies may have diverged.
 	//
 	// c has a context, the model and a recorder, but no method. The caller does not hold the model's lock. If Return
 	// fails, the engine may lack changes from the nodes that the error names.
