@@ -13,9 +13,10 @@ import (
 // secureConn encrypts a new connection and presents the token, as the options say. If that
 // fails, it closes the connection.
 func (c *Client) secureConn(ctx context.Context, nc net.Conn) (net.Conn, error) {
-	stop := context.AfterFunc(ctx, func() { nc.Close() })
-	defer stop()
 	raw := nc
+	stop := context.AfterFunc(ctx, func() { raw.Close() })
+	defer stop()
+
 	if c.opt.TLS != nil {
 		if config := c.opt.TLS(); config != nil {
 			t := sock.NewTLS(nc, nil, c.opt.RawSyscalls, config)
