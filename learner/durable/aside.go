@@ -17,11 +17,14 @@ import (
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
 
-// A model that is about to be replaced is set aside in a subdirectory, which is a state directory
-// itself. Its files are hard links, so that nothing is copied.
+// unmergedPrefix begins the names of the set-aside directories that are never deleted automatically.
+//
+// A model that is about to be replaced is set aside in a subdirectory, which is a state directory itself. Its files are
+// hard links, so that nothing is copied.
 const unmergedPrefix = "unmerged-"
 
-// asideKinds gives, for each retention, the prefix of the directories' names and how many of the latest are kept.
+// asideKinds gives, for each retention policy, the prefix of the names of the set-aside directories, and how many of
+// the newest such directories are kept.
 var asideKinds = map[replica.Retention]struct {
 	prefix string
 	kept   int
@@ -34,7 +37,8 @@ var asideKinds = map[replica.Retention]struct {
 func formatDirTime(t time.Time) string { return t.UTC().Format("20060102T150405.000000") }
 
 // SetAside preserves the present model before it is replaced, and returns the directory that contains it. dir is empty
-// if the model has not changed since it was cleared. Unless forever is set, later calls delete the directory.
+// if the model has not changed since it was cleared. Unless forever is set, the directory is deleted once two newer
+// models have been set aside in the same way.
 func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, err error) {
 	keep := replica.Previous
 	if forever {
@@ -64,15 +68,17 @@ func (c *checkpointer) isUnchangedSinceClear() bool {
 	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.epochStart+1
 }
 
-// flushBeforeSettingAside brings the files up to date with the model, so that the links to them preserve all of it.
+// flushBeforeSettingAside brings the checkpoint and the journal on disk up to date, so that hard links to their files
+// preserve the whole present model.
 func (c *checkpointer) flushBeforeSettingAside(ctx context.Context) {
 	if err := c.Flush(ctx); err != nil {
 		c.Log.Warn("the model that is set aside may lack its latest changes: " + err.Error())
 	}
 }
 
-// setAsideAtJournalCut links the last checkpoint and the journal into a new subdirectory. cut ends the journal's
-// present segment. If that fails, the segment is linked while it still grows. The caller holds c.writeLock.
+// setAsideAtJournalCut hard-links the last checkpoint and the journal into a new subdirectory. It first calls cut,
+// which must end the journal's present segment. If cut fails, that segment is linked anyway although it still grows,
+// and aside.Shared is set. The caller must hold c.writeLock.
 func (c *checkpointer) setAsideAtJournalCut(keep replica.Retention, cut func() (checkpointInfo, error)) (aside replica.Aside, err error) {
 	x, err := cut()
 	if err != nil {
@@ -92,8 +98,8 @@ func (c *checkpointer) deleteOldSetAsideDirs(prefix string, kept int, newest str
 	entries, err := os.ReadDir(c.Dir)
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
 
-	// Names that sort after newest were made while the clock was ahead. Treat them as the oldest, or they would
-	// displace all later models.
+	// The names contain the time, so those that sort after newest were made while the clock was ahead. Treat them as
+	// the oldest. Otherwise they would be kept, and the models that are set aside later would be deleted instead.
 	future := slices.IndexFunc(entries, func(e os.DirEntry) bool { return e.Name() > newest })
 	if future >= 0 {
 		entries = slices.Concat(entries[future:], entries[:future])
@@ -105,8 +111,8 @@ func (c *checkpointer) deleteOldSetAsideDirs(prefix string, kept int, newest str
 	return err
 }
 
-// hardLinkStateFiles links the last checkpoint and the journal before the record next into the subdirectory name, and
-// returns its path. It replaces an existing directory with that name.
+// hardLinkStateFiles hard-links the last checkpoint, and the journal up to but not including record number next, into
+// the subdirectory with the given name. It returns the subdirectory's path, and replaces any existing one.
 func (c *checkpointer) hardLinkStateFiles(name string, next uint64) (string, error) {
 	// Build it under a temporary name, so that a crash leaves no incomplete directory that looks valid.
 	dir, temporary := filepath.Join(c.Dir, name), filepath.Join(c.Dir, "aside.tmp")

@@ -41,8 +41,9 @@ func modelStaysValid(typ string, before, after *config.Value) bool {
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
 }
 
-// fixedConfigParts returns the parts of the configuration c that must not change, apart from its columns: those in
-// "parameter", and the rest.
+// fixedConfigParts returns the parts of the configuration c that must not change while a model is kept. parameter has
+// those under the key "parameter", and rest has all others. Neither includes "columns", which callers compare
+// separately.
 func fixedConfigParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	c = itemsconfig.Without(c).Without("columns")
 	parameter, _ = c.Member("parameter")
@@ -102,8 +103,9 @@ func (e *configMismatchError) listAdjustableParameters() string {
 	return ". Only these parameters can change without a new model: " + strings.Join(list, ", ")
 }
 
-// reconfigure restores the model with the old configuration in other, under which the journal was written. It then
-// writes a checkpoint with the present configuration, and returns the number of the next record.
+// reconfigure carries the stored model over to a changed configuration. It restores the model with the old
+// configuration, other.text, under which the journal was written. It then writes a checkpoint with the present
+// configuration, and returns the number of the next record.
 func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) (next uint64, err error) {
 	before, err := config.Parse([]byte(other.text))
 	if err != nil || r.Build == nil || !modelStaysValid(r.Service.Type, before, r.Config) {
@@ -129,8 +131,8 @@ func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) 
 	return next, r.checkpoints.writeCheckpointAt(next)
 }
 
-// canLoadCheckpoint reports whether the engine can load the checkpoint f and replay the journal after it, once it uses
-// the column declarations in f.
+// canLoadCheckpoint reports whether the engine can load the checkpoint f and replay the journal after it, provided that
+// the engine is switched to the column declarations that are stored in f.
 func (c *checkpointer) canLoadCheckpoint(f *modelfile.File) bool {
 	saved, err := config.Parse([]byte(f.System.Config))
 	if err != nil || !declared.Compatible(saved, c.Config) {
@@ -140,8 +142,8 @@ func (c *checkpointer) canLoadCheckpoint(f *modelfile.File) bool {
 }
 
 // applyColumnDeclarations gives a restored model the column declarations to use from now on. If they differ from those
-// with which the journal was written, it writes a checkpoint before the record next, so that a later replay uses the
-// right declarations for each record.
+// with which the journal was written, it writes a checkpoint that covers all records before number next, so that a
+// later replay does not apply the old declarations to new records.
 func (r *restorer) applyColumnDeclarations(next uint64) error {
 	changed, err := r.useRestoredColumnDeclarations()
 	if err != nil {

@@ -44,8 +44,8 @@ func (c *checkpointer) rotateJournalAndCopyModel(m memoryUsage) (snapshot, error
 	return c.copyModel(x, m)
 }
 
-// copyModel returns a copy of the model for the checkpoint x, which the caller must pass to writeSnapshot. The caller
-// keeps clients' updates out, but MIX can still change the model, so copyModel also takes the model's lock.
+// copyModel returns a copy of the model for the checkpoint x. The caller must pass the copy to writeSnapshot, and must
+// block clients' updates during the call. MIX can still change the model, so copyModel also takes the model's lock.
 func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, err error) {
 	s = snapshot{checkpointInfo: x, start: time.Now()}
 	defer func() {
@@ -71,8 +71,8 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 // writeSnapshot writes s to disk as the latest checkpoint.
 func (c *checkpointer) writeSnapshot(s snapshot) error {
 	defer c.copyBytes.Store(0)
-	// CheckSpace keeps a reserve of disk space free. A new server's small first checkpoint may use that reserve, as the
-	// journal does.
+	// CheckSpace fails unless a reserve of disk space would remain free. Skip it for the small first checkpoint of a
+	// new server, which may use that reserve, as the journal does.
 	if c.last.Load() != nil || s.size > smallModelBytes {
 		if err := saves.CheckSpace(c.Dir, s.size); err != nil {
 			return err
@@ -108,9 +108,9 @@ func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
 	}
 }
 
-// checkpointUnjournaledModel writes a checkpoint of a model that replaying the journal would not reproduce. It skips
-// one record number, so that the records before and after it are never replayed together. The caller keeps updates out
-// by shutting the gate.
+// checkpointUnjournaledModel writes a checkpoint of a model that replaying the journal would not reproduce. It leaves a
+// gap of one record number in the journal, so that a replay from an older checkpoint cannot run on into the records
+// that follow this one. The caller must have shut the gate to block updates.
 func (c *checkpointer) checkpointUnjournaledModel() error {
 	stats := c.rec.journal.Stats()
 	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary()}, memoryAtLastGC())
@@ -123,8 +123,8 @@ func (c *checkpointer) checkpointUnjournaledModel() error {
 	return c.rec.setUnsavedModelError(err)
 }
 
-// writeCheckpointAt writes a checkpoint of the present model, which has all changes before the record next. The store
-// must not be in use.
+// writeCheckpointAt writes a checkpoint of the present model, which must contain all changes before record number next.
+// The store must not be serving calls.
 func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	s, err := c.copyModel(checkpointInfo{nextRecord: next, growthPerJournalByte: 1}, memoryAtLastGC())
 	if err != nil {
@@ -136,8 +136,8 @@ func (c *checkpointer) writeCheckpointAt(next uint64) error {
 }
 
 // load replaces the model by that of the checkpoint that precedes the record number next, and returns the name of the
-// cluster that has written it. It fails unless the checkpoint's configuration is compatible with the server's, or is
-// exactly the text in other.
+// cluster that has written it. It fails unless the checkpoint's configuration is compatible with the server's, or its
+// JSON text equals the argument other.
 func (c *checkpointer) load(next uint64, other string) (cluster string, err error) {
 	f, state, err := checkpoint.Read(c.Dir, next)
 	if err != nil {
@@ -179,8 +179,8 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	return o.Cluster, nil
 }
 
-// beginReplay is called after a checkpoint has been loaded, and records how much memory it uses. After replaying the
-// journal, the caller passes the number of bytes that it has read to done.
+// beginReplay is called after a checkpoint has been loaded, and measures how much memory the loaded model uses. After
+// replaying the journal, the caller must call done with the number of journal bytes that it has read.
 func (c *checkpointer) beginReplay() (done func(read int64)) {
 	last := *c.last.Load()
 	if last.size > smallModelBytes {

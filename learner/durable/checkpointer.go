@@ -73,11 +73,12 @@ type checkpointInfo struct {
 }
 
 const (
-	// checkpointPeriod is the default of Options.Period. Replaying the calls since a checkpoint takes at most as long
-	// as they did, so it also bounds the time of a restart.
+	// checkpointPeriod is the default of Options.Period. It also bounds the time of a restart, because replaying the
+	// calls since a checkpoint takes at most as long as executing them originally did.
 	checkpointPeriod = 5 * time.Minute
 	// checkpointBytes and checkpointRecords make a checkpoint due before its period has passed, once the journal has
-	// grown by this number of bytes or records. They do not apply while the model is larger than the journal's growth.
+	// grown by this number of bytes or records. They only apply once the journal has also grown by at least the size of
+	// the last checkpoint.
 	checkpointBytes   = 256 << 20
 	checkpointRecords = 1_000_000
 	// pauseTimeDivisor limits the time for which updates wait for checkpoints to 1/pauseTimeDivisor of all time.
@@ -87,18 +88,19 @@ const (
 	idlePollFactor = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
-	// memoryRetryPeriod takes the place of retryPeriod if there was no memory, because finding that out costs a garbage
-	// collection.
+	// memoryRetryPeriod takes the place of retryPeriod if there was too little memory for a copy of the model. It is
+	// longer, because each check of the memory costs a garbage collection.
 	memoryRetryPeriod = time.Minute
 )
 
-// isDue reports whether it is time for the checkpoint after c. next and written are the journal's present record number
-// and total bytes. changed is set if MIX has changed the model since c.
+// isDue reports whether it is time for the checkpoint after c. next is the number of the journal's next record, and
+// written is the total number of bytes written to the journal. changed is set if MIX has changed the model since c.
 func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
 	age, grown := now.Sub(c.at), written-c.journalBytes
 	long := (grown >= checkpointBytes || next >= c.nextRecord+checkpointRecords) && grown >= c.size
 	outdated := next > c.nextRecord || changed
-	// The last checkpoint's pause of updates must remain a small share of the time since then.
+	// The last checkpoint has blocked updates for c.updatePause. Wait until that is only a small fraction of the time
+	// that has passed since.
 	pauseAmortized := age >= pauseTimeDivisor*c.updatePause
 	return outdated && (age >= period || long) && pauseAmortized
 }
@@ -248,8 +250,8 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 	return c.rec.gate.runWhileShut(ctx, do)
 }
 
-// rotateJournal begins a new segment of the journal, and describes a checkpoint that would have all changes before that
-// segment.
+// rotateJournal begins a new segment of the journal, and returns the description of a checkpoint that would have all
+// changes before that segment. It does not write that checkpoint.
 func (c *checkpointer) rotateJournal(ctx context.Context) (x checkpointInfo, err error) {
 	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.rotateJournal(c.last.Load().nextRecord); return err })
 	return x, err
@@ -315,7 +317,7 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 }
 
 // Kept returns the changes, as a version vector, that the present model and all checkpoints on disk contain. The server
-// thus has them after any restart. The model must be locked.
+// thus has them after any restart. The caller must hold the model's lock.
 func (c *checkpointer) Kept() changes.Set {
 	return c.Shared.Changes.Intersection(c.last.Load().inAllCheckpoints)
 }

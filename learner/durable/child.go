@@ -32,12 +32,14 @@ func (c *checkpointer) childProcessDir() string { return filepath.Join(c.Dir, "n
 
 var errModelReplaced = errors.New("another model was loaded")
 
-// writeNextCheckpoint writes the next checkpoint. If child is set and the model is large, a child process does the work.
+// writeNextCheckpoint writes the next checkpoint. If child is set, a large model's checkpoint is written by a child
+// process where possible.
 func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) error {
 	last := c.last.Load()
 
 	// Check the disk space first, before calls have to wait or a process is started. If there is too little, also
-	// suspend a best-effort journal, which would otherwise fill the disk.
+	// suspend the journal if it is best-effort (see journalRecorder.bestEffort), because it would otherwise fill the
+	// disk.
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		c.rec.suspend(err)
 		return err
@@ -77,8 +79,9 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 // maxMixWait is how long a checkpoint waits for a MIX to end.
 const maxMixWait = 30 * time.Second
 
-// awaitMix waits until the MIX in progress, if any, has ended. A checkpoint does not record which diff was sent, so the
-// result of that MIX could not be replayed after it.
+// awaitMix waits until the MIX in progress, if any, has ended, but at most for maxMixWait. A checkpoint does not record
+// which diff the server has sent. If it were made during a MIX, the result of that MIX could therefore not be replayed
+// on top of it.
 func (c *checkpointer) awaitMix(ctx context.Context) {
 	limit := time.Now().Add(maxMixWait)
 	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.needsCheckpoint() {
@@ -103,7 +106,8 @@ func (c *checkpointer) checkpointInChildProcess(ctx context.Context, last *check
 }
 
 // adoptChildProcessCheckpoint verifies the checkpoint that the child process has written, and links it into the state
-// directory. x describes the cut of the journal, and start is when the work began.
+// directory. x is the result of prepareChildProcessDir, last is the previous checkpoint, and start is when the work
+// began.
 func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
@@ -137,8 +141,8 @@ func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *check
 	return err
 }
 
-// prepareChildProcessDir starts a new segment of the journal, and links the checkpoint last and the segments since then
-// into childProcessDir.
+// prepareChildProcessDir starts a new segment of the journal, and hard-links last, the previous checkpoint, and the
+// completed segments after it into childProcessDir. It returns the description of the checkpoint to be written.
 func (c *checkpointer) prepareChildProcessDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()

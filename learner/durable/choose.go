@@ -18,14 +18,14 @@ import (
 )
 
 // The default state directories of a cluster's servers on one machine share a folder. Each is named after the address
-// of the server that used it last. But a server's identity is its directory, so it can continue with one that has
-// another name.
+// of the server that used it last. A server's identity comes from the contents of its directory, not from its address,
+// so a server can take over a directory that is named after another address.
 
 // retiredSuffix ends the name of a directory that was set aside, and that no server uses anymore.
 const retiredSuffix = ".old"
 
-// chooseAndLock locks the state directory. If the user has not chosen that directory (Options.Default), it may first
-// take over an unused one that another server on this machine has left, by renaming it.
+// chooseAndLock locks the state directory. If Options.Default is set, which means that the user has not chosen the
+// directory, it may first take over an unused one that another server on this machine has left, by renaming it.
 func (d *stateDirectory) chooseAndLock() error {
 	if !d.Default {
 		return d.createAndLock()
@@ -79,8 +79,9 @@ func (d *stateDirectory) recoveryAdviceText() string {
 	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
 }
 
-// rankForTakeover rates how suitable dir, an existing default state directory, is for this server to take over.
-// Directories of release e1f43a6 can only be judged by the cluster id in their lock file.
+// rankForTakeover rates how suitable dir, an existing default state directory, is for this server to take over. If
+// Options.Rank cannot tell, as for directories that the old release e1f43a6 (a commit hash) has written, it judges by
+// the cluster id in the lock file.
 func (d *stateDirectory) rankForTakeover(dir string) member.Rank {
 	if d.Rank != nil {
 		if r := d.Rank(dir); r != member.Unknown {
@@ -96,11 +97,11 @@ func (d *stateDirectory) rankForTakeover(dir string) member.Rank {
 	return member.Foreign
 }
 
-// takeOverUnusedDir takes over the state directory of a server that is not running. It prefers one whose server the
-// cluster's manifest lists in its roster, and then the most recently written.
+// takeOverUnusedDir takes over the state directory of a server that is not running. It prefers the directory of a
+// server in the roster, the list of members in the cluster's manifest, and then the most recently written one.
 //
-// swap is set if this server already has a directory, which the roster does not list. That one is only exchanged for a
-// listed one.
+// swap is set if this server already has a directory, but one that belongs to no server in the roster. That directory
+// is only exchanged for one that does.
 func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	folder := filepath.Dir(d.Dir)
 	all, _ := listStateDirs(folder) //nolint:errcheck // createAndLock reports an unusable folder
@@ -118,8 +119,8 @@ func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	}
 }
 
-// takeOver renames dir to this server's directory, unless a process uses it, and reports whether it did. If swap is
-// set, the present directory gets the name of dir.
+// takeOver renames dir to d.Dir, unless another process has locked dir, and reports whether it has done so. If swap is
+// set, d.Dir already exists, and the two directories exchange their names.
 func (d *stateDirectory) takeOver(dir string, swap bool) bool {
 	f, err := lockDir(dir, 0)
 	if err != nil {

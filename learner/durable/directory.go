@@ -55,7 +55,8 @@ const lockTimeout = 10 * time.Second
 // isDiskError reports whether err comes from the file system, which may be full, read-only or not mounted yet.
 func isDiskError(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
 
-// acquire chooses and locks the directory. It waits for a default directory that another process holds.
+// acquire chooses and locks the directory. If Options.Default is set and another process holds the lock, it retries for
+// up to lockTimeout.
 func (d *stateDirectory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {

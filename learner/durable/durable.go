@@ -54,8 +54,8 @@ type Options struct {
 
 	// ID is the cluster's id. It is only used with Default.
 	ID string
-	// Rank, if it is not nil, rates how well an existing default directory suits this server, which takes over the best
-	// one.
+	// Rank, if it is not nil, rates how well an existing default directory suits this server. The server takes over the
+	// one with the best rank.
 	Rank func(dir string) member.Rank
 	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
 	Locked func() error
@@ -76,7 +76,8 @@ type Options struct {
 
 	// Cluster is the name of the server's cluster, or empty if it is standalone.
 	Cluster string
-	// Foreign is the value of engine.Env.Foreign, which is recorded in each checkpoint.
+	// Foreign is set if some servers of the cluster may run the original C++ Jubatus, as in engine.Env.Foreign. It is
+	// recorded in each checkpoint.
 	Foreign bool
 	// Mixing returns the functions that replay a recorded MIX on the given engine.
 	Mixing func(engine.Engine) Mixing
@@ -89,12 +90,12 @@ type Options struct {
 	// Floor returns the cluster's low-water mark: the changes that all its models must contain. The journal keeps the
 	// records of all later changes. If Floor is nil, the journal only reaches back to the oldest checkpoint.
 	Floor func(ctx context.Context) (changes.Floor, error)
-	// First returns the version of the empty model with which the server begins in a new directory. It is nil if the
-	// model is never replaced by that of another server.
+	// First returns the version of the empty model with which the server begins in a new directory. The field is nil
+	// for a server whose model is never replaced by that of another server.
 	First func(ctx context.Context) (changes.Model, error)
 
-	// Build returns an engine for an earlier configuration, with which the journal in the directory was written. If it
-	// is nil, the configuration must not change.
+	// Build returns an engine for an earlier configuration, so that a journal that was written with that configuration
+	// can be replayed. If Build is nil, the configuration must not change.
 	Build func(*config.Value) (engine.Engine, error)
 	// Checkpoint runs a child process that calls Repeat on a Store with the directory dir. If it is nil, calls wait
 	// while large models are copied.
@@ -115,7 +116,8 @@ type Store struct {
 	// restored is set once Open has succeeded, and the server can answer calls.
 	restored atomic.Bool
 
-	// openError is why Open is waiting for the disk. It is outdated once the store has a checkpoint.
+	// openError is the disk error because of which Open is waiting. It is never reset, and must be ignored once the
+	// store has a checkpoint.
 	openError atomic.Pointer[error]
 }
 
@@ -195,8 +197,8 @@ func (s *Store) tryOpen(ctx context.Context) error {
 	return nil
 }
 
-// Restore only restores the model from the directory. The store cannot be opened afterwards.
-// Text then has the column declarations with which the model was learned.
+// Restore restores the model from the directory, without starting to record changes. The store cannot be opened
+// afterwards. Restore sets s.Text to the configuration with the column declarations with which the model was learned.
 func (s *Store) Restore(ctx context.Context) error {
 	err := s.restoreOffline(ctx, restoreToRead)
 	s.Text = s.journalRecorder.declarations.Present().Text
@@ -205,8 +207,8 @@ func (s *Store) Restore(ctx context.Context) error {
 
 // Repeat restores the model from the directory, and writes a checkpoint of it. The store cannot be opened afterwards.
 //
-// If the journal ends within a MIX, the checkpoint has the model from before that, because a model does not record
-// which diff was sent. Repeat fails if a call fails in the replay that had succeeded when it was made.
+// If the journal ends during a MIX, the checkpoint has the model from before that MIX, because a checkpoint cannot
+// record which diff was sent. Repeat returns an error if a call that originally succeeded fails in the replay.
 func (s *Store) Repeat(ctx context.Context) error { return s.restoreOffline(ctx, restoreToCheckpoint) }
 
 // restoreOffline restores the model without opening the store.
@@ -230,14 +232,15 @@ func (s *Store) Close() error {
 	return errors.Join(s.checkpointer.stop(), s.journalRecorder.journal.Close(), s.directory.lock.Close())
 }
 
-// Clear empties the model, because the cluster has begun the given epoch. If the disk is full, that is journaled later.
+// Clear empties the model, because the cluster has begun the given epoch. If the disk is full, the model is still
+// emptied, and the clear is journaled later.
 func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.clear(ctx, epoch) })
 }
 
 // ClearOutdated clears the model if Options.Floor shows that the cluster's model was cleared or replaced while this
-// server was away. Other engines lose their outdated data when they adopt another server's model, so only an
-// engine.Keeper needs this.
+// server was away. It does nothing unless the engine is an engine.Keeper, which keeps its own data when it adopts
+// another server's model. Other engines lose their outdated data in the adoption anyway.
 func (s *Store) ClearOutdated(ctx context.Context) error {
 	if !s.replica.Rejoin.Keeps || s.Floor == nil {
 		return nil

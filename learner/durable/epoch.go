@@ -10,13 +10,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file records that the model was cleared or replaced.
+// This file records that the model was cleared or replaced. An epoch is the period from one such event to the next.
 
 // clearMethod is the name under which the clearing of the model is journaled.
 const clearMethod = "clear"
 
-// recordClear journals c as the beginning of the present epoch, so that earlier changes are never replayed into a later
-// model. reset is set if the versions of the mixables were reset, too. The model is locked.
+// recordClear journals c as the clear that begins the present epoch, so that earlier changes are never replayed into a
+// later model. reset is set if the versions of the mixables were reset, too. The caller must hold the model's lock.
 func (r *journalRecorder) recordClear(c engine.Change, reset bool) {
 	c.Method, c.Outside = clearMethod, mpack.AppendUint(nil, r.Shared.Clears)
 	if reset {
@@ -33,10 +33,10 @@ func (r *journalRecorder) recordClear(c engine.Change, reset bool) {
 	r.record(c)
 }
 
-// replayClear restores the epoch and the column declarations from c, the record with the given number, which
-// recordClear has written. The engine has already been cleared. The model is locked.
+// replayClear restores the epoch and the column declarations from c, a record that recordClear has written. number is
+// its record number. The caller must have cleared the engine already, and must hold the model's lock.
 func (r *journalRecorder) replayClear(number uint64, c engine.Change) error {
-	// Earlier releases record no declarations with a clear, so the present ones are the default.
+	// Keep the present column declarations if the record has none, as is the case with those of earlier releases.
 	learned := r.declarations.Present()
 	if c.N == 0 && len(c.Args) > 0 {
 		var err error
@@ -57,7 +57,7 @@ func (r *journalRecorder) replayClear(number uint64, c engine.Change) error {
 }
 
 // installModelVersion installs a model by calling commit, unless that is nil, and sets the model's version. since is
-// the number of the journal record with which that model's epoch began. The model is locked.
+// the number of the journal record with which that model's epoch began. The caller must hold the model's lock.
 func (r *journalRecorder) installModelVersion(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
@@ -111,8 +111,8 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil:
-		// Nothing needs to be replayed or cleared. This engine keeps its own data when it adopts a model, and finds out
-		// about a missed clear when it compares them with other servers' data.
+		// Nothing needs to be replayed or cleared. This engine keeps its own data when it adopts a model. If it has
+		// missed a clear, it finds that out when it compares its data with those of other servers.
 	case rejoin.Keeps && r.bestEffort && r.receivedMixResult.Load():
 		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
 		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
@@ -128,9 +128,9 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	return replayed, nil
 }
 
-// dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that its earlier
-// changes are never replayed. It also clears the data that the engine has kept through the adoption. The caller has
-// blocked all updates.
+// dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that the server's
+// earlier changes are never replayed. If the engine keeps its own data when it adopts another server's model, those
+// data are cleared, too. The caller must have blocked all updates.
 func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()

@@ -10,12 +10,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 )
 
-// updateGate keeps calls that change the model apart from checkpoints, which must contain either all effects of a call
-// or none. The model's lock is not enough: for example, a call counts features while it converts its data, and learns
-// the data later.
+// updateGate keeps calls that change the model from overlapping with checkpoints, which must contain either all effects
+// of a call or none. The model's lock is not enough, because a call can change the model in several steps: for example,
+// it counts features while it converts its data, and learns the data later.
 //
-// Calls wait at the gate only for a limited time, because a call that is inside may take long. While they wait, they
-// give their threads to reads and to the calls that are inside.
+// A call is inside the gate while it executes. New calls wait at a closing gate only for a limited time, because a call
+// that is inside may take long. While they wait, they give their threads to read-only calls and to the calls that are
+// inside.
 type updateGate struct {
 	// inside is read-locked by each call that is inside, and write-locked while the gate is shut.
 	inside sync.RWMutex
@@ -32,7 +33,8 @@ type closeAttempt struct {
 	// opened is closed when the gate is open again.
 	opened chan struct{}
 
-	// deadline is when the attempt gives up. Calls then stop waiting for it, unless the gate is shut.
+	// deadline is when the attempt gives up. Waiting calls then enter, unless the attempt has succeeded in shutting the
+	// gate.
 	deadline time.Time
 
 	// yieldBetweenParts is set if a long update, which unlocks the model between its parts, should pause at the next
@@ -54,8 +56,8 @@ type Pauser interface {
 	Pause(wait func()) error
 }
 
-// enter waits until the gate is open, and enters it. The caller must call leave, also after an error, which means that
-// the call should end.
+// enter waits until the gate is open, and enters it. An error means that the call should end without being executed.
+// The caller must call leave even after an error.
 func (g *updateGate) enter(call Pauser) error {
 	if g.closing.Load() == nil && g.inside.TryRLock() {
 		return nil
@@ -70,8 +72,8 @@ func (g *updateGate) enter(call Pauser) error {
 
 func (g *updateGate) leave() { g.inside.RUnlock() }
 
-// pauseBetweenUpdateParts is called between two parts of a call. If the gate is closing for a MIX, the call leaves,
-// waits, and enters again.
+// pauseBetweenUpdateParts is called between two parts of a long update, which unlocks the model between its parts. If
+// the gate is closing for a MIX, the update leaves the gate, waits for it to reopen, and enters again.
 func (g *updateGate) pauseBetweenUpdateParts() {
 	if c := g.closing.Load(); c != nil && c.yieldBetweenParts {
 		g.leave()

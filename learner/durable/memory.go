@@ -10,13 +10,13 @@ import (
 	"runtime/metrics"
 )
 
-// A checkpoint needs memory for a copy of the model, and so does loading it. The size of the copy is
-// only known once it is made, when it is too late, so it is estimated from above. If it may not fit,
-// the checkpoint is skipped: the journal grows, but nothing is lost.
+// Writing a checkpoint needs memory for a copy of the model, and so does loading one. The exact size of the copy is
+// only known once it has been allocated, which is too late, so an upper estimate is used. If the copy may not fit, the
+// checkpoint is skipped: the journal grows, but nothing is lost.
 
 const (
-	// maxGrowth limits the expected growth of a checkpoint, in bytes for each byte that the journal or the heap has
-	// grown.
+	// maxGrowth is the most bytes by which a checkpoint is expected to grow for each byte by which the journal or the
+	// heap has grown.
 	maxGrowth = 10
 	// childMemoryFactor is how much memory a child process needs for a checkpoint, as a multiple of the model's.
 	childMemoryFactor = 3
@@ -67,10 +67,11 @@ func (m memoryUsage) fitsChildProcess(size int64) bool {
 }
 
 // estimateNextSize returns an upper estimate of the size of the checkpoint after c. written is the journal's total
-// number of bytes, and m the present memory.
+// number of bytes, and m the present memory usage.
 //
 // A checkpoint grows at least as much as the heap does. It can grow more, because it repeats names that the heap stores
-// only once. The size of c and the growth of the journal indicate by how much.
+// only once. How much more is estimated both from the ratio of c's size to the heap at that time, and from the growth
+// of the journal since c.
 func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 	before := cmp.Or(c.heapBytes, c.size, 1)
 	grown := float64(max(m.used-before, 0))
@@ -102,8 +103,8 @@ func (c *checkpointInfo) computeGrowthPerJournalByte(last *checkpointInfo) {
 	}
 }
 
-// nextModelCopyCapacity returns how much memory to reserve for the next copy of the model. A copy that outgrows its
-// buffer is moved, which needs memory for both and keeps the garbage collector waiting.
+// nextModelCopyCapacity returns how much memory to reserve for the next copy of the model. If the copy outgrows its
+// buffer, it is moved to a larger one, which needs memory for both buffers and keeps the garbage collector waiting.
 func (c *checkpointInfo) nextModelCopyCapacity(written int64, m memoryUsage) int64 {
 	// Without a memory limit, use the last checkpoint's size. An estimate from the heap could be wrong, because the
 	// heap may also contain other models.
@@ -120,8 +121,9 @@ func (c *checkpointer) CheckMemory() error {
 	return err
 }
 
-// checkMemory measures the memory, and returns an errNoMemoryForCopy if a copy of the model may not fit. Otherwise it
-// returns free memory to the operating system if necessary, so that the copy does not push the process over its limit.
+// checkMemory measures the memory usage, and returns an error that wraps errNoMemoryForCopy if a copy of the model may
+// not fit. Otherwise it releases unused memory to the operating system if necessary, so that the copy does not push the
+// process over its limit.
 func (c *checkpointer) checkMemory() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)

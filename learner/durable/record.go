@@ -14,13 +14,14 @@ import (
 
 // A record of the journal encodes one engine.Change: its time, the method's name, the number that identifies the call,
 // the number of arguments, their size and the arguments themselves. The values that did not come from the client
-// follow, such as new ids. A record without a method ends a call that was recorded in parts, reports that a call has
-// failed, or has the ring (see package replay).
+// follow, such as new ids. A record without a method marks the end of a call that was recorded in parts, reports that a
+// call has failed, or contains the hash ring (see package replay).
 //
-// Release e1f43a6 did not record failures. Its records are recognized by the number of arguments,
-// which it wrote in the shortest form: later releases write it as a uint8, which it can read, too.
+// The old release e1f43a6 (a commit hash) did not record failures. Its records are recognized by the encoding of the
+// number of arguments: it used MessagePack's shortest form, whereas later releases write a uint8. The old release can
+// read both forms.
 //
-// This is version 1. A record of a later version begins with an array whose first element is the version.
+// This is version 1 of the format. A record of a later version begins with an array whose first element is the version.
 
 const (
 	recordVersion = 1
@@ -75,11 +76,12 @@ func invalidRecordError(content []byte) error {
 	return cmp.Or(format.Check("the record", version, recordVersion), errRecord)
 }
 
-// MIX changes the model as well. The journal records these changes as calls of get_diff and put_diff, so that replaying
-// it after a checkpoint reproduces the present model.
+// MIX changes the model, just as clients' calls do. The journal records these changes as calls of get_diff and
+// put_diff, so that replaying it after a checkpoint reproduces the present model.
 //
-// A model that was taken from another server is not in the journal. Until there is a checkpoint of it, later results of
-// MIX do not fit the model that the journal leads to, so a replay skips them.
+// A model that was adopted from another server is not in the journal. Until there is a checkpoint of it, a replay
+// rebuilds the model from before the adoption. The results of later MIX rounds do not fit that model, so the replay
+// skips them.
 
 const (
 	getDiff = "get_diff"

@@ -38,8 +38,9 @@ type journalRecorder struct {
 	// wakeCheckpointer wakes an idle checkpointer.
 	wakeCheckpointer chan struct{}
 
-	// bestEffort is set if the state directory was provided by an agent, and not requested by the user. Disk errors
-	// then refuse no updates: these are not journaled, and a later checkpoint stores them.
+	// bestEffort is set if the state directory was provided by the agent that supervises the server, and not requested
+	// by the user. The server then keeps accepting updates after a disk error. It does not journal them, and a later
+	// checkpoint stores them.
 	bestEffort bool
 
 	// journal and the following three fields are set by open.
@@ -48,7 +49,8 @@ type journalRecorder struct {
 	// earlierRuns are the earlier lifetimes of the server's process whose records are still in the journal.
 	earlierRuns []processRun
 
-	// runID is the id of the present run, and runStart the number of its first record.
+	// runID identifies the present run, that is, this lifetime of the server's process. runStart is the number of the
+	// run's first record.
 	runID    uint64
 	runStart uint64
 
@@ -66,7 +68,7 @@ type journalRecorder struct {
 	// diffSent is set from sending a diff until the result of that MIX is in the model.
 	diffSent atomic.Bool
 
-	// receivedMixResult is set once this run has received the result of a MIX.
+	// receivedMixResult is set once this process has received the result of a MIX.
 	receivedMixResult atomic.Bool
 
 	// modelImported is set while the model is one that a standalone server, or one of another cluster, has left in the
@@ -130,8 +132,8 @@ func (r *journalRecorder) ignoreErrorIfBestEffort(err error) error {
 	return err
 }
 
-// suspend stops a best-effort journal until the next checkpoint, because of reason, and reports whether it is stopped.
-// It does nothing if reason is nil.
+// suspend stops journaling until the next checkpoint, and reports whether journaling is stopped. reason is the error
+// that makes this necessary. suspend does nothing, and returns false, if reason is nil or r.bestEffort is not set.
 func (r *journalRecorder) suspend(reason error) bool {
 	if !r.bestEffort || reason == nil {
 		return false
@@ -190,8 +192,8 @@ func (r *journalRecorder) Changed(c engine.Change) {
 	} else {
 		r.record(c)
 	}
-	// Skip changes without a method, such as the marker after the last record of a long call. They are recorded without
-	// the model's lock, which guards afterLastUpdate.
+	// Skip changes without a method, such as the end marker of a call that was recorded in several parts. They are
+	// recorded without the model's lock, which guards afterLastUpdate.
 	if c.Method != "" {
 		r.afterLastUpdate.Store(r.journal.Stats().Next)
 	}
@@ -205,8 +207,8 @@ func (r *journalRecorder) record(c engine.Change) {
 	}
 
 	wait.Wake(r.wakeCheckpointer)
-	// A change without a method, such as the marker after the last record of a long call, is recorded without the
-	// model's lock. It must therefore not use r.headerBuf and r.clock, which that lock guards.
+	// A change without a method, such as the end marker of a call that was recorded in several parts, is recorded
+	// without the model's lock. It must therefore not use r.headerBuf and r.clock, which that lock guards.
 	if c.Method == "" {
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendRecordHeader(nil, &c), c.Args)
@@ -230,7 +232,7 @@ func (r *journalRecorder) recordRing(now int64) {
 	}
 }
 
-// Sent records that the server has sent its diff for a MIX. The model is locked for reading.
+// Sent records that the server has sent its diff for a MIX. The caller must hold the model's lock for reading.
 func (r *journalRecorder) Sent() {
 	r.diffSent.Store(true)
 	if r.journalError() != nil {
@@ -240,8 +242,9 @@ func (r *journalRecorder) Sent() {
 	r.journal.Append(appendRecordHeader(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
 }
 
-// Mixed journals that result, a mixed diff, was added to the model. includesOwnDiff is set if it contains the diff that
-// this server has sent last. before is the version that the model had until then. The model is locked.
+// Mixed journals that result, a mixed diff, was added to the model. includesOwnDiff is set if result contains the diff
+// that this server has sent last. before is the version that the model had until then. The caller must hold the model's
+// lock.
 func (r *journalRecorder) Mixed(result []byte, includesOwnDiff bool, before changes.Model) {
 	r.Committed(result, includesOwnDiff, before, nil)
 }
@@ -334,8 +337,9 @@ func (r *journalRecorder) rotateJournal(last uint64) (x checkpointInfo, err erro
 // noteCheckpointBoundary is called at the point in the journal at which a checkpoint is made. It returns the value of
 // r.unreplayableChanges that the checkpoint covers.
 //
-// A MIX in progress raises that counter, so that another checkpoint follows: this one does not record that a diff was
-// sent, so the result of the MIX cannot be replayed after it.
+// If a MIX is in progress, it raises the counter above the returned value, so that another checkpoint follows. That is
+// necessary because a checkpoint does not record that a diff was sent, so the result of the MIX cannot be replayed on
+// top of this one.
 func (r *journalRecorder) noteCheckpointBoundary() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {

@@ -13,7 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Mixing replays the changes that MIX has made to a model. Its functions are called with the model locked.
+// Mixing replays the changes that MIX has made to a model. The store holds the model's lock when it calls these
+// functions.
 type Mixing struct {
 	// Send marks the model's unshared changes as sent, which replays the side effect of making a diff.
 	Send func()
@@ -24,8 +25,8 @@ type Mixing struct {
 
 // journalPrescan is what a first pass over the journal has found. The replay needs it to know which records to skip.
 type journalPrescan struct {
-	// endedCalls is the set of the calls that have several records in the journal, including the one that marks their
-	// end. Calls without that marker were never answered, and are not replayed.
+	// endedCalls has the ids of the calls that were recorded in several parts, and whose end marker is in the journal.
+	// Such calls without an end marker were never answered, and are not replayed.
 	endedCalls map[uint64]bool
 	// unfinishedMix is the number of the record at which a diff was sent for a MIX whose result is not in the journal,
 	// or 0.
@@ -64,8 +65,9 @@ func (r *restorer) lookUpJournaledMethod(name string) (*service.Method, bool) {
 	return m, ok && Records(m) && r.handlers[name] != nil
 }
 
-// replayRecord applies the record content, which has the given number, to the model. It skips the parts of a call that
-// has not ended. If the call fails, that is noted in calls.audit, and is not an error.
+// replayRecord applies content, the journal record with the given number, to the model. It skips the record if it is a
+// part of a call whose end marker is missing. If the replayed call fails, replayRecord notes that in calls.audit, and
+// returns no error for it.
 func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalPrescan) error {
 	change, audited, err := readRecord(content)
 	switch {
@@ -122,8 +124,8 @@ func (r *restorer) overrideOwnedKeys(past owning.Keys) {
 	r.rec.ringDependentEngine.AssumeKeys(past)
 }
 
-// replayRingBefore applies the last record of the ring in v that precedes the record number. A replay that starts in
-// the middle of the journal needs it.
+// replayRingBefore makes the engine use the hash ring that was last recorded in v before the record with the given
+// number. A replay that starts in the middle of the journal would otherwise not know the ring.
 func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	if r.rec.ringDependentEngine == nil {
 		return nil
@@ -239,8 +241,8 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 	return repeated, errors.Join(err, r.reportFailedReplays(calls.audit.Losses(), r.rec.journal.Stats().Next))
 }
 
-// readRecordsFrom calls do for each record in v, starting with the number from. It continues past a single missing number,
-// which checkpointUnjournaledModel leaves.
+// readRecordsFrom calls do for each record in v, starting with record number from. It continues past gaps of a single
+// record number, such as checkpointUnjournaledModel leaves.
 func readRecordsFrom(v *journal.View, from uint64, do func(number uint64, content []byte, _ journal.Progress) error) error {
 	for {
 		end, err := v.Read(from, do)
@@ -252,15 +254,15 @@ func readRecordsFrom(v *journal.View, from uint64, do func(number uint64, conten
 	}
 }
 
-// reportFailedReplays counts and logs losses, the calls that had succeeded but have failed in the replay. The model
-// lacks them, so it also preserves the journal before the record next.
+// reportFailedReplays counts and logs losses, the calls that originally succeeded but have failed in the replay.
+// Because the model lacks these calls, it also preserves the journal up to record number next in a subdirectory.
 func (r *restorer) reportFailedReplays(losses []replay.Loss, next uint64) error {
 	if len(losses) == 0 {
 		return nil
 	}
 
-	// The running server's model has the calls that failed in this replay. Fail, so that the server writes the
-	// checkpoint from that model instead.
+	// This is the child process that writes a checkpoint for a running server, whose own model does contain the calls
+	// that have failed here. Return an error, so that the server writes the checkpoint from its own model instead.
 	if r.purpose == restoreToCheckpoint {
 		return errors.New(losses[0].String())
 	}

@@ -60,7 +60,7 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 	r.purpose = why
 	start := time.Now()
 
-	// Refuse a journal with a later format before anything in the directory is changed.
+	// Refuse a journal in a format that is too new for this release, before anything in the directory is changed.
 	v, err := journal.Look(r.Dir)
 	if err != nil {
 		return 0, err
@@ -174,7 +174,8 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 	return 1, r.checkpoints.writeCheckpointAt(1)
 }
 
-// resetVersion gives the model the version of an empty one, whose epoch begins at the record since.
+// resetVersion gives the model the version of an empty model, without changing its contents. since is the number of the
+// journal record with which the model's epoch begins.
 func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	var version changes.Model
 	if r.First != nil {
@@ -188,9 +189,9 @@ func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	return nil
 }
 
-// importForeignModel takes over a model that was written in another cluster, or by a standalone server. It writes a
-// checkpoint before the record next, in which the whole model counts as this server's own. It does nothing if the model
-// is from this cluster.
+// importForeignModel takes over a model that was written in another cluster, or by a standalone server. It resets the
+// model's version, so that the whole model counts as this server's own and not as shared with other servers. It then
+// writes a checkpoint that covers all records before number next. It does nothing if the model is from this cluster.
 func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 	if r.originCluster == r.Cluster {
 		return nil

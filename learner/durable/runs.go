@@ -9,17 +9,19 @@ import (
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
 
-// The journal is kept for as long as another server's model may lack changes in it. This server may have to adopt that
-// model, and then replays these changes into it.
+// The journal's records are kept for as long as another server's model may lack their changes. This server may have to
+// adopt that model, and then replays these changes into it.
 
 // processRun is one lifetime of the server's process. Its records have the numbers from first up to, but not including,
 // next.
 type processRun struct{ id, first, next uint64 }
 
-// recordCount returns the number of the run's records. In a changes.Set, they are numbered from 1.
+// recordCount returns the number of the run's records. A changes.Set numbers the records of each run from 1, so this is
+// also the number of the run's last record in such a set.
 func (r processRun) recordCount() uint64 { return r.next - r.first }
 
-// readProcessRuns returns the runs in the journal in dir. next is the number after its last record.
+// readProcessRuns returns the runs of the server's process that have records in the journal in dir. next is the number
+// that follows the journal's last record.
 func readProcessRuns(dir string, next uint64) ([]processRun, error) {
 	v, err := journal.Look(dir)
 	if err != nil {
@@ -60,32 +62,34 @@ func changesOf(runs []processRun) changes.Set {
 	return set
 }
 
-// runsUpToRecord returns the earlier runs, and the present one up to the record next.
+// runsUpToRecord returns the earlier runs of the server's process, followed by the present run, which it treats as
+// ending before record number next.
 func (r *journalRecorder) runsUpToRecord(next uint64) []processRun {
 	return append(slices.Clip(r.earlierRuns), processRun{r.journal.Run(), r.runStart, next})
 }
 
-// Own returns the changes that this server has made. The model is locked.
+// Own returns the changes that this server has made. The caller must hold the model's lock.
 func (r *journalRecorder) Own() changes.Set {
 	return changesOf(r.runsUpToRecord(r.journal.Stats().Next))
 }
 
 // Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may
-// leave out later records, which only describe MIX. The model is locked.
+// leave out later records, which only describe MIX. The caller must hold the model's lock.
 func (r *journalRecorder) Updates() changes.Set {
 	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
 // firstNeededRecord returns the number of the first record that must stay in the journal.
 //
-// That is at most from, the first record that the oldest checkpoint needs. An earlier record must stay if no MIX has
-// shared it yet, or if a model that this server may adopt could lack it. kept is the set of mixed changes that all
-// checkpoints contain.
+// The result is never greater than the argument from, the first record that the oldest checkpoint needs. An earlier
+// record must stay if no MIX has shared it yet, or if a model that this server may adopt could lack it. kept is the set
+// of changes received through MIX that all checkpoints contain.
 func (r *journalRecorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil
 	}
-	// While the store is being opened, it does not know its runs yet, so all records must stay.
+	// While the store is being opened, it does not know yet which records belong to which run of the process. It cannot
+	// tell which ones other models contain, so all must stay.
 	if r.journal == nil {
 		return 0, nil
 	}

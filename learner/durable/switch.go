@@ -19,14 +19,14 @@ func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) err
 	return c.ReplaceAfter(ctx, size, func() error { return nil }, commit)
 }
 
-// ReplaceAfter is like Replace, but first calls before, whose error prevents the replacement. No call
-// changes the model between the two.
+// ReplaceAfter is like Replace, but first calls the function before. If that returns an error, the model is not
+// replaced. No call changes the model between before and commit.
 func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func() error, commit func()) error {
 	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
 }
 
 // Switch replaces the model as s describes, and writes a checkpoint. If s.Keep is set, it first preserves the old model
-// in a subdirectory, which it returns. A failure to do so does not prevent the switch.
+// in a subdirectory, which it returns. The model is replaced even if the old one cannot be preserved.
 func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
 	if s.Keep != 0 {
 		c.flushBeforeSettingAside(ctx)

@@ -19,11 +19,11 @@ type shareBacklog struct {
 	// oldestUnsent is the time of the oldest update since the last noteDiffSent, or zero.
 	oldestUnsent time.Time
 
-	// recentDelays has how long the oldest update of each of the latest rounds has waited. It has three entries,
-	// because a single stall can delay two rounds.
+	// recentDelays has, for each of the latest rounds, how long the round's oldest update had waited to be shared. A
+	// single stall can delay two rounds, so three entries are needed to tell it from a lasting delay.
 	recentDelays [3]time.Duration
 
-	// lastShared is when the latest of these rounds ended.
+	// lastShared is when the latest round in recentDelays ended.
 	lastShared time.Time
 }
 

@@ -34,7 +34,7 @@ type Client struct {
 	transfers chunkedTransfers
 }
 
-// NewClient returns a client that authenticates with certs, which is nil for an open cluster.
+// NewClient returns a client that authenticates with certs. certs is nil if the cluster requires no authentication.
 func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil) }
 
 // NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
@@ -77,8 +77,8 @@ func (c *Client) Mix(ctx context.Context, addr string) error {
 	return nil
 }
 
-// Missed returns the addresses of the nodes that have missed the latest MIX, if the node at addr has led it.
-// Nodes before release 1.9.0 report none.
+// Missed returns the addresses of the nodes that have missed the latest MIX. It asks the node at addr, which only knows
+// them if it has led that MIX. Nodes before release 1.9.0 report none.
 func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err error) {
 	result, err := c.pool.Call(ctx, addr, 0, "get_status", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
 	if err != nil {
@@ -115,15 +115,16 @@ func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byt
 	return c.transfers.call(ctx, c.pool, addr, "get_previous", mpack.AppendUint(nil, epoch), nil)
 }
 
-// NewGeneration returns the version for a model that replaces that of a whole cluster. Its epoch is the time now in
-// microseconds, so it is newer than any that a server has had, even one that is away.
+// NewGeneration returns the version for a model that replaces that of a whole cluster. Its epoch is the given time in
+// microseconds since 1970, so it is newer than any epoch that a server has had, including servers that are not running
+// at present.
 func NewGeneration(now time.Time) changes.Model {
 	return changes.Model{Name: member.NewName(), Clears: uint64(now.UnixMicro())}
 }
 
-// Load replaces the model of the node at addr by the model file in file, which has size bytes, and gives it the version
-// as. It returns the version that the model has afterwards. All nodes must get the same version, and no MIX may run
-// meanwhile.
+// Load replaces the model of the node at addr by the model file that it reads from file, which has size bytes. The
+// argument as is the version to give the new model. Load returns the version that the model has afterwards. The caller
+// must pass the same version to all nodes, and no MIX may run meanwhile.
 func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
 	result, err := c.sendFile(ctx, addr, "load_model", as.Append(nil), file, size)
 	if err != nil {
@@ -135,8 +136,9 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 	return as, d.Err()
 }
 
-// Stage sends file to the node at addr ahead of a Load, while the old model still answers. That Load then needs no
-// file. It only works in a cluster with a manifest. Nodes before release 1.5.0 return ErrMixer.
+// Stage sends file to the node at addr ahead of a Load, while the node still answers calls with its old model. That
+// Load then needs no file. Stage only works in a cluster with a manifest. For nodes before release 1.5.0, it returns
+// ErrMixer.
 func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
 	_, err := c.sendFile(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
 	return err
@@ -153,7 +155,8 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 	return result, translateMissingMethod(err)
 }
 
-// ErrMixer is the error for nodes with another mixer, which do not copy whole models.
+// ErrMixer is the error for a node that does not use the linear mixer, and therefore cannot send or receive whole
+// models.
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
 func translateMissingMethod(err error) error {

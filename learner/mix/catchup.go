@@ -15,15 +15,15 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// protocolVersionError is the error for a model from a cluster with another protocol.
+// protocolVersionError is the error for a model from a node that uses another version of the MIX protocol.
 type protocolVersionError struct{ got uint64 }
 
 func (e *protocolVersionError) Error() string {
 	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocolVersion, e.got)
 }
 
-// catchUp copies the model of another node, if there is one, and mixes to find
-// out whether that model is the latest. This node is the master.
+// catchUp copies the model of another node, if there is one, and mixes to find out whether that model is the latest.
+// The caller must hold the master lock.
 func (m *linearMixer) catchUp(ctx context.Context) error {
 	err := m.copyFromDonor(ctx)
 	if !errors.Is(err, membership.ErrFloor) {

@@ -12,8 +12,8 @@ import (
 )
 
 // compactDiff is the argument of get_diff by which nodes of this implementation ask each other for compact diffs. The
-// original ignores the argument. The answer may be a Zstandard frame, and so may the mixed diff that the node receives
-// afterwards.
+// original Jubatus ignores the argument. A node that understands it may answer with a Zstandard frame, and may later
+// receive the mixed diff as such a frame, too.
 var compactDiff = []byte("compact")
 
 // zstdMagic begins each Zstandard frame. No MessagePack array begins with these bytes.
@@ -22,7 +22,8 @@ var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 // isCompressed reports whether the payload b is a Zstandard frame.
 func isCompressed(b []byte) bool { return bytes.HasPrefix(b, zstdMagic) }
 
-// diffCompressor compresses payloads. Its methods may return their argument.
+// diffCompressor compresses diffs and the results of MIX. Its methods may return their argument itself, uncompressed
+// and without copying it.
 type diffCompressor struct {
 	// zstd returns the compressor. It is created on first use, because it needs half a megabyte.
 	zstd func() *zstd.Encoder
@@ -31,8 +32,9 @@ type diffCompressor struct {
 	diffsAreDense bool
 }
 
-// maxCompressedDenseBytes is the size up to which even a dense result is compressed. Every server writes every result
-// to its journal, and with few updates, that is most of what it writes.
+// maxCompressedDenseBytes is the size up to which the result of a MIX is compressed even if the diffs are dense arrays.
+// This saves disk writes: every server writes every result to its journal, and when there are few updates, the results
+// make up most of the journal.
 const maxCompressedDenseBytes = 128 << 10
 
 // newDiffCompressor returns a compressor that suits the diffs of mixables.
@@ -73,7 +75,8 @@ func (e diffCompressor) encodeResult(b []byte) []byte {
 // occupying all memory.
 func maxExpandedSize(size int) int { return 1<<20 + 100*size }
 
-// compress returns b compressed, or unchanged if it shrinks so much that decompress would refuse it.
+// compress returns b compressed. It returns b unchanged if the compression ratio is so high that decompress would
+// refuse the result; see maxExpandedSize.
 func (e diffCompressor) compress(b []byte) []byte {
 	if c := e.zstd().EncodeAll(b, nil); len(b) <= maxExpandedSize(len(c)) {
 		return c

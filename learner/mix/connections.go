@@ -9,8 +9,8 @@ import (
 // reusablePool keeps a pool of connections from one round to the next, because a TLS handshake costs more than a small
 // round.
 //
-// A pool has one user at a time. It is not reused after a failure: a later call could wait behind one that was
-// abandoned, or for the retransmissions of a connection that was cut.
+// A pool has one user at a time. It is not reused after a failure, because a later call could then have to wait, either
+// behind a call that was abandoned, or for TCP retransmissions on a connection that was cut.
 type reusablePool struct {
 	newPool func() *rpc.Pool
 

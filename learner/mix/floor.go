@@ -30,8 +30,8 @@ func ReadFloor(ctx context.Context, c coord.Coordinator, typ, name string) (f ch
 
 // First returns the version for the empty model with which a new server of the cluster typ/name begins.
 //
-// fits reports whether a model that was learned with the configuration other can continue with config. If the cluster's
-// earlier models cannot, the returned version is newer than theirs, so that no server uses them again.
+// fits reports whether a model that was learned with the configuration other stays valid with config. If the cluster's
+// earlier models do not, the returned version is newer than theirs, so that no server uses them again.
 func First(ctx context.Context, c coord.Coordinator, typ, name, config string, fits func(other string) bool) (changes.Model, error) {
 	r, err := manifest.Store{Coordinator: c, Type: typ, Name: name}.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		// Only a cluster without a manifest (Legacy) needs a new epoch here, and only if its configuration has changed

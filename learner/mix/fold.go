@@ -40,8 +40,8 @@ func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
 // it. Both are nil if none has.
 //
 // get yields a diff or an error for each node that it is given. Only one diff is in memory at a time. Nodes without a
-// valid diff are left out, and reject is called for each invalid diff. If a part of that was already added, all other
-// diffs are fetched again.
+// valid diff are left out, and reject is called for each invalid diff. If a part of an invalid diff was already added
+// to the result, foldDiffs starts over, and fetches all other diffs again.
 func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Identity) iter.Seq2[[]byte, error],
 	reject func(coord.Identity, error)) (*diffAccumulator, []coord.Identity) {
 	for {
@@ -80,7 +80,7 @@ type diffAccumulator struct {
 	// largestDiffSize is the size of the largest diff so far.
 	largestDiffSize int
 
-	// positions has the furthest position in each topic that any diff has reported.
+	// positions has, for each input topic, the furthest read position that any diff has reported.
 	positions positions.Map
 }
 
@@ -92,8 +92,8 @@ func newDiffAccumulator(mixables []engine.Mixable) *diffAccumulator {
 	return a
 }
 
-// add adds one node's diff. If it fails with partial set, a part of the diff is in the sums, and the accumulator must
-// not be used anymore.
+// add adds one node's diff. If it returns an error and partial is true, a part of the diff is in the sums, and the
+// accumulator must not be used anymore.
 func (a *diffAccumulator) add(diff []byte) (partial bool, err error) {
 	parts, err := splitDiffs(diff, a.mixables)
 	if err != nil {
@@ -104,7 +104,7 @@ func (a *diffAccumulator) add(diff []byte) (partial bool, err error) {
 		return false, err
 	}
 	defer recoverAsError(&err)
-	// Set the result partial in advance, so that it is true if one of the calls of Add below panics.
+	// Set partial in advance, so that add returns true if one of the calls of Add below panics.
 	partial = true
 	for i, f := range a.folds {
 		if parts[i] == nil {
@@ -166,10 +166,10 @@ func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
 }
 
 // applyDiffs adds parts, the mixed diffs for mixables, to the model. It applies all of them even if one fails. The
-// model must be locked for writing.
+// caller must hold the model's lock for writing.
 //
-// accepted is false if the model now differs from the cluster's, because a part has failed or had another version than
-// its mixable. touched is false if nothing has changed.
+// accepted is false if the model now differs from the cluster's, because a part could not be applied or was made for
+// another version of its mixable. touched is false if nothing has changed.
 func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err error) {
 	accepted = true
 	for i, m := range mixables {

@@ -8,16 +8,16 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
-// While a few updates keep coming, a mixable may leave a large part out of its diffs. It shares that part in the first
-// round without new updates. This file makes sure that there is such a round, so that all nodes end up with the same
-// model.
+// As long as updates keep coming, even if they are few, a mixable may hold back a large part of its changes from its
+// diffs. It shares that part in the first round without new updates. This file makes sure that there is such a round,
+// so that all nodes end up with the same model.
 
 // followUpRoundDelay is how long after the last round a node requests another one, to share what was left out of the
-// diffs. Updates that come more often postpone it.
+// diffs. While updates arrive at shorter intervals than this, the follow-up round keeps being postponed.
 const followUpRoundDelay = 5 * time.Second
 
 // anyHoldsBackChanges reports whether, according to any of mixables, some node may have left changes out of its last
-// diff, so that they still have to be shared. The model is locked.
+// diff, so that they still have to be shared. The caller must hold the model's lock.
 func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	return slices.ContainsFunc(mixables, func(m engine.Mixable) bool {
 		holder, ok := m.(interface{ HeldBack() bool })

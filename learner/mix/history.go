@@ -25,7 +25,7 @@ type Stats struct {
 	Took   time.Duration
 	Bytes  uint64
 
-	// Led and Failed count the rounds that this node has led to their end, and that it has abandoned.
+	// Led counts the rounds that this node has led successfully, and Failed those that it has led but abandoned.
 	Led    uint64
 	Failed uint64
 
@@ -58,8 +58,8 @@ type Round struct {
 	Examples uint64
 }
 
-// recentRounds is the number of rounds that a node keeps: at most one a second for
-// the three minutes that the web page shows.
+// recentRounds is the number of rounds that a node keeps in Stats.Recent. The web page shows three minutes, and there
+// is at most one round a second.
 const recentRounds = 180
 
 // roundHistory collects the statistics of a mixer.
@@ -89,7 +89,7 @@ func (h *roundHistory) addRound(r Round) {
 	h.s.Recent = append(h.s.Recent, r)
 }
 
-// countLedRound counts a round that this node has led, and that has ended with err or nil.
+// countLedRound counts a round that this node has led. err is nil if the round has succeeded.
 func (h *roundHistory) countLedRound(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -23,7 +23,8 @@ const protocolVersion = 1
 // peerRetryDelay is how long a node waits before it retries something that failed because other nodes were not ready.
 const peerRetryDelay = 50 * time.Millisecond
 
-// linearMixer implements Mixer with a master. It decides when this node leads a round, copies a model or commits.
+// linearMixer implements Mixer with rounds that one node, the holder of the master lock, leads for the whole cluster.
+// It decides when this node leads a round, copies another node's model, or commits pending changes of the cluster.
 type linearMixer struct {
 	*mixer
 	master      *master
@@ -72,8 +73,8 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 	return m
 }
 
-// onStateChange is called after the node's membership state has changed. It wakes the mixer's loop unless the mixer is
-// idle. If the argument check is true, it also wakes an idle mixer.
+// onStateChange is called after the node's membership state has changed. It wakes the mixer's loop, so that the loop
+// looks for work that is due. An idle mixer (see isIdle) is only woken if check is true.
 func (m *linearMixer) onStateChange(check bool) {
 	m.master.stopWaitingIfUnneeded()
 	if check || !m.isIdle() {
@@ -81,7 +82,8 @@ func (m *linearMixer) onStateChange(check bool) {
 	}
 }
 
-// dial returns a function that makes chunked calls to other nodes, and one that closes its connections.
+// dial returns a function that calls other nodes, transferring large payloads in chunks, and a second function that
+// closes the connections of the first.
 func (m *linearMixer) dial() (member.Caller, func()) {
 	pool := m.newPool()
 	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
@@ -227,7 +229,7 @@ func (m *linearMixer) lockAndDoDueWork() time.Duration {
 }
 
 // doWhatIsDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each only if it is
-// due. This node is the master.
+// due. The caller must hold the master lock.
 func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
 	if m.server.Protocol.CommitDue() {
 		m.server.Protocol.Commit(ctx)
@@ -240,8 +242,8 @@ func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
 		if err == nil && followsClosely && m.isModelCurrent() {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
-		// If the MIX only failed because all models lack changes that the cluster requires, a node that is not current
-		// continues with catching up.
+		// Return the error, with one exception: if all models lack changes that the cluster requires (ErrFloor), and
+		// this node's model is not the latest, go on to catchUp below.
 		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}
@@ -258,8 +260,8 @@ func (m *linearMixer) isModelCurrent() bool { return m.server.Status.State().Cur
 // isMixDue reports whether it is time for a MIX.
 func (m *linearMixer) isMixDue() bool { return m.server.Status.State().Missed || m.scheduler.isDue() }
 
-// needsMasterLock reports whether this node has a reason to become the master, apart from do_mix and its last MIX
-// before it stops.
+// needsMasterLock reports whether the mixer's loop has a reason to take the master lock. It does not consider a
+// client's do_mix or the last MIX before the node stops, both of which take the lock themselves.
 func (m *linearMixer) needsMasterLock() bool {
 	s := m.server.Status.State()
 	if s.Draining || s.Barred != nil {
@@ -270,12 +272,13 @@ func (m *linearMixer) needsMasterLock() bool {
 	return mustCatchUp || m.scheduler.isDue() || m.server.Protocol.CommitDue()
 }
 
-// mixOnce handles do_mix. It waits for the lock until ctx is done.
+// mixOnce handles a client's call of do_mix. It waits for the master lock until ctx is done, and then calls
+// mixUntilAllShared.
 func (m *linearMixer) mixOnce(ctx context.Context) error {
 	return m.master.Lead(ctx, m.mixUntilAllShared)
 }
 
-// mix makes one MIX. This node is the master.
+// mix leads one round of MIX. The caller must hold the master lock.
 func (m *linearMixer) mix(ctx context.Context) error {
 	_, err := m.mixWithBroadcasts(ctx, nil)
 	return err
@@ -329,8 +332,8 @@ func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(
 	return m.master.checkStillMaster(ctx)
 }
 
-// logRoundMessage logs text, a line that every round repeats. With prompt sharing, there can be a round every second,
-// so it is then only logged at debug level.
+// logRoundMessage logs text, a line that every round repeats. If Settings.Prompt is set, there can be a round every
+// second, so the line is then only logged at debug level.
 func (m *mixer) logRoundMessage(text string) {
 	level := slog.LevelInfo
 	if m.Prompt {

@@ -10,10 +10,10 @@ import (
 )
 
 // callLocal calls method, one of this node's own methods for MIX, without a connection. The method must return a
-// payload whose release is nil.
+// payload whose release function is nil, because callLocal never calls it.
 //
 // The method runs in a goroutine of its own, because it may wait for a hung disk, and the master must then be able to
-// give up its lock. As in a call by another node, limit only applies until the method has locked the model.
+// give up its lock. As in a call by another node, the timeout limit only applies until the method has locked the model.
 func (t *chunkedTransfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
 	x := &chunkedTransfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
 	started := t.inBackground(func() {

@@ -24,7 +24,7 @@ type master struct {
 
 	mu sync.Mutex
 
-	// loggedMissing is set once the log says that this node waits for others to register again.
+	// loggedMissing is set once this node has logged that it is waiting for other nodes to register again.
 	loggedMissing bool
 
 	// cancelWaitIfUnneeded is set while this node waits for the lock. It ends the wait if the lock is no longer needed.
@@ -33,8 +33,8 @@ type master struct {
 
 // Try implements member.Master.
 func (m *master) Try(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) error {
-	// The mixer's goroutine may be keeping the master lock between rounds. Count as a contender and wake it, so that it
-	// releases the lock.
+	// The mixer's goroutine may be keeping the master lock between rounds. Raise m.contenders and wake that goroutine,
+	// so that it sees that another one is waiting, and releases the lock.
 	m.contenders.Add(1)
 	m.scheduler.wake()
 	err := m.roundLock.LockContext(waiting)
@@ -68,7 +68,8 @@ func (m *master) tryWithLock(waiting, working context.Context, t masterTask) (er
 	if !m.Coordinator.Session().Valid {
 		return coord.ErrNoSession
 	}
-	// A round fails while nodes are missing, so check that before the lock causes writes to the coordination service.
+	// A round would fail while nodes are missing. Check for that first, because taking the master lock costs writes to
+	// the coordination service.
 	if _, err := m.listNodes(waiting); err != nil {
 		return err
 	}
@@ -100,8 +101,8 @@ func (m *master) Lead(ctx context.Context, do func(context.Context) error) error
 	}
 }
 
-// runWithLock runs do, and then releases the master lock, which this node has. The context of do is canceled with
-// parent, or as soon as the lock may be lost.
+// runWithLock runs do, and then releases the master lock, which the caller must have acquired. The context of do is
+// canceled when parent is, or as soon as the lock may be lost.
 func (m *master) runWithLock(parent context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	stop := wait.Go(ctx, func(ctx context.Context) {
@@ -186,8 +187,8 @@ var errNodesMissing = errors.New("servers are not registered again yet")
 // listNodes returns the cluster's nodes, sorted by name.
 //
 // It returns an error if some are known to be missing, because a node that is left out of a MIX falls behind and must
-// copy a whole model. The list must therefore contain this node and, after an outage of the coordination service, all
-// nodes from before, which register again.
+// copy a whole model. The list must therefore contain this node. After an outage of the coordination service, it must
+// also contain all nodes from before the outage, so listNodes fails while they are still registering again.
 func (m *master) listNodes(ctx context.Context) ([]coord.Identity, error) {
 	draining := m.server.Status.State().Draining
 	if draining {

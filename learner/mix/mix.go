@@ -72,8 +72,8 @@ type Settings struct {
 	// model must contain. Each raise lets the servers delete old records of their journals. Zero means one minute.
 	FloorPeriod time.Duration
 
-	// Prompt makes the linear mixer share updates at once, at most once a
-	// second, instead of using the intervals.
+	// Prompt makes the linear mixer share updates as soon as possible, with at most one round a second, instead of
+	// following IntervalSec and IntervalCount.
 	Prompt bool
 }
 
@@ -112,15 +112,14 @@ type Node struct {
 	// listed as active. It waits until no client updates the model.
 	FinishUpdates func(ctx context.Context)
 
-	// Load replaces the model by the one in file. With the model locked, it passes the old model's version to the
-	// function replaced, which returns the version for the new model.
+	// Load replaces the model by the one in file. While it holds the model's lock, it passes the old model's version to
+	// the callback replaced, which returns the version for the new model.
 	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
 
 	// Membership lets the mixer follow the cluster's manifest. It is nil if the cluster has none.
 	Membership *member.Server
 
-	// Shutdown stops the node. It is called if the cluster uses another
-	// protocol.
+	// Shutdown stops the node. It is called if the cluster uses another version of the MIX protocol.
 	Shutdown func()
 
 	// Dial connects to other nodes. If it is nil, TCP is used.
@@ -176,15 +175,16 @@ type mixer struct {
 	transfers *chunkedTransfers
 	conns     reusablePool
 
-	// modelChanges counts the changes of the model by MIX or replacement. A copy for other nodes is valid while it
-	// stays the same.
+	// modelChanges counts how often a MIX has changed the model, or the model was replaced. A copy of the model that
+	// was made for other nodes to fetch is valid as long as this counter stays the same.
 	modelChanges atomic.Uint64
 
 	// roundLock is held during a round, so that this process leads only one at a time.
 	roundLock waitlock.Mutex
 	running   atomic.Bool
 
-	// ctx ends with Stop. It covers everything except calls from other nodes.
+	// ctx is canceled by Stop. It is the context for all of the mixer's work, except for handling calls from other
+	// nodes.
 	ctx     context.Context
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
