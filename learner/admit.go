@@ -45,7 +45,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		n.callTracker.countCall()
 		// A node that has withdrawn from its cluster because of a fault must refuse forwarded calls itself, because
-		// proxies still call the owner of a key after its session has ended.
+		// proxies still call the owner of a key after that owner's coordination session has ended.
 		if needsOwner && req.Relayed() {
 			if err := n.checkWithdrawn(); err != nil {
 				return nil, err
@@ -73,9 +73,9 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 		}
 
-		// The manifest can suspend updates (a hold), which get_status confirms once none is running. Count the call
-		// before checking for a hold. Then either get_status sees the call and does not confirm, or the call sees the
-		// hold and is refused.
+		// The manifest can suspend updates, which is called a hold. get_status confirms a hold once no update is
+		// running. Count the call before checking for a hold. Then either get_status sees the call and does not
+		// confirm, or the call sees the hold and is refused.
 		if holdable && kind != lifecycle.Query {
 			n.callTracker.modelChangesInFlight.Add(1)
 			defer n.callTracker.modelChangesInFlight.Add(-1)
@@ -138,8 +138,8 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
-		// Proxies of release e1f43a6 may send calls to this node although it is not ready. ErrLeaving is the only error
-		// after which they retry.
+		// Proxies of release 1.2.0 (commit e1f43a6) may send calls to this node although it is not ready. ErrLeaving is
+		// the only error after which they retry.
 		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
@@ -158,7 +158,7 @@ func (n *Node) replayProgressError(s *lifecycle.State) error {
 func (n *Node) hasEngineAndJournal() bool { return n.life.State().Phase > lifecycle.Starting }
 
 // checkReady returns nil if the node should receive calls, and otherwise the reason. A node that has only lost its
-// session is still ready.
+// coordination session is still ready.
 func (n *Node) checkReady() error {
 	if err := n.checkWithdrawn(); err != nil {
 		return err

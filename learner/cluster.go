@@ -57,7 +57,7 @@ type cluster struct {
 	mixer      mix.Mixer
 	membership *member.Server
 
-	// stopHandover stops the handover. It does nothing until that has started.
+	// stopHandover stops the handover. It does nothing if the handover has not started yet.
 	stopHandover func()
 
 	// lostSessions tracks the servers that have lost their sessions. It is nil until register.
@@ -155,8 +155,8 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 	if own == "" {
 		stored, err = coord.ReadConfig(ctx, c.coordinator, c.Type, c.Name)
 	} else {
-		// Several nodes may store the first configuration at the same time. The
-		// tree accepts one of them, and all others must be equal to it.
+		// Several nodes may store the first configuration at the same time. The coordination service accepts one of
+		// these configurations, and all others must be equal to that one.
 		stored, err = coord.AddConfig(ctx, c.coordinator, c.Type, c.Name, []byte(own))
 	}
 	if errors.Is(err, coord.ErrNoNode) {
@@ -219,8 +219,9 @@ func (c *cluster) ringEntryPaths() (paths []string) {
 	return paths
 }
 
-// deactivateEarlierProcess removes an earlier process with this node's address from the active servers. That
-// process has ended, because this node has its port, but its session lasts for some more seconds.
+// deactivateEarlierProcess removes an earlier process with this node's address from the active servers. That process
+// must have ended, since this node now listens on the same port, but its coordination session lasts for some more
+// seconds.
 func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.Lifecycle) error {
 	active := coord.ActivePath(c.Type, c.Name, c.self)
 	_, err := c.coordinator.Get(ctx, active)
@@ -239,8 +240,8 @@ func (c *cluster) deactivateEarlierProcess(ctx context.Context, life *lifecycle.
 	return nil
 }
 
-// register adds the node to the tree. Its entries in the ring come first, because a process that
-// finds the node among the servers may look for its keys.
+// register adds the node to the coordination tree. Its entries in the ring come first, because a process that finds the
+// node among the servers may at once look up in the ring which keys the node owns.
 func (c *cluster) register(ctx context.Context) error {
 	if !c.joinsRingOnlyWhenServing() {
 		for _, path := range c.ringEntryPaths() {
@@ -359,7 +360,8 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 	}
 }
 
-// handOver moves this node's data to other nodes, shares what it has learned since the last MIX, and leaves the roster.
+// handOver moves this node's data to other nodes, shares what it has learned since the last MIX, and removes the node
+// from the roster, the manifest's list of servers.
 func (c *cluster) handOver(ctx context.Context) {
 	obstacle := c.handover.Resign(ctx)
 	c.mixer.Drain(ctx)

@@ -11,8 +11,8 @@ import (
 )
 
 // pinnedKey is a key in the coordination tree, such as the configuration, that must not change while a server is
-// registered. The server undoes manual edits of it, which an external etcd does not refuse. Otherwise, the next server
-// to start would begin with an empty model.
+// registered. An external etcd does not refuse manual edits of the key, so the server undoes them. If an edit remained,
+// the next server to start would begin with an empty model.
 type pinnedKey struct {
 	c           coord.Coordinator
 	log         *slog.Logger

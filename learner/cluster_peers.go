@@ -60,8 +60,8 @@ func (c *cluster) ServerID() string { return c.member.Server().ID }
 // Recorded implements owning.Ring. It reports whether the cluster's manifest contains the hash ring.
 func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
 
-// Releasing implements owning.Ring. It reports whether the comparison of data that runs with ctx may delete the data of
-// keys that other servers own.
+// Releasing implements owning.Ring. ctx belongs to a pass in which this node compares its data with those of other
+// servers. Releasing reports whether that pass may delete this node's data for keys that it does not own.
 func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
 
 // Owns implements engine.Peers.
@@ -92,7 +92,8 @@ var canceledContext = func() context.Context {
 	return ctx
 }()
 
-// cachedRing returns the ring from the view. It blocks only before the node has registered.
+// cachedRing returns the ring from c.view, the local cache of the coordination tree. It can block only until the node
+// has registered, which fills that cache.
 func (c *cluster) cachedRing(ctx context.Context) (*coord.Ring, error) {
 	return c.view.Ring(ctx, coord.RingPath(c.Type, c.Name))
 }

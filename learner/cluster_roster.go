@@ -19,8 +19,8 @@ func (c *cluster) Members() int {
 	return 0
 }
 
-// Covered implements owning.Roster. It reports whether this server and others together have copies of the data of all
-// remaining servers.
+// Covered implements owning.Roster. It reports whether this server and the servers in others together have copies of
+// the data of all other servers in the manifest.
 func (c *cluster) Covered(others []engine.Peer) bool {
 	p := c.handover.Placement()
 	return p == nil || p.Covered(func(id string) bool {
@@ -44,8 +44,9 @@ func (c *cluster) Machine(of engine.Peer) string {
 	}
 }
 
-// Direct implements owning.Roster. It reports whether the call with the cluster name in name comes directly from a
-// client. Proxies append a stamp to that name whenever they route a call by the manifest's ring.
+// Direct implements owning.Roster. It reports whether a call is known to come directly from a client. name is the
+// cluster name in that call. Proxies append a manifest.Stamp to the name whenever they route a call by the manifest's
+// ring.
 func (c *cluster) Direct(name []byte) bool {
 	_, stamped := manifest.ReadStamp(name)
 	return c.Recorded() && !stamped

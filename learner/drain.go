@@ -41,8 +41,8 @@ type callTracker struct {
 	// updatesInFlight counts the calls in progress that the last MIX must wait for.
 	updatesInFlight atomic.Int64
 
-	// modelChangesInFlight counts the calls in progress that change or replace the model, including those for all
-	// servers.
+	// modelChangesInFlight counts the calls in progress that change or replace the model, including calls that affect
+	// all servers, such as clear and load.
 	modelChangesInFlight atomic.Int64
 
 	// extraQuietWait extends maxQuietWait. It is set before the node begins to leave.

@@ -9,8 +9,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
-// exitError turns err, with which the node ends, into a *daemon.ExitError, and logs it with all details unless it
-// already is one. It returns nil if err is nil. Being stopped during startup is an error, too.
+// exitError converts err, the error with which the node ends, to a *daemon.ExitError. It returns nil if err is nil. It
+// logs err with all details, unless err already is a *daemon.ExitError or the node was stopped during startup. Such a
+// stop counts as an error, too.
 func (n *Node) exitError(ctx context.Context, err error) error {
 	var exit *daemon.ExitError
 	switch {

@@ -59,7 +59,7 @@ func (h *versionHistory) copyModel(ctx context.Context, _ versions.Request) (ver
 	return versions.Copy{ID: id, Size: int64(len(e.head) + len(e.model))}, nil
 }
 
-// drop releases the copy, if there is one. The caller holds the lock.
+// drop releases the copy, if there is one. The caller must hold e.mu.
 func (e *exportCopy) drop() {
 	if e.id != "" {
 		e.expiry.Stop()
@@ -69,8 +69,8 @@ func (e *exportCopy) drop() {
 	}
 }
 
-// read fills part with the bytes at offset in the file of the copy id, and returns their number. The copy is dropped
-// after its last byte.
+// read reads from the copy with the given id as from a model file: it fills part with the bytes from offset on, and
+// returns their number. The copy is dropped once its last byte has been read.
 func (e *exportCopy) read(id string, part []byte, offset int64) (int, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

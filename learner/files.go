@@ -126,10 +126,11 @@ func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) 
 		return nil, err
 	}
 
-	// Skip the MIX before the save unless the servers share their updates promptly. Otherwise, the user has chosen when
-	// they mix, with --interval_sec and --interval_count.
+	// If the servers do not share their updates promptly, the user has chosen when they mix, with --interval_sec and
+	// --interval_count. Respect that, and skip the MIX before the save.
 	scheduled := !n.opts.Prompt
-	// Rows stay on their owners, so a MIX would not add them to the saved files.
+	// If the service divides its rows among the servers, each row stays on the servers that own it, so a MIX would not
+	// add them to the saved files.
 	keepsRows := n.service.Divided && n.service.Ring
 	if scheduled || keepsRows {
 		return mpack.AppendBool(out, false), nil
@@ -260,8 +261,8 @@ func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(bef
 	return n.journal.Replace(context.Background(), len(f.User), replace)
 }
 
-// unpack checks and decodes the model in f, without changing the node. commit then installs it, and must be called with
-// the model locked. path names f in the log.
+// unpack checks and decodes the model in f, without changing the node. The returned function commit installs that
+// model, and its caller must hold the model's lock. path names f in the log.
 func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
 	r, err := n.checkedModelReader(f)
 	if err != nil {

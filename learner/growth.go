@@ -22,8 +22,8 @@ import (
 // sizeLimiter limits the size of the model: updates fail while it is too large. The size is the live heap after a
 // garbage collection, less temporary memory such as that of requests.
 //
-// In a cluster, the next MIX adds what all nodes have learned. So each node uses only its part of
-// the room that the last MIX has left.
+// In a cluster, the next MIX adds what all nodes have learned. So each node may use only its share of the memory that
+// was left below the limit after the last MIX.
 //
 // A model that keeps itself within the limit is only measured. It reports by itself when it cannot grow.
 type sizeLimiter struct {
@@ -33,7 +33,7 @@ type sizeLimiter struct {
 	// temporaryBytes returns how much of the heap does not belong to the model.
 	temporaryBytes func() int64
 
-	// isLoading reports whether a second model may be on the heap, so that measuring would mislead.
+	// isLoading reports whether a second model may be on the heap, so that the heap's size would overstate the model's.
 	isLoading func() bool
 	mixState  func() mixState
 
@@ -107,8 +107,8 @@ const (
 	// gcTimeDivisor limits garbage collections for measuring to 1/gcTimeDivisor of
 	// the time.
 	gcTimeDivisor = 10
-	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large, because
-	// other nodes can shrink the model, too.
+	// maxCollectionInterval is the longest time between two forced garbage collections while the heap is large. They
+	// are needed even if no client has deleted data, because other nodes can shrink the model, too.
 	maxCollectionInterval = time.Minute
 )
 
@@ -167,7 +167,7 @@ func (g *sizeLimiter) checkInterval(change int64) time.Duration {
 }
 
 // check measures the model with read, and decides whether updates are refused. If the model may be too large, it first
-// calls collect, because the heap may only be full of garbage.
+// calls collect to force a garbage collection, because much of the heap may be garbage.
 func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.engineLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
@@ -230,15 +230,15 @@ func (g *sizeLimiter) modelFullError() error {
 	return nil
 }
 
-// sizeAfterMix estimates the size of a model of size bytes after the next MIX, if each peer adds as much as this node
-// has.
+// sizeAfterMix estimates the model's size after the next MIX from size, its present size in bytes. It assumes that each
+// peer has added as much since the last MIX as this node has.
 func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
 
-// shouldForceGC reports whether to force another garbage collection to measure the model: enough time must have
-// passed since the last one, and the size may have changed. Otherwise, a server whose model is full would collect
-// constantly.
+// shouldForceGC reports whether to force another garbage collection to measure the model. It requires that enough time
+// has passed since the last one, and that there is reason to expect a different size. Without these conditions, a
+// server whose model is full would collect constantly.
 func (g *sizeLimiter) shouldForceGC(h heapSizes) bool {
 	since := time.Since(g.lastCollection.ended)
 	return since >= gcTimeDivisor*g.lastCollection.took &&

@@ -82,7 +82,7 @@ func (n *Node) membershipProtocol() member.Protocol {
 }
 
 // clusterClearHandler returns the handler of the method clear in a cluster. With a manifest, it begins a new epoch,
-// which clears all servers. Otherwise it clears only this node, by calling the parameter alone.
+// which clears all servers. Otherwise it clears only this node, by calling the handler named alone.
 func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -110,7 +110,7 @@ func (n *Node) clusterClearHandler(m *service.Method, alone rpc.Handler) rpc.Han
 
 // broadcastUpdateHandler returns the handler of m, a method whose calls must reach all nodes. With a manifest, it
 // distributes a call with the result of a MIX. Without one, a proxy sends the call to each node, so the handler changes
-// only this node, by calling the parameter alone.
+// only this node, by calling the handler named alone.
 func (n *Node) broadcastUpdateHandler(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
@@ -149,8 +149,9 @@ func (n *Node) mayEngineCallPeers() bool {
 	return slices.ContainsFunc(n.service.Methods, func(m service.Method) bool { return m.Lock == service.None })
 }
 
-// wrapEngineHandler returns an RPC handler for the method m. It decodes the envelope of a call, passes the call to the
-// engine's handler h, and counts what that has learned.
+// wrapEngineHandler returns an RPC handler for the method m. It checks the number of a call's arguments, reads the
+// cluster name that precedes them, passes the call to the engine's handler h, and counts the examples that h has
+// learned.
 func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handler {
 	grows, count := m.Grows(), n.tally.counterFor(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
@@ -191,8 +192,8 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 			if m.Role != service.Read && !grows {
 				n.sizeLimiter.noteDeletion()
 			}
-			// In a service that generates ids, each successful call counts as an example, such as a new node or edge of
-			// a graph.
+			// In a service that generates ids, each successful call, such as one that creates a node or edge of a
+			// graph, counts as an example.
 			callIsExample := m.Counts || n.service.IDs
 			if count != nil && callIsExample && err == nil {
 				count(max(c.Learned, 1))
@@ -217,7 +218,8 @@ func (n *Node) wrapEngineHandler(m *service.Method, h engine.Handler) rpc.Handle
 }
 
 // isExampleRejection reports whether err means that an update has rejected one of its examples. MessagePack type errors
-// do not count, because clients receive no message for them that could name the example.
+// do not count, because clients receive them without a message, so there is no text in which to say which example was
+// rejected.
 func isExampleRejection(err error) bool {
 	kind := outcome.Of(err)
 	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect

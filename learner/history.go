@@ -59,7 +59,8 @@ func (n *Node) registerVersionMethods() {
 	})
 }
 
-// storedVersions returns the versions that this node's disk has of its model, and their lineage.
+// storedVersions returns the archived versions of the model that are on this node's disk, and the model's lineage: the
+// record of when it was replaced, for example by a load or rollback.
 func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	v, id := n.opts.Versions, standaloneID
 	if v.Store != "" && n.cluster != nil {
@@ -71,8 +72,8 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the latest archived version from which the model descended at the time t, or 0 if
-// there is none.
+// versionBefore returns the number of the latest archived version that is an ancestor of the model as it was at the
+// time t, or 0 if there is none.
 func (n *Node) versionBefore(t time.Time) uint64 {
 	entries, lineage := n.storedVersions()
 	e, _ := lineage.At(entries, t)
@@ -112,8 +113,9 @@ func (h *versionHistory) start(ctx context.Context) (stop func(), err error) {
 	}), nil
 }
 
-// archiveInitialModel archives the model file with which a new node has started as a version, before any update. It
-// links the node's checkpoint instead of that file, which the user may overwrite.
+// archiveInitialModel archives the model of a new node that has started from a model file, before any update changes
+// it. The archived version is a link to the node's checkpoint rather than to the model file, because the user may
+// overwrite the model file.
 func (h *versionHistory) archiveInitialModel(ctx context.Context) {
 	path, err := h.n.durable.Snapshot(ctx)
 	if err != nil {
@@ -135,8 +137,8 @@ func (h *versionHistory) archiveInitialModel(ctx context.Context) {
 
 const notImportedPrefix = "the model file is not kept as a version: "
 
-// archiveModelFile archives f as a version, and returns that. After a failure, it returns zero: a full disk must
-// prevent neither a start nor a rollback.
+// archiveModelFile archives f, and returns the new version. After a failure, it only logs the error and returns the
+// zero Version, because a full disk must prevent neither a start nor a rollback.
 func (h *versionHistory) archiveModelFile(ctx context.Context, f versions.ModelFile) versions.Version {
 	v, err := h.archiver.Import(ctx, h, f)
 	if err != nil {
@@ -184,7 +186,8 @@ func (h *versionHistory) withArchiverLock(ctx context.Context, cause string, do 
 	return err
 }
 
-// keepsVersions reports whether a serving node has versions of its own. h may be nil.
+// keepsVersions reports whether the node itself archives versions of its model. The result is only valid once the node
+// serves. h may be nil.
 func (h *versionHistory) keepsVersions() bool { return h != nil && h.settings.Keeps() }
 
 // checkVersionsAvailable returns an error unless the node serves and keeps versions.
@@ -222,8 +225,9 @@ func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Reques
 	return v, err
 }
 
-// noteReplacement records in the lineage that the model was replaced for cause. from is the version that was loaded, or
-// zero. No other version may be archived meanwhile; see withArchiverLock.
+// noteReplacement records in the lineage, the stored list of the model's replacements, that the model was replaced for
+// the given cause. from is the archived version that was loaded, or the zero Version. No other version may be archived
+// meanwhile; see withArchiverLock.
 func (h *versionHistory) noteReplacement(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return

@@ -54,8 +54,8 @@ func (n *Node) layers(mode startMode) []layer {
 		forEngineMethods(n.service, n.routingLayer),
 		forMethod("load", markRelayed),
 
-		// If the model has a default label, this layer delays the learning of explicit labels. It is inside the layer
-		// for challengers (trialLayer), so that it also applies to the labels which that layer passes on.
+		// If the model has a default label, this layer delays the learning of explicit labels. It is inside trialLayer,
+		// so that it also applies to the labels that trialLayer passes on.
 		forMethod("label", n.lateLabels.WrapLabel),
 
 		// These two layers read optional arguments at the end of a call. They are inside trialLayer, which first
@@ -63,8 +63,8 @@ func (n *Node) layers(mode startMode) []layer {
 		forMethod("get_columns", n.skew.addSkewWarningsToColumns),
 		forMethod("predict", noAnswer.wrapPredictHandler),
 
-		// trialLayer queries the model to score it against a challenger. It is inside the layer that records queries,
-		// or its own queries would count as those of clients.
+		// trialLayer queries the model to score it against a challenger, a model on trial as its replacement. It is
+		// inside the layer that records queries, because its own queries would otherwise count as those of clients.
 		n.trialLayer(),
 		beforeCalls,
 

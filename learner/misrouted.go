@@ -46,8 +46,8 @@ func (m *modelNames) userFacingName() string {
 	return m.cluster.Name
 }
 
-// checkCallName returns an error if a call names another model. As with the original Jubatus, clients may send any
-// other name.
+// checkCallName returns an error if the name in a call is that of another model. A name that belongs to no model is
+// accepted, because the original Jubatus lets clients send any name.
 func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
@@ -61,7 +61,7 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
 		// Always accept the name of the node's cluster, which proxies and tools send. It may differ from the model's
-		// name, as it does for a challenger.
+		// name, as it does for a challenger (a model on trial as the replacement of another).
 		return nil
 	}
 
@@ -78,7 +78,8 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	return nil
 }
 
-// isOwnCluster reports whether name is the node's NAME or TYPE/NAME. It allocates nothing, because every call needs it.
+// isOwnCluster reports whether name is the name of the node's cluster, either alone or in the form TYPE/NAME. It
+// allocates nothing, because it runs for every call.
 func (m *modelNames) isOwnCluster(name []byte) bool {
 	if string(name) == m.cluster.Name {
 		return true

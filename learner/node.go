@@ -78,11 +78,12 @@ type Node struct {
 	storedEngine *positioned.Engine
 	consumers    *consumers.Service
 
-	// skew is nil if the model records no columns.
+	// skew detects queries whose data differ from the examples that the model has learned. It is nil if the model
+	// records no columns.
 	skew    *skewWatcher
 	started time.Time
 
-	// model guards the engine and version.
+	// model is the model's lock. It guards the engine and the field version.
 	model sync.RWMutex
 
 	// version is the model's version, which says which changes it has in common with the models of other nodes. Only

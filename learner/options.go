@@ -48,8 +48,8 @@ type Options struct {
 	Bind string
 	Port int
 
-	// Machine is equal for nodes that fail together, so that they do not get both copies of a row.
-	// The default is Addr.
+	// Machine names the machine on which the node runs. Nodes that fail together must have the same value, so that the
+	// two copies of a row are not both stored on such nodes. The default is Addr.
 	Machine string
 
 	// Threads is how many calls execute at the same time.
@@ -62,27 +62,29 @@ type Options struct {
 	Limits rpc.Limits
 
 	// MaxModel limits the model's size in bytes. At that size, a model drops features if it can. Otherwise it refuses
-	// to learn more, and only answers and deletes. Zero means no limit.
+	// to learn more, and only answers queries and deletes data. Zero means no limit.
 	MaxModel int64
 
 	// DataDir is the directory in which the method save writes its files.
 	DataDir string
 
-	// FileMode is the mode of these files. Zero means files.Private.
+	// FileMode is the mode of the files that save writes. Zero means files.Private.
 	FileMode os.FileMode
 
-	// MaxModels limits how many such files this node has. Zero means 1000, and a negative value no limit.
+	// MaxModels limits how many saved model files this node may have in DataDir. Zero means 1000, and a negative value
+	// no limit.
 	MaxModels int
 
 	// LogDir and LogConfig are only reported in the status.
 	LogDir    string
 	LogConfig string
 
-	// ConfigPath is the configuration file. It may be empty with ModelPath, and in a cluster that has a configuration.
+	// ConfigPath is the configuration file. It may be empty if ModelPath is set, or if the node joins a cluster that
+	// already has a configuration.
 	ConfigPath string
 
-	// ModelPath is a model file to start with, which brings its own configuration. In a cluster, it only applies to a
-	// new State without a manifest.
+	// ModelPath is a model file to start with, which brings its own configuration. In a cluster, it is only used if the
+	// directory State is new and the cluster has no manifest.
 	ModelPath string
 
 	// State is the directory in which the node keeps all that it learns, and from which it continues after a restart.
@@ -97,8 +99,8 @@ type Options struct {
 	// CheckpointPeriod is the time between checkpoints in State. Zero means five minutes.
 	CheckpointPeriod time.Duration
 
-	// Checkpoint runs a child process that calls durable.Store.Repeat for the directory dir of the node id. If it is
-	// nil, calls wait while large models are copied.
+	// Checkpoint writes a checkpoint in a child process, which calls durable.Store.Repeat for dir, the directory of the
+	// node with the given id. If Checkpoint is nil, clients' calls wait while a large model is copied.
 	Checkpoint func(ctx context.Context, dir, id string) error
 
 	Versions versions.Options
@@ -108,8 +110,8 @@ type Options struct {
 	// have no effect apart from being reported.
 	Connect func(ctx context.Context) (coord.Coordinator, error)
 
-	// Coordinator and ZooKeeperTimeout are the service's hosts and its session timeout in seconds. They are only used
-	// in messages.
+	// Coordinator and ZooKeeperTimeout are the coordination service's hosts and its session timeout in seconds. They
+	// are only used in messages.
 	Coordinator      string
 	ZooKeeperTimeout int
 
@@ -179,7 +181,8 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}}
 	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
 	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replayToCheckpoint}
-	// Limit scratch memory to a quarter of all memory, which is twice the budget for requests.
+	// Limit the scratch memory, in which calls decode and convert their data, to twice the memory budget for requests.
+	// That is a quarter of all memory.
 	n.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
 	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isLoadingModel, mixState: n.mixState, updateSignal: make(chan struct{}, 1)}
 	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)

@@ -16,8 +16,8 @@ import (
 // nil distinguishes it from the payloads of the original Jubatus, which are plain arrays.
 
 // diffOrigin is the metadata that a node receives with a mixed diff: whose diffs are in it, and the model version that
-// results from it. A master that runs the original Jubatus sends neither, and one of the first release sends no
-// version.
+// results from it. A master that runs the original Jubatus sends neither, and a master that runs the first release of
+// this implementation sends no version.
 type diffOrigin struct {
 	// includesOwn is set if this node's diff is in the mixed diff.
 	includesOwn bool
@@ -72,9 +72,9 @@ func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 
 // chooseBaseModel chooses the model version on which a round builds: the newest in described that f allows.
 //
-// It also returns the nodes in from whose diffs may be added to that model. These are the nodes that have that version,
-// or report none. Nodes without a journal are included even if they have missed a MIX, because they could not replay
-// their changes later, and a part of their diffs may still fit.
+// It also returns the nodes in from whose diffs may be added to that model. These are the nodes that have the chosen
+// version, or report no version. Nodes without a journal are included even if they have missed a MIX, because they
+// could not replay their changes later, and a part of their diffs may still fit.
 func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
 	// Start with a model of unknown version (Foreign), because every other model counts as newer.
 	model.Foreign = true

@@ -141,7 +141,8 @@ func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) (
 	return appendRaw(out, diff)
 }
 
-// maxSentIDs limits the length of participant.sentIDs, because a client can call get_diff without a MIX.
+// maxSentIDs limits the length of participant.sentIDs, which would otherwise grow without bound if a client kept
+// calling get_diff outside a MIX.
 const maxSentIDs = 64
 
 // makeDiff returns what this node has learned since the last MIX, and marks that as sent. It calls working once it has
@@ -174,9 +175,10 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 		}
 	})
 
-	// Schedule another round, because the master may die after only some nodes have received its result. That is
-	// unnecessary if nodes have missed the last round that this node led, because it leads a new one as soon as they
-	// answer pings. It would also make two nodes that cannot reach each other trigger rounds endlessly.
+	// Schedule another round, because the master may die after only some nodes have received its result. Skip this if
+	// some nodes (stragglers) have missed the last round that this node led: this node leads a new round anyway as soon
+	// as they answer pings. Scheduling a round in that case would also make two nodes that cannot reach each other
+	// trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
 		p.scheduler.planRound(p.CallTimeout())
 	}
@@ -239,8 +241,8 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 // was last cleared.
 var errDiffAlreadyApplied = errors.New("the model has this diff already")
 
-// applyResult adds parts, the split mixed diff, to the model unless they do not fit it. It returns the resulting change
-// of the node's membership, and the versions of the mixables.
+// applyResult adds a mixed diff to the model, provided that it fits the model. parts is that diff, split into one part
+// for each mixable. It returns the resulting change of the node's membership, and the versions of the mixables.
 func (p *participant) applyResult(diff, message []byte, parts [][]byte, from diffOrigin, working func()) (t member.Transition, vs []uint64, err error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
@@ -293,7 +295,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
 	t = p.server.Status.Step(event)
-	// After a failure, or if only some mixables have accepted the result, the model lacks a part of it.
+	// After a failure, or if only some mixables have accepted the result, the model lacks a part of the result.
 	if err != nil || touched && !accepted {
 		t.Listed = p.server.Status.Report(membership.Damaged).Listed
 	}
@@ -313,7 +315,7 @@ func needsAnotherMix(m engine.Mixable) bool {
 }
 
 // decideHowToApplyResult decides whether and how to add a mixed diff to the model. The parameter from says whose diffs
-// it contains. The model is locked.
+// it contains. The caller must hold the model's lock.
 func (p *participant) decideHowToApplyResult(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
@@ -322,8 +324,8 @@ func (p *participant) decideHowToApplyResult(from diffOrigin) changes.Verdict {
 	if verdict == changes.Add && p.includesPreRestartDiff(from) {
 		return changes.Refuse
 	}
-	// The master lists this node as a contributor, so the result has its diff. Judge could not recognize that diff if
-	// it was sent without an id.
+	// The master lists this node as a contributor, so the result has its diff. Judge recognizes diffs by their ids, so
+	// it misses a diff that was sent without one.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}
@@ -337,7 +339,7 @@ func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 }
 
 // modelVersionAfterMix returns the version that the model has after adding the mixed diff that from describes. The
-// model is locked.
+// caller must hold the model's lock.
 func (p *participant) modelVersionAfterMix(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
@@ -350,9 +352,9 @@ func (p *participant) modelVersionAfterMix(from diffOrigin, verdict changes.Verd
 	return next
 }
 
-// confirmModelOnDisk handles the method sync_model, by which a master confirms a commit. It succeeds once the model has
-// the version in argument, and is on disk. The answer to put_diff does not show that, because it also succeeds if the
-// result was refused.
+// confirmModelOnDisk handles the method sync_model, by which a master confirms a commit (see membership.Commit). It
+// succeeds if the model has the version in argument, once that model is on disk. The master cannot tell this from the
+// answer to put_diff, because put_diff succeeds even if the node has refused the result.
 func (p *participant) confirmModelOnDisk(argument []byte, working func()) (payload, error) {
 	var want changes.Model
 	r := mpack.NewReader(argument)

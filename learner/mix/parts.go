@@ -45,9 +45,9 @@ import (
 // diff of get_diff. A node without put_part gets the original's methods, whose payloads cannot exceed 4 GiB.
 
 const (
-	// partSize is the size of the parts in which payloads are sent. A message with one is
-	// smaller than 1 MiB, because connections reuse buffers of that size. That is twice as
-	// fast as 2 MiB (BenchmarkTransfer).
+	// partSize is the size of the parts in which payloads are sent. It keeps a message with one part below 1 MiB,
+	// because connections reuse buffers of that size. Transfers are twice as fast as with parts of 2 MiB
+	// (BenchmarkTransfer).
 	partSize = 1<<20 - 1<<10
 	// maxCopiedPartBytes is the size up to which copying a part into the reply is cheaper than attaching it.
 	maxCopiedPartBytes = 64 << 10
@@ -77,8 +77,8 @@ type chunkedMethod struct {
 	// then on, the caller's timeout no longer applies.
 	do func(argument []byte, working func()) (payload, error)
 	// mayRunLong is set if a call may take longer than the timeout of a request, for example because an earlier call
-	// was slow. The method then runs in a goroutine of its own. Other calls avoid that, because it makes a MIX with
-	// small diffs a tenth more expensive (BenchmarkRound).
+	// was slow. The method then runs in a goroutine of its own. Other calls avoid the extra goroutine, because it makes
+	// a MIX with small diffs a tenth more expensive (BenchmarkRound).
 	mayRunLong atomic.Bool
 }
 
@@ -105,8 +105,8 @@ type chunkedTransfers struct {
 	wg sync.WaitGroup
 }
 
-// chunkedTransfer is the state of one call whose data are transferred in chunks. It belongs either to the request that
-// is being served, or to chunkedTransfers.open.
+// chunkedTransfer is the state of one call whose data are transferred in chunks. While a request of the call is being
+// served, that request's handler owns it. Between requests, it is stored in chunkedTransfers.open.
 type chunkedTransfer struct {
 	argument partBuffer
 
@@ -133,15 +133,16 @@ func newChunkedTransfers() *chunkedTransfers {
 	return &chunkedTransfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*chunkedTransfer{}}
 }
 
-// serve registers put_part and get_part with s, through which other nodes then call services. s may be running, so
-// everything that services use must be ready.
+// serve registers the methods put_part and get_part with s. Through these two, other nodes can then call the methods in
+// services. s may already be running, so everything that those methods use must be ready.
 func (t *chunkedTransfers) serve(s *rpc.Server, services map[string]*chunkedMethod) {
 	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
 }
 
-// close ends all transfers, and waits for running methods. Calls that need only one part are still answered.
+// close ends all transfers, and waits for running methods. Afterwards, calls whose argument and result each fit into
+// one part are still answered.
 func (t *chunkedTransfers) close() {
 	t.mu.Lock()
 	t.closed = true
@@ -157,8 +158,8 @@ func (t *chunkedTransfers) close() {
 	}
 }
 
-// putPart handles the method put_part: the next part of an argument, and after the last
-// one the first part of the result.
+// putPart handles the method put_part, which delivers the next part of a call's argument. After the last part, it
+// starts the call, and answers with the first part of the result, or with nil if the call is still running.
 func (t *chunkedTransfers) putPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 5)
 	if err != nil {
@@ -193,8 +194,8 @@ func (t *chunkedTransfers) putPart(_ context.Context, req *rpc.Request, out []by
 	return t.appendNextPart(req, id, x, uint64(t.partSize), out)
 }
 
-// getPart handles the method get_part: the next part of the result, of at most the given
-// size. If that is 0, the transfer only stays open.
+// getPart handles the method get_part, which returns the next part of a call's result, up to the size that the caller
+// requests. A request for 0 bytes only keeps the transfer from expiring.
 func (t *chunkedTransfers) getPart(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	args, _, err := readArguments(req, 2)
 	if err != nil {
@@ -351,8 +352,8 @@ type partBuffer struct {
 
 func (b *partBuffer) isComplete() bool { return uint64(len(b.bytes)) == b.size }
 
-// add appends part. The announced size may be wrong, so it allocates at most 16 times what has arrived, and for the
-// first part only its size.
+// add appends part. The size that the sender has announced may be wrong, so add allocates at most 16 times as many
+// bytes as have arrived. For the first part, it allocates only the size of that part.
 func (b *partBuffer) add(part []byte) error {
 	n := uint64(len(b.bytes) + len(part))
 	switch {
@@ -446,9 +447,10 @@ func (t *chunkedTransfers) fetch(ctx context.Context, pool *rpc.Pool, addr, meth
 	if err != nil {
 		return nil, err
 	}
-	// The node has answered the original Jubatus's method, so if it was only starting, it has registered all methods by
-	// now. Retry the chunked call, because only that returns the version of the payload. Without the version, the
-	// node's changes would be missing from the version vector, and would count twice when the node replays them.
+	// The chunked call may have failed only because the node was still starting. A node registers the chunked methods
+	// before the original Jubatus's method that it has just answered, so it would have them by now. Retry the chunked
+	// call, because only that returns the version of the payload. Without the version, the node's changes would be
+	// missing from the version vector, and would count twice when the node replays them.
 	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err
 	}

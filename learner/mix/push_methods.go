@@ -75,7 +75,8 @@ func rawArgument(req *rpc.Request) ([]byte, error) {
 	return b, nil
 }
 
-// summarizeOwnRows returns a summary of the rows that this node has, from which a peer can tell which ones it lacks.
+// summarizeOwnRows returns a summary of the rows that this node has, from which a peer can tell which rows this node
+// lacks.
 func (m *pushMixer) summarizeOwnRows(working func()) []byte {
 	m.diffLock.Lock()
 	defer m.diffLock.Unlock()

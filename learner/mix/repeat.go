@@ -7,7 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 )
 
-// Repeating returns the functions by which package durable replays the linear mixer's changes of e.
+// Repeating returns the functions by which package durable replays, from the journal, the changes that the linear mixer
+// has made to the model of e.
 func Repeating(e engine.Engine) durable.Mixing {
 	mixables := e.Mixables()
 	stored := positioned.Wrap(e)

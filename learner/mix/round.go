@@ -73,11 +73,12 @@ type roundResult struct {
 	// contributors lists the nodes whose diffs are in the result.
 	contributors []coord.Identity
 
-	// diffs has the version information of the diffs in the result. Diffs of the original Jubatus and of the first
-	// release have none.
+	// diffs has the version information of the diffs in the result. Servers that run the original Jubatus or the first
+	// release of this implementation send no such information.
 	diffs []changes.Diff
 
-	// result is the version information of the model after the round. It is nil if no diff had any.
+	// result is the version information of the model after the round. It is nil if no diff came with version
+	// information.
 	result *changes.Result
 
 	// missed lists the nodes that have not received the result.
@@ -89,8 +90,8 @@ var (
 	errOlderModel = errors.New("it belongs to an older model")
 )
 
-// run leads the round p. Failures of single nodes are only logged. An error means that the round was abandoned before
-// any node got a result.
+// run leads the round that p describes. Failures of single nodes are only logged. An error means that the round was
+// abandoned before any node got a result.
 func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
@@ -152,8 +153,8 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 			break
 		}
 
-		// Some nodes have missed a MIX, which is rare. Their diffs are already in the sum, so it is made again without
-		// them.
+		// Some nodes have missed a MIX, which is rare. Their diffs are already in the sum, so the sum is computed again
+		// without those diffs.
 		for _, id := range from {
 			if !slices.Contains(current, id) {
 				reject(id, errOlderModel)
@@ -171,7 +172,7 @@ func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, descri
 const prefetchedDiffs = 1
 
 // fetchDiffs yields the diff of each of nodes in turn, or the reason why there is none. All nodes make their diffs at
-// once, but send most of the bytes one after another, which bounds the master's memory.
+// the same time, but each sends only the first part until its turn comes. That bounds the master's memory.
 func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -247,7 +248,8 @@ type encodedResult struct {
 	// originalSize is the size of the diff in the original Jubatus's format.
 	originalSize int
 
-	// params is the params of the original Jubatus's put_diff: the diff as a raw, and its origin.
+	// params is the encoded argument array for the original Jubatus's method put_diff: the mixed diff as a MessagePack
+	// raw, followed by its origin (see diffOrigin).
 	params []byte
 
 	// chunkedArgument is the mixed diff in the original Jubatus's format, followed by its origin, as the argument of a

@@ -52,7 +52,8 @@ type exampleCounts struct {
 }
 
 // hasLargeUnsharedFraction reports whether the unshared examples are a large share of all that the node has added to
-// the model. That is so soon after learning begins, when the nodes' models differ most, and an early MIX helps most.
+// the model. This is the case shortly after learning begins, when the nodes' models differ most, and an early MIX helps
+// most.
 //
 // Such early rounds are cheap: their number grows only with the logarithm of the rate of examples.
 func (e exampleCounts) hasLargeUnsharedFraction() bool {

@@ -14,15 +14,16 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A node that has not received the result of a round does not know that its model is outdated. Only a further round
-// shows it that, and without updates there would be none. So the master pings such nodes, and leads a round when one
-// answers.
+// A node that has not received the result of a round does not know that its model is outdated. It only finds out in a
+// further round, and without updates there would be no further round. So the master pings such nodes, and leads a round
+// when one answers.
 
 // missedStatusKey is the key in a master's status that lists the addresses of the nodes that missed its latest round,
 // separated by commas.
 const missedStatusKey = "missed_last_mix"
 
-// stragglers are the registered nodes that have missed the latest round, if this node has led it.
+// stragglers tracks the registered nodes that have not received the result of the latest round. Only the node that led
+// the round tracks them.
 type stragglers struct {
 	// changed receives a value when there are stragglers that must be pinged.
 	changed chan struct{}
@@ -65,8 +66,8 @@ func (s *stragglers) noteResult() {
 	}
 }
 
-// retainRegistered forgets the stragglers that are not in registered, and returns the others. A node that has lost its
-// session catches up by itself.
+// retainRegistered forgets the stragglers that are not in registered, and returns the others. A node that is no longer
+// registered has lost its coordination session, and catches up by itself.
 func (s *stragglers) retainRegistered(registered []coord.Identity) []coord.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,9 +85,9 @@ func (s *stragglers) list() []coord.Identity {
 // pingInterval is the time between two pings of a straggler, and the timeout of each.
 const pingInterval = time.Second
 
-// isRetryDueAfterPings reports whether to lead another round after the stragglers have answered n pings in a row. A
-// node may answer pings and still fail in every round, so the retries back off exponentially, and end after about two
-// minutes.
+// isRetryDueAfterPings reports whether to lead another round after n consecutive ping attempts in each of which at
+// least one straggler has answered. A node may answer pings and still fail in every round, so the retries back off
+// exponentially, and end after about two minutes.
 func isRetryDueAfterPings(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
 // awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when

@@ -21,10 +21,11 @@ type lockTenure struct {
 	lockNodeName string
 	began        time.Time
 
-	// requests carries other servers' requests for a round. This server closes each after the next round.
+	// requests carries other servers' requests for a round. Each request is a channel, which this server closes after
+	// the next round.
 	requests chan chan<- struct{}
 
-	// ended is closed when this server leads no further round before it releases the master lock.
+	// ended is closed when the tenure is over: this server will release the master lock without leading another round.
 	ended chan struct{}
 
 	// contested is set once another process has queued for the lock, or the lock cannot be read.
@@ -32,8 +33,8 @@ type lockTenure struct {
 }
 
 // holdLockAcrossRounds keeps the master lock after a round that began at the time lastRound, and leads further rounds
-// for as long as that pays off. This server has the lock, and must release it afterwards without using it for anything
-// else.
+// for as long as that pays off. The caller must hold the lock, and must release it afterwards without using it for
+// anything else.
 func (m *linearMixer) holdLockAcrossRounds(ctx context.Context, lastRound time.Time) error {
 	t := &lockTenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
 	if !m.lockTenureState(t, lastRound).mayKeepLock() {
@@ -47,7 +48,8 @@ func (m *linearMixer) holdLockAcrossRounds(ctx context.Context, lastRound time.T
 	// that address, and delete the node if this server denies that it holds the lock.
 	m.tenure.Store(t)
 	defer close(t.ended)
-	// Wake the mixer afterwards, because the lock may be released so that other work, such as a commit, can be done.
+	// Wake the mixer afterwards, because the tenure may have ended to make way for other work, such as a commit (see
+	// membership.Commit).
 	defer m.scheduler.wake()
 	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.lockNodeName, []byte(m.Self.Addr())); err != nil {
 		return err
@@ -120,17 +122,18 @@ func (m *linearMixer) lockTenureState(t *lockTenure, lastRound time.Time) lockTe
 	}
 }
 
-// needsLockOnlyForRounds reports whether this server has no other use for the master lock than sharing its updates,
-// which a round led by any server does. It is false while the server must catch up, commit or shut down, and without
-// Settings.Prompt.
+// needsLockOnlyForRounds reports whether this server needs the master lock only to share its updates. For that, it does
+// not matter which server leads the round. The result is false while the server must catch up, make a commit (see
+// membership.Commit) or shut down, and always if Settings.Prompt is not set.
 func (m *linearMixer) needsLockOnlyForRounds() bool {
 	s := m.server.Status.State()
 	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil
 	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()
 }
 
-// watchLock marks t as contested when another process queues for the master lock, until ctx is done. If this server's
-// node of the lock is deleted, it calls lost, which also abandons a round in progress.
+// watchLock marks t as contested when another process queues for the master lock, until ctx is done. If the
+// coordination node by which this server holds the lock is deleted, watchLock calls lost, which also abandons a round
+// in progress.
 func (m *linearMixer) watchLock(ctx context.Context, t *lockTenure, lost context.CancelCauseFunc) {
 	dir := m.master.lockPath()
 	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {

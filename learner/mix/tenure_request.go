@@ -13,12 +13,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// askKeeperMethod is how a server calls the keeper of the master lock:
+// askKeeperMethod is the RPC method by which a server calls the keeper, the server that holds the master lock across
+// several rounds (see lockTenure):
 //
 //	ask_keeper(node, round)
 //
-// It returns whether the server is in a tenure with the lock's node of that name. If round is true, it first leads
-// a round. After false, the server never uses that node again.
+// node is the name of the coordination node by which the keeper holds the lock. The method returns whether the called
+// server still holds the lock by that node. If round is true, the keeper leads a round before it answers. Once a server
+// has answered false, it never uses that coordination node again.
 const askKeeperMethod = "ask_keeper"
 
 // keeperRequestTimeout is how long a server waits for an answer from the holder of the master lock, before it queues
@@ -102,8 +104,8 @@ func (m *master) askLockHolder(ctx context.Context, round bool) {
 }
 
 // hasLockTenureEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the called server no
-// longer holds the master lock. That is also so if no process listens at its address, or one of an earlier release. A
-// server that does not answer may still be leading a round.
+// longer holds the master lock. That is also the case if no process listens at the server's address, or if the process
+// there is of an earlier release, which lacks the method. A server that does not answer may still be leading a round.
 func hasLockTenureEnded(answer []byte, err error) bool {
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)

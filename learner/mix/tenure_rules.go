@@ -16,8 +16,9 @@ const (
 // lockTenureState is what a master knows after a round, from which it decides whether to keep its lock for the next
 // one. With the zero value, it releases the lock.
 type lockTenureState struct {
-	// needsLockOnlyForRounds is set if the server needs the master lock only for ordinary rounds. A commit or a copy of
-	// a model needs a lock that is newly acquired, because other servers may break one that is held across rounds.
+	// needsLockOnlyForRounds is set if the server needs the master lock only for ordinary rounds. To make a commit (see
+	// membership.Commit) or copy a model, it must acquire the lock anew, because other servers may break a lock that is
+	// held across rounds.
 	needsLockOnlyForRounds bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
 	// of the original Jubatus and of the first release send no versions. They also do not queue for the master lock, so
@@ -36,7 +37,7 @@ func (f lockTenureState) mayKeepLock() bool {
 	return f.needsLockOnlyForRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
 }
 
-// timeLeft returns the time after which the master must release its lock, unless there is another round.
+// timeLeft returns how much longer the master may keep its lock if no further round takes place.
 func (f lockTenureState) timeLeft() time.Duration {
 	return min(maxTenureIdleTime-f.idle, maxTenure-f.age)
 }

@@ -5,12 +5,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Nodes refuse a payload whose array has another number of diffs than they expect. So the diffs of mixables that an engine has
-// gained since a release are in a later object, [trailingMarker, diff…], which that release ignores.
+// A payload has an array with one diff per mixable, and a node refuses the payload if that array has an unexpected
+// length. So when a release adds a mixable to an engine, its diff cannot go into the array. It goes into a separate
+// object after the array, [trailingMarker, diff…], which earlier releases ignore.
 
-// trailingMixable is a mixable that earlier releases lack. Its diff is sent in a separate object after the array of
-// diffs, which they ignore. It must follow all other mixables of its engine. If a result lacks its diff, because an
-// earlier release has led the MIX, it sends the same changes again in the next one.
+// trailingMixable is a mixable that earlier releases lack. Its diff is sent after the array of diffs, in a separate
+// object that those releases ignore. An engine must list its trailing mixables after all others. If a server of an
+// earlier release has led a MIX, the result lacks the mixable's diff, and the mixable sends the same changes again in
+// the next MIX.
 type trailingMixable interface {
 	engine.Requeuer
 	Trailing()
@@ -36,7 +38,7 @@ func appendTrailingHeader(b []byte, n int) []byte {
 }
 
 // splitDiffs splits payload into one diff for each of mixables. The diff of a trailingMixable is nil if payload lacks
-// it, as that of an earlier release does.
+// it, which is the case if payload comes from an earlier release.
 func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
 	n := countLeadingMixables(mixables)
 	parts, err := splitArray(payload, n, errDiffShape)

@@ -39,8 +39,8 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 	return mpack.AppendRawHeader(out, len(model.bytes)), nil
 }
 
-// copyTimeout is how long a node waits for a copy of the model that other nodes hold or that
-// is being made for them.
+// copyTimeout is how long a node waits for a packed copy of its model to send. It must wait while the copy is being
+// made for another request, or while transfers to other nodes occupy all the copies that it may have.
 const copyTimeout = time.Minute
 
 // packedModel returns a packed copy of the model. If the flag described is set, the copy begins with the model's
@@ -67,7 +67,8 @@ func (p *participant) packedModel(ctx context.Context, described bool, working f
 	return payload{bytes: b, release: model.Release}, nil
 }
 
-// getCheckpoint handles the method get_checkpoint. It takes longer than get_model, but calls hardly wait for it.
+// getCheckpoint handles the method get_checkpoint. It returns the model as get_model does, but from a checkpoint file
+// if the node has a state directory. That takes longer, but hardly blocks the calls of clients.
 func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if p.State == nil {
 		return p.packedModel(p.ctx, false, working)
@@ -122,8 +123,8 @@ func mappedModel(content []byte, release func()) (payload, error) {
 }
 
 // adoptModel installs another node's model by calling commit, unless that model lacks changes that the cluster requires
-// of every model. described is the model's version, or nil if that is not known. If this node has a journal, its
-// changes that the new model lacks are replayed.
+// of every model. described is the model's version, or nil if that is not known. If this node has a journal, it then
+// replays those of its own changes that the new model lacks.
 func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
@@ -198,8 +199,8 @@ func (p *participant) loadModel(argument []byte, working func()) (payload, error
 	return payload{bytes: as.Append(nil)}, err
 }
 
-// loadAsNewEpoch loads the model in file, in a cluster without a manifest, and returns the model's new version. That is
-// the version in the parameter as, but with a higher epoch if the old model's epoch was not lower.
+// loadAsNewEpoch loads the model in file, in a cluster without a manifest, and returns the model's new version. The new
+// version is based on the parameter as. Its epoch is raised, if necessary, so that it exceeds the old model's.
 func (p *participant) loadAsNewEpoch(as changes.Model, file []byte) (changes.Model, error) {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
@@ -215,8 +216,8 @@ func (p *participant) loadAsNewEpoch(as changes.Model, file []byte) (changes.Mod
 	return as, err
 }
 
-// markAllShared makes everything in the model count as shared. All nodes load the same file, so they would otherwise
-// each contribute its unshared part to the next MIX. The model is locked for writing.
+// markAllShared makes everything in the model count as shared. All nodes load the same file, so each of them would
+// otherwise contribute the file's unshared changes to the next MIX. The caller must hold the model's lock for writing.
 func markAllShared(mixables []engine.Mixable) error {
 	all := newDiffAccumulator(mixables)
 	if _, err := all.add(appendDiffs(mixables, nil, false)); err != nil {
