@@ -36,8 +36,9 @@ func (n *Node) newHandover() *handover.Handover {
 // needsOwnerWithAllData reports whether method may only be executed by a server that owns its key and has all of that
 // key's data.
 //
-// That is only so for remove_node in a graph of edition 1, which looks for the vertex's edges in this server's data
-// alone. Later editions ask all servers for edges, so any substitute for the owner can record the removal.
+// That is only so for remove_node in a graph whose configuration selects edition 1 of the algorithm (see
+// docs/editions.md). That edition looks for the vertex's edges in this server's data alone. Later editions ask all
+// servers for edges, so any substitute for the owner can record the removal.
 func (n *Node) needsOwnerWithAllData(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
@@ -45,8 +46,8 @@ func (n *Node) needsOwnerWithAllData(method string) bool {
 // fetchMissingDataFromPeers fetches the data that this node lacks from the other nodes, and returns once they are on
 // disk.
 func (n *Node) fetchMissingDataFromPeers(ctx context.Context) error {
-	// An engine that cannot compare its data with other nodes gets all of them through MIX, so there is nothing to
-	// fetch.
+	// An engine that cannot compare its data with those of other nodes gets all its data through MIX, so there is
+	// nothing to fetch.
 	if n.replica.Rejoin.Compare != nil {
 		if err := n.tryCompareWithOwners(ctx); err != nil {
 			return err

@@ -20,8 +20,8 @@ func (n *Node) newConsumerService() *consumers.Service {
 	return consumers.New(server)
 }
 
-// clearKeepingPendingPredictions implements member.Server.Preserve. It calls empty to clear a model that is being
-// replaced. The predictions that wait for labels stay, and the positions in topics do not.
+// clearKeepingPendingPredictions implements member.Server.Preserve. It calls the function empty to clear a model that
+// is being replaced. It keeps the predictions that wait for labels, but forgets the read positions in message topics.
 func (n *Node) clearKeepingPendingPredictions(empty func() error) error {
 	n.consumers.Forget()
 	return n.lateLabels.Preserve(empty)

@@ -67,7 +67,8 @@ func (n *Node) logStartup() {
 // idleTimeoutText returns the timeout for idle connections in seconds.
 func (n *Node) idleTimeoutText() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
 
-// dryRun builds all parts of the node for Test, but changes nothing in its cluster.
+// dryRun builds all parts of the node so that Node.Test can check the configuration. It changes nothing in the node's
+// cluster.
 func (n *Node) dryRun(ctx context.Context) error {
 	n.opts.State = ""
 	if n.cluster != nil {
@@ -82,8 +83,8 @@ func (n *Node) dryRun(ctx context.Context) error {
 	return n.attachJournalHandlersAndMixer()
 }
 
-// prepare builds all parts of the node, which has reached its coordination service if it has one.
-// Errors that have already been logged are *daemon.ExitError.
+// prepare builds all parts of the node. A node of a cluster must already be connected to its coordination service. If
+// the returned error has already been logged, it is a *daemon.ExitError.
 func (n *Node) prepare(ctx context.Context) error {
 	if err := n.joinAndConfigure(ctx, false); err != nil {
 		return err
@@ -179,15 +180,16 @@ func (n *Node) readConfig() (string, error) {
 	return string(text), nil
 }
 
-// configureFromCluster builds the engine from the cluster's configuration. If
-// the node has a configuration file, it must be equal to that, or is stored if
-// the cluster has none.
+// configureFromCluster builds the engine from the cluster's configuration. If the node has a configuration file, the
+// two configurations must be equal. If the cluster has no configuration yet, the file's content is stored as the
+// cluster's, unless test is set.
 func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	o := &n.opts
 	var own string
 	var ownValue *config.Value
 	if o.ConfigPath != "" {
-		// Never store an invalid configuration in the tree.
+		// Build the engine from the file first, so that an invalid configuration is never stored in the coordination
+		// service.
 		if err := n.configureFromFile(); err != nil {
 			return err
 		}
@@ -229,8 +231,9 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	return nil
 }
 
-// buildEngine builds the engine from the configuration text. source says where that was read from, for the log. remote
-// is set if the text comes from the coordination service, and no local file confirms it.
+// buildEngine builds the engine from the configuration text. source says where the text was read from, for the log.
+// remote is set if the text comes from the coordination service and no local file has the same configuration. That
+// restricts the files which the configuration may name; see engine.Env.RemoteConfig.
 func (n *Node) buildEngine(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
 	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {

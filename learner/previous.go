@@ -101,8 +101,8 @@ func (m *previousModels) withFile(ctx context.Context, p *previousModel, use fun
 	return use(path)
 }
 
-// convert replays the model in the directory aside, and returns the path of the resulting model file in dir. An empty
-// aside means an empty model.
+// convert turns a replaced model into a model file in dir, and returns the file's path. aside is the directory that has
+// the model's checkpoint and journal, which convert replays. If aside is "", the file has an empty model.
 func (m *previousModels) convert(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
 		return m.writeEmptyModel(filepath.Join(dir, "empty.jubatus"))
@@ -153,7 +153,8 @@ func (n *Node) writeEmptyModel(path string) (string, error) {
 	return path, modelfile.Detailed(modelfile.Write(path, files.Private, system, e.Pack(nil)))
 }
 
-// replayToCheckpoint applies the journal in dir to its checkpoint, as Options.Checkpoint does in a child process.
+// replayToCheckpoint applies the journal in dir to the checkpoint in dir. It does in this process what
+// Options.Checkpoint does in a child process.
 func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 	e, err := n.newDetachedEngine()
 	if err != nil {

@@ -87,9 +87,10 @@ func (n *Node) startAntiEntropy(ctx context.Context) (stop func()) {
 	})
 }
 
-// awaitDivergence waits until the node's data may again differ from the copies on other servers. That is so once the
-// node has another coordination session than session, because it was missing from the ring in between. It is also so
-// once another owner may have only a part of a row. The channel changed signals changes of the session.
+// awaitDivergence waits until the node's data may again differ from the copies on other servers, which has two causes.
+// One is that the id of the node's coordination session differs from the parameter session: between two sessions, the
+// node was missing from the ring. The other is that another owner may have only a part of a row. The channel named
+// changed signals changes of the session.
 func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
@@ -132,7 +133,8 @@ func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error
 	return errors.Join(err, n.journal.Commit())
 }
 
-// noopPauser is the durable.Pauser of a call that no client has made, and that therefore has no thread to give up.
+// noopPauser is the durable.Pauser for the calls of callInternally. Such a call does not occupy a thread of the RPC
+// server, so it has none to give up while it waits.
 type noopPauser struct{}
 
 func (noopPauser) Pause(wait func()) error {

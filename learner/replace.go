@@ -20,8 +20,9 @@ import (
 )
 
 // This file replaces the model of a standalone node that has a state directory, for load and rollback alike. The new
-// model is staged while the old one still answers. Then the old one is set aside, the node switches, and the lineage is
-// updated. Finally, the old model is archived as a version if possible. Updates wait only for the switch.
+// model is staged while the old one still answers. Then the old one is set aside, the node switches to the new one, and
+// the stored list of replacements (versions.Lineage) is updated. Finally, the old model is archived as a version if
+// possible. Updates wait only for the switch.
 
 // These files exist in the state directory only during a replacement.
 const (
@@ -36,8 +37,8 @@ type modelReplacement struct {
 	// cause is versions.Load or versions.Rollback.
 	cause string
 
-	// sourceVersion is the target of a rollback. For a user's file, it is zero until that has been archived as a
-	// version.
+	// sourceVersion is the archived version that a rollback restores. If the model comes from a user's file instead,
+	// sourceVersion is zero until that file has been archived as a version.
 	sourceVersion versions.Version
 
 	// examples is how many examples the model in a user's file has learned.
@@ -58,8 +59,9 @@ func (h *versionHistory) replace(ctx context.Context, r modelReplacement) (undo 
 	return undo, err
 }
 
-// switchToFile stages the model in the file of r, switches to it, and describes the replaced model in old. It updates the
-// lineage as soon as the new model answers, even if that is not on disk yet.
+// switchToFile stages the model in the file of r, switches to it, and describes the replaced model in old. It adds the
+// replacement to the stored list of replacements (versions.Lineage) as soon as the new model answers calls, even if the
+// new model is not on disk yet.
 func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, old *previousModel) error {
 	n := h.n
 	n.files.loadLock.Lock()
@@ -123,7 +125,8 @@ func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
 	return nil
 }
 
-// archiveReplacedModel archives old as a version. If that fails, the directory in which it was set aside stays.
+// archiveReplacedModel archives old as a version. If that fails, the directory old.Dir, which holds the old model's
+// files, is not deleted.
 func (h *versionHistory) archiveReplacedModel(ctx context.Context, old replacedModel, r versions.Request) (undo versions.Undo) {
 	if !h.keepsVersions() {
 		undo.Lacking = "the server keeps no versions"
@@ -163,8 +166,8 @@ func (r replacedModel) Save(ctx context.Context, path string, room func(int64) e
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
 
-// rollback replaces the model by the archived version in r or, if r.ID is set, by the file that was uploaded under that
-// id. It returns how to undo that. It handles versions.MethodRollback.
+// rollback replaces the model by the archived version r.Number or, if r.ID is set, by the file that was uploaded under
+// that id. The result says how to undo the replacement. It handles versions.MethodRollback.
 func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
 	if r.ID != "" {
 		path := h.uploadPath(r.ID)

@@ -15,12 +15,12 @@ type engineReport struct {
 	quality []engine.Figure
 }
 
-// modelLockTimeout is how long a report waits for the model's lock. Learning from a large datum, or saving while
-// updates wait, takes longer.
+// modelLockTimeout is how long currentReport waits for the model's lock. The lock can be unavailable for longer than
+// that while the model learns from a large datum, or while it is being saved and updates are waiting.
 const modelLockTimeout = 100 * time.Millisecond
 
-// currentReport returns the engine's current report or, if the model stays locked, the last
-// one.
+// currentReport returns the engine's current report. If the model's lock is not available within modelLockTimeout, it
+// returns the previous report instead.
 func (n *Node) currentReport() *engineReport {
 	for began := time.Now(); !n.model.TryRLock(); time.Sleep(time.Millisecond) {
 		if time.Since(began) > modelLockTimeout {

@@ -24,7 +24,7 @@ type nodeRunner struct {
 	*Node
 	listener net.Listener
 
-	// serveErr receives the error with which the RPC server ends. It is nil until that runs.
+	// serveErr receives the error with which the RPC server ends. The channel is nil until the server has been started.
 	serveErr chan error
 
 	// stopFuncs has the functions that stop the background tasks.
@@ -36,10 +36,9 @@ type nodeRunner struct {
 	stopWatchdog func()
 }
 
-// Run starts the node and answers calls. It stops gracefully and returns nil
-// when ctx is done or the node is removed from its cluster. It returns a
-// *daemon.ExitError if the node could not be started, or not before ctx was
-// done.
+// Run starts the node and answers calls. It stops gracefully and returns nil when ctx is done or the node is removed
+// from its cluster. It returns a *daemon.ExitError if the node could not be started, or if ctx was done before the node
+// had started.
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
 	n.useStateDirFromAgent(supervised.FromContext(ctx))
@@ -48,8 +47,8 @@ func (n *Node) Run(ctx context.Context) error {
 		r.notifyServing = sync.OnceFunc(n.opts.Serving)
 	}
 	if store := n.opts.Versions.Store; store != "" {
-		// Register a callback that deletes old versions when the disk is full. It is registered for the parent folder,
-		// because a default state directory can be renamed within that.
+		// Register a callback that deletes old versions when the disk is full. It is registered for the parent of the
+		// state directory, because a default state directory can be renamed within its parent.
 		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)()
 	}
 	start := r.startStandalone
@@ -83,8 +82,8 @@ func (r *nodeRunner) startStandalone(ctx context.Context) error {
 	}
 	r.startBackground()
 
-	// Accept connections once the model is restored. If that takes long, accept them earlier, so that clients get the
-	// progress.
+	// Accept connections once the model is restored. If that takes long, accept them earlier, so that clients can be
+	// told how far the restore has progressed.
 	serve := sync.OnceFunc(r.serve)
 	defer serve()
 	defer time.AfterFunc(restoreWait, serve).Stop()
@@ -266,8 +265,8 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	return r.unshared.Close(context.WithoutCancel(ctx))
 }
 
-// shutdownCluster ends the node's part in its cluster, if it is in one. With leave, it also tries
-// to leave the roster.
+// shutdownCluster ends the node's part in its cluster, if it is in one. If leave is set, it also tries to remove the
+// node from the list of members in the manifest.
 func (n *Node) shutdownCluster(leave bool) {
 	if n.cluster != nil {
 		joined := n.life.State().Phase >= lifecycle.Joining
@@ -299,8 +298,9 @@ func (n *Node) shutdownCluster(leave bool) {
 // it serves its stored model. Until it has read the manifest, it cannot know whether the model was cleared or replaced.
 const offlineWait = 4 * time.Second
 
-// connect waits for the coordination service. If that takes long and the state directory belongs to a member, the node
-// meanwhile serves its stored model, and offline is set.
+// connect waits for the coordination service. If that takes longer than offlineWait and the state directory belongs to
+// a member of a cluster, it starts the node from the stored model in the meantime (see startOffline). The result
+// offline reports whether the node was started in this way.
 func (r *nodeRunner) connect(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()

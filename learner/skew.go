@@ -62,8 +62,8 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// addSkewWarningsToColumns is the layer that adds to the result of get_columns, if the caller asks for it, how the
-// queries differ from the examples in each column.
+// addSkewWarningsToColumns is the layer for get_columns. If the caller asks for it, the layer adds to the result how
+// the queries differ from the training examples in each column.
 func (w *skewWatcher) addSkewWarningsToColumns(_ *service.Method, usual rpc.Handler) rpc.Handler {
 	if w == nil {
 		return usual
@@ -135,7 +135,8 @@ func (w *skewWatcher) collect(set metrics.Set) {
 		return
 	}
 
-	// Prometheus rejects a whole scrape for one invalid or repeated label.
+	// Make the column names valid UTF-8 and unique, because Prometheus rejects a whole scrape if a single label is
+	// invalid or repeated.
 	causes := map[string]skew.Cause{}
 	for _, f := range w.watcher.Findings() {
 		causes[strings.ToValidUTF8(f.Key, "?")] = f.Cause

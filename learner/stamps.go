@@ -121,8 +121,9 @@ func (n *Node) doPeersConfirmClock(ctx context.Context) bool {
 	return c.clockReader().Confirmed(ctx, others, c.Name)
 }
 
-// clockReader returns the reader of other nodes' clocks. It does not use the connection for the engine's calls: two
-// nodes that are comparing their data with each other would each wait there behind their own call.
+// clockReader returns the reader of other nodes' clocks. The reader does not use the connection for the engine's calls,
+// because the calls of one connection are executed in order. If two nodes were comparing their data with each other,
+// each one's request for the clock would wait behind its own unfinished call.
 func (c *cluster) clockReader() clocks.Reader {
 	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 		return c.pool.Call(ctx, addr, probeConnection, method, params)

@@ -68,8 +68,8 @@ func (n *Node) closeState() error {
 	return errors.Join(n.journal.Close(), err)
 }
 
-// readFloor returns the changes that all models of the cluster must contain. An outdated result is harmless: the node
-// only keeps more of its journal.
+// readFloor returns the cluster's floor: the changes that every model of the cluster must contain, and whose journal
+// records may therefore be deleted. An outdated result is harmless: the node only keeps more of its journal.
 func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
 	if c.member.Epochs {
 		return c.member.Cached().LegacyFloor(), nil
@@ -132,8 +132,8 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 }
 
-// clearInMemory wraps h, the engine's handler of clear, for a node without a state directory, so that it also begins an
-// epoch.
+// clearInMemory wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of the
+// model. It is for nodes without a state directory.
 func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)
@@ -145,5 +145,5 @@ func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	}
 }
 
-// commit makes all changes durable, before calls are answered.
+// commit makes all changes so far durable. The RPC server calls it before it sends responses.
 func (n *Node) commit() error { return n.journal.Commit() }

@@ -69,7 +69,8 @@ func (n *Node) status(set func(key, value string)) {
 	number("zookeeper_timeout", int64(o.ZooKeeperTimeout))
 	number("interconnect_timeout", int64(o.InterconnectTimeout))
 	flag("use_cht", n.service.Ring)
-	// Only clusters with manifests get these entries, so that the original Jubatus's clusters keep the original's keys.
+	// Add these entries only in clusters with manifests, so that in a cluster of the original Jubatus, get_status has
+	// the same keys as in the original.
 	if n.cluster.member.Epochs {
 		state := n.life.State()
 		set("lifecycle", state.Phase.String())

@@ -139,7 +139,7 @@ func (c *trialHandlers) scoreAndTrain(ctx context.Context, req *rpc.Request, r t
 	return c.train(ctx, req, report.Begin(out))
 }
 
-// maxScoringBatch is the largest number of examples in one query.
+// maxScoringBatch is the largest number of examples that scoreSample passes to the model in one query.
 const maxScoringBatch = 32
 
 // scoreSample queries the model with the examples in sample, as far as the budget allows, and returns their scores.

@@ -26,8 +26,9 @@ func (n *Node) newUnsharedPersister() *unshared.Persister {
 	})
 }
 
-// useStateDirFromAgent lets a node on ZooKeeper use the directory that its agent has provided as its state directory, if that
-// is writable. state is nil without an agent. It must be called before the node starts.
+// useStateDirFromAgent makes the directory that the node's agent has provided the node's state directory, if the node
+// uses ZooKeeper and the directory is writable. state is nil if the node has no agent. The function must be called
+// before the node starts.
 func (n *Node) useStateDirFromAgent(state *supervised.State) {
 	if state == nil || n.cluster == nil || !n.opts.Foreign {
 		return

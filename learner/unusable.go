@@ -11,7 +11,8 @@ import (
 const maxDroppedNames = 100
 
 // dropNonFiniteValues removes NaNs and infinities from the model that was just loaded from path, and logs them. The
-// error found describes the first such number in the file. The model is locked.
+// parameter found describes the first such number in the file. The caller must hold the model's lock, unless nothing
+// else uses the model yet.
 func (n *Node) dropNonFiniteValues(path string, found error) {
 	var dropped []string
 	if e := n.capabilities.Dropper; e != nil {

@@ -80,7 +80,8 @@ func (c *cluster) checkNotFenced(ctx context.Context, req *rpc.Request, kind lif
 		return err
 	}
 
-	// The node can no longer read the manifest, and a hung disk may keep it from exiting.
+	// Refuse the call if the node has shut down its part in the cluster. It can then no longer read the manifest, but
+	// may still get calls, because a hung disk can keep it from exiting.
 	if wait.Closed(c.stopped) {
 		return lifecycle.ErrLeaving
 	}

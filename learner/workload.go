@@ -8,7 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file measures the load of a cluster's server, from which proxies decide whether one server is enough.
+// This file measures the load of a server in a cluster. Proxies use the measurements to decide whether one server is
+// enough for a model's calls.
 
 // loadMeters measures the time that a node spends on its clients' calls, separately for learning and for queries.
 type loadMeters struct{ learning, querying *workload.Meter }

@@ -18,8 +18,8 @@ import (
 )
 
 // This file forwards the calls for a model that has a challenger (a candidate to replace it), or that runs in a cluster
-// with another name than its own. Each update that has succeeded is copied to the other model. So are predictions,
-// whose labels then test both models alike.
+// whose name differs from the model's. Each successful update is copied to the one of the two models that did not
+// execute it. Predictions are copied too, so that a label which arrives later scores both models on the same datum.
 
 // isCopiedToChallenger reports whether calls of m are also sent to a challenger. That includes clear, so that a
 // promotion cannot bring back what was cleared.
@@ -27,8 +27,8 @@ func isCopiedToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
-// forwardToModelOrChallenger routes and sends a client's call for a model that has a challenger, or that runs in the
-// cluster NAME@2. key is the call's routing key.
+// forwardToModelOrChallenger routes and sends a client's call for a model that has a challenger, or that runs in its
+// alternate cluster, whose name is the model's name followed by "@2". key is the call's routing key.
 func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
 	r := outgoingCall{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
 	if pair.Trial == "" || !isCopiedToChallenger(m.Method) {
@@ -57,7 +57,8 @@ func (p *Proxy) isPredictionFromCluster(ctx context.Context, b *rpc.Batch, typ, 
 }
 
 // mirroredClientCall is a client's call for a model that has a challenger. One of the two models executes it, and if
-// that succeeds, the other gets a copy. Its params already name the challenger's cluster.
+// that succeeds, the other gets a copy. The cluster name in the field params has already been changed to that of the
+// challenger's cluster.
 type mirroredClientCall struct {
 	outgoingCall
 	client     replier

@@ -28,7 +28,8 @@ type modelComparison struct {
 	p    *Proxy
 	name string
 
-	// mirrors has the queues of copied calls for the clusters NAME and NAME@2, indexed by wanted.Side.
+	// mirrors has a queue of copied calls for each of the two compared clusters, indexed by wanted.Side: first the
+	// cluster that has the model's name, then the one that has this name followed by "@2".
 	mirrors [2]*trafficMirror
 	stop    context.CancelFunc
 

@@ -19,8 +19,9 @@ import (
 // Other keys go to the same two servers in both implementations. One of these may have joined without the key's data,
 // so an answer with data is preferred to an empty one.
 
-// primaryIndex finds the keys of ring for which one server owns both the key's point and the next one. The proxy of the
-// original C++ Jubatus writes such a key only to that server, which is called its primary.
+// primaryIndex finds the keys for which the same server owns two consecutive points of the hash ring: the point that
+// the key maps to, and the next one. The proxy of the original C++ Jubatus writes such a key only to that server, which
+// is called the key's primary.
 type primaryIndex struct {
 	ring *coord.Ring
 
@@ -100,8 +101,8 @@ func (c *call) decisiveAttempt() (i int, ok bool) {
 // mustAwaitOtherReplica reports whether a read that one server has answered must still wait for slowServer, because
 // slowServer may have data for the key that the other server lacks. The caller holds the lock.
 func (c *call) mustAwaitOtherReplica(slowServer *backend) bool {
-	// If a server has refused the call as outdated, the cluster has a manifest. Another round then follows, so there is
-	// no need to wait.
+	// If a server has refused the call because its routing is outdated, the cluster has a manifest. The call is then
+	// sent again, routed by that manifest, so there is no need to wait.
 	hasManifest := slices.ContainsFunc(c.failures, isOutdatedManifestError)
 	if !c.mayReplicasDiffer() || hasManifest {
 		return false

@@ -48,7 +48,8 @@ func (l callConcurrency) wouldOverloadOneServer() bool {
 const (
 	// learningTimeConstant and queryTimeConstant are the time constants of the moving averages that decide when calls
 	// are spread over all servers instead of going to one. Examples are spread only after two seconds of overload, so
-	// that one server learns a small import. Spreading queries only makes answers less current, so it begins sooner.
+	// that all examples of a small import are still learned by one server. Queries are spread sooner, because the only
+	// drawback is that their answers are less current.
 	learningTimeConstant = 3 * time.Second
 	queryTimeConstant    = 500 * time.Millisecond
 	// loadEstimateLifetime is how long a measured overload stays in effect without a new survey of the servers' load.

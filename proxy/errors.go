@@ -70,8 +70,9 @@ func mayHaveExecuted(err error) bool {
 
 // markMaybeExecuted returns err with a text that tells the client that its call may have been executed.
 func markMaybeExecuted(err error) error {
-	// Keep an error that already says that the call may have been executed. ResultBusy gets the suffix anyway, because
-	// clients of earlier releases take it to mean that the call was not executed.
+	// Leave an error unchanged if it already says that the call may have been executed. ResultBusy is such an error,
+	// but gets the suffix outcome.Partial anyway: without it, clients of earlier releases take ResultBusy to mean that
+	// the call was not executed.
 	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
 		return err
 	}

@@ -29,8 +29,8 @@ type forwardedMethod struct {
 	class       workload.Class
 }
 
-// forwardedMethodsOf returns the methods that a proxy forwards for the service in the parameter only, or for all
-// services if that is nil.
+// forwardedMethodsOf returns the methods that a proxy forwards. If the parameter named only is not nil, it returns
+// just the methods for that service, and otherwise those for all services.
 func forwardedMethodsOf(only *service.Service) (all []forwardedMethod) {
 	services := service.Services()
 	if only != nil {
@@ -62,7 +62,8 @@ func (p *Proxy) allowsQueryRole(method string) bool {
 	return slices.ContainsFunc(service.Unnamed(), func(m service.Method) bool { return m.Name == method && m.Query })
 }
 
-// redactor returns the function that redacts the result of a call for the role query, or nil if it needs none.
+// redactor returns the function that removes from the result of a call what clients with the role "query" must not see.
+// It returns nil if the results of method need no redaction.
 func (p *Proxy) redactor(method string, params []byte) access.Redactor {
 	if !redact.Needed(method) {
 		return nil
@@ -99,8 +100,8 @@ func (p *Proxy) registerGatewayMethods() {
 	}
 }
 
-// newGatewayHandler returns a gateway's handler for one method name. It looks up the call's model, and forwards the
-// call as the method that the map methods has for that model's service.
+// newGatewayHandler returns a gateway's handler for one method name. methods maps each service to its method of that
+// name. The handler looks up the call's model, and forwards the call as the method of that model's service.
 func (p *Proxy) newGatewayHandler(methods map[*service.Service]forwardedMethod) rpc.AsyncHandler {
 	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
 		r := mpack.NewReader(req.Params)

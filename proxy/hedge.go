@@ -17,8 +17,8 @@ const (
 	announceReplyAfter = 250 * time.Millisecond
 )
 
-// shouldHedge reports whether to call a second server, because one in condition c has not answered for the duration
-// waited. usual is that server's latency estimate for the method.
+// shouldHedge reports whether to send a call to a second server as well. waited is how long the first server has left
+// the call unanswered, usual is its latency estimate for the method, and c is its condition.
 func shouldHedge(waited, usual time.Duration, c serverCondition) bool {
 	return waited >= minHedgeDelay && (c != healthy || waited >= 2*usual)
 }

@@ -102,8 +102,8 @@ func (m *trafficMirror) isBacklogged() bool {
 // the current model to score examples.
 const mirrorStallTimeout = time.Second
 
-// isStalled reports whether the cluster has fallen behind: the queue is more than half full, or copies are pending and
-// none has succeeded for mirrorStallTimeout.
+// isStalled reports whether the cluster that receives the copies has fallen behind: the queue is more than half full,
+// or copies are pending and none has succeeded for mirrorStallTimeout.
 func (m *trafficMirror) isStalled(now time.Time) bool {
 	since := m.unansweredSince.Load()
 	waiting := since != 0 && m.pendingCopies.Load() > 0
@@ -209,8 +209,9 @@ func (c *copiedCall) end(result []byte, err error) {
 // Send implements replier. It counts the copied call as executed.
 func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
-// Fail implements replier. If no connection could be made, it sends a randomly routed copy again. Other copies count as
-// failed, because a retry could change their order or apply them twice.
+// Fail implements replier. It sends the copy again if no connection could be made and any server can execute the method
+// (service.Random). In all other cases, the copy counts as failed, because a retry could change the order of the copies
+// or apply one twice.
 func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
 	p := c.mirror.comparison.p
 	again := func() {
