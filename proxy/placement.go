@@ -9,8 +9,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A proxy gets the manifest from the servers, which refuse calls that were routed by an older manifest. So the proxy
-// learns of changes to the ring even while it cannot reach the coordination service.
+// A cluster's manifest lists its members, and has the hash ring that assigns keys to them. A proxy gets the manifest
+// from the servers, which refuse calls that were routed by an older one. So the proxy learns of changes to the ring
+// even while it cannot reach the coordination service.
 
 // placementFor returns the cached manifest that routes calls of m. It returns nil if they are instead routed by the
 // list of servers in the coordination service.
@@ -27,9 +28,9 @@ func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
 // manifestFetchPause is the minimum time between two requests for the manifest, unless a server has refused a call.
 const manifestFetchPause = 100 * time.Millisecond
 
-// refreshPlacement fetches a newer manifest. routedBy is the placement by which a call was routed, and refuser is the
-// server that has refused that call as outdated. It does nothing if another call has replaced routedBy meanwhile. If
-// refuser is nil, it asks any active server whether there is a later manifest.
+// refreshPlacement fetches a newer manifest than routedBy, the placement by which a call was routed. It asks refuser,
+// the server that has refused the call because routedBy is outdated, or any active server if refuser is nil. It does
+// nothing if another call has replaced routedBy meanwhile.
 func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Placement, refuser *backend) {
 	if c.manifestLock.LockContext(ctx) != nil {
 		return
@@ -66,8 +67,8 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 	}
 }
 
-// isNewerPlacement reports whether next comes from a later manifest than known. If their stamps are equal, it compares
-// their revisions, because a server's change of address changes only the revision.
+// isNewerPlacement reports whether next comes from a later manifest than known. It compares their Stamp fields, and
+// their Revision fields if those are equal, because a change of a server's address changes only Revision.
 func isNewerPlacement(next, known *manifest.Placement) bool {
 	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }

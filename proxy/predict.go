@@ -24,8 +24,9 @@ type predictionAttempts struct {
 // assignPredictionID gives a call of predict an attempt id, by which duplicate predictions from retries and hedges can
 // be discarded. It keeps an id that the client has sent.
 func (c *call) assignPredictionID() {
-	// A call that is copied to a challenger needs no attempt id, which only serves to discard duplicate predictions. A
-	// challenger stores each prediction once, and learns no default label from it.
+	// The copy of a call for a challenger (a candidate to replace the model) needs no attempt id, which only serves to
+	// discard duplicate predictions. A challenger stores each prediction only once, and does not learn the default
+	// label from a prediction whose label never arrives.
 	_, isCopy := c.reply.(*copiedCall)
 	if c.m.Name != attemptid.Predict || isCopy {
 		return
@@ -75,8 +76,8 @@ func (c *call) paramsOf(a *attempt) []byte {
 // discardPrediction tells the server of the attempt a that no client has received its prediction. It does nothing for
 // methods other than predict.
 func (c *call) discardPrediction(a *attempt) {
-	// All attempts from the MaxNumber-th on share one id. Never discard that id, or the prediction that the client gets
-	// could be removed.
+	// Attempts are numbered only up to attemptid.MaxNumber, so all further attempts share the id with that number.
+	// Never discard that id, because the prediction that the client gets may have it too.
 	lastNumber := a.id == a.id.Numbered(attemptid.MaxNumber)
 	if a.id != 0 && !lastNumber {
 		c.p.discards.Add(attemptid.Destination{Addr: a.server.addr, Model: c.cluster.name}, a.id)

@@ -54,7 +54,7 @@ func (p *Proxy) gatherColumnSkew(ctx context.Context, b *rpc.Batch, r outgoingCa
 type columnSkewMerger struct {
 	mu sync.Mutex
 
-	// client is nil once it has its reply.
+	// client receives the merged reply. It is set to nil once the reply has been sent.
 	client         replier
 	pendingServers int
 

@@ -33,8 +33,8 @@ func newClock() *coarseClock {
 // now returns the clock's time, which is never 0.
 func (c *coarseClock) now() time.Duration { return time.Duration(c.time.Load()) }
 
-// ensureRunning starts the clock if it has stopped. The caller must have counted its call first, or watchCalls could
-// miss it and stop the clock again.
+// ensureRunning starts the clock if it has stopped. The caller must first have counted its call as in flight, or
+// watchCalls could miss the call and stop the clock again.
 func (c *coarseClock) ensureRunning() {
 	if c.stopped.Load() {
 		wait.Wake(c.wake)
@@ -65,8 +65,8 @@ func (p *Proxy) watchCalls() {
 		tick.Stop()
 		clock.stopped.Store(true)
 
-		// Check for calls in flight again after setting stopped, because a call that began just before has not woken
-		// the clock.
+		// Check for calls in flight again after setting clock.stopped. A call that began just before saw the clock
+		// still running, and so has not signaled clock.wake.
 		if len(p.backends.appendServersWithCallsInFlight(nil)) == 0 {
 			if !wait.For(p.ctx, clock.wake) {
 				return
@@ -150,8 +150,9 @@ func (w *callWatcher) checkCallsInFlight(elapsed time.Duration) (busy bool) {
 }
 
 // hedgeOrCancelIfNeeded checks the i-th attempt of c, which is in flight. If the attempt is slow, it prepares a hedge
-// and appends c to w.overdueCalls. If the client no longer needs the attempt, it marks it to be canceled. The
-// connection pool keeps the call from ending meanwhile.
+// (an additional attempt on another server) and appends c to w.overdueCalls. If the client no longer needs the
+// attempt's result, it marks the attempt to be canceled. The connection pool keeps c from ending while this function
+// runs.
 func (w *callWatcher) hedgeOrCancelIfNeeded(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
 
@@ -179,8 +180,8 @@ func (w *callWatcher) hedgeOrCancelIfNeeded(c *call, i int, now time.Duration) {
 		return
 	}
 
-	// Only the hedge of a randomly routed call to a healthy server counts against w.hedgeBudget. Hashed calls already
-	// go to all servers that hold the key.
+	// A hedge counts against w.hedgeBudget only if the call is routed randomly and its slow server is healthy. Calls
+	// that are routed by the hash of a key are exempt, because they already go to all servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
 	usual := time.Duration(a.server.flight.latencies[c.method].Load()) + rpc.TransferTime(len(c.params))
 	if limited && w.hedgeBudget < 1 || !shouldHedge(waited, usual, health) {

@@ -88,7 +88,7 @@ func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (id
 }
 
 // removableMembers returns the ids of the departing machine's unregistered servers that can be dropped from the
-// manifest m. It returns none if they are all its members, because the model would then start again empty.
+// manifest m. It returns none if m has no other members, because the model would then start again empty.
 func (d Departure) removableMembers(m manifest.Manifest, registered manifest.Servers) []string {
 	if ids, all := d.Members(m, registered); !all {
 		return ids
@@ -175,9 +175,10 @@ func (r Record) markDrained(machine string) bool {
 	return true
 }
 
-// areServersRemovedFromManifests reports whether no model's manifest lists a server of the departing machine d as a
-// member any more. Members that are still registered count too, because a server's session can outlast its machine's.
-// They are ignored only if a machine in staying has taken over the address of d.
+// areServersRemovedFromManifests reports whether the servers of the departing machine d are gone from the members of
+// all models' manifests. A member at the address of d counts as a server of d even if it is still registered, because a
+// server's session can outlast its machine's. But if a machine in staying has taken over that address, the registered
+// members there are taken to be that machine's.
 func (p *planner) areServersRemovedFromManifests(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
 	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.isAddressOfDepartingMachine(m.Agent) })
 	for name, m := range r.Models {
@@ -209,8 +210,8 @@ func (p *planner) advanceMachineRemoval(ctx context.Context, r Record, name stri
 	if err != nil {
 		next.Obstacle = err.Error()
 	}
-	// Revoke the certificate only after an earlier round has stored d.Released. A command that runs on the departing
-	// machine can then still read that the etcd member has moved.
+	// Revoke the certificate only after an earlier round has stored d.Released. That gives a command on the departing
+	// machine time to read that the etcd member has moved, before the machine loses its access.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
 		if done, err = p.areServersRemovedFromManifests(ctx, r, d, staying); err != nil {

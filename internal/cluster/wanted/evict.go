@@ -68,15 +68,16 @@ func (h Holdings) Dispensable(machine Machine) bool {
 	return len(unknown) == 0
 }
 
-// Immovable reports whether m may have data that exist only on machine, which is degraded, and cannot be moved from it.
+// Immovable reports whether m may have data that exist only on machine and cannot be moved off it. The caller must pass
+// a degraded machine.
 func (h Holdings) Immovable(m Model, machine Machine) bool {
 	placed := m.Machines[machine.Name]
 	if placed == 0 && len(h.offlineMembersOn(machine)) == 0 {
 		return false
 	}
 
-	// A server stays registered even after a fault if no other machine has a copy of its data. That is so if the
-	// model's servers cannot hand over their data, or if they are all on this machine.
+	// A faulty server normally unregisters itself, but not if no other machine has a copy of its data. There is no such
+	// copy if the model's servers cannot hand over their data, or if they are all on this machine.
 	neverWithdraw := m.Fixed() || placed == totalServers(m.Machines)
 	return neverWithdraw || !h.Dispensable(machine)
 }
@@ -103,8 +104,8 @@ func machineToEvict(m Model, f machineOverview, c serverCounts, h Holdings) (_ M
 }
 
 // shouldRemoveAbsentMembers reports whether the servers of m on disconnected machines should be dropped from the
-// model's manifest now. That is necessary if another server has to leave, because it cannot hand its rows to them. The
-// dropped servers stay in m.Machines, and rejoin if their machines return.
+// model's manifest now. That is necessary when a surplus server has to leave: it must hand its rows to all members, and
+// cannot reach the disconnected ones. The dropped servers stay in m.Machines, and rejoin if their machines return.
 func shouldRemoveAbsentMembers(m Model, f machineOverview, c serverCounts, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
@@ -122,9 +123,9 @@ func (f machineOverview) mustMoveRows(m Model) bool {
 	return f.modelOwnsRows && working > m.Servers
 }
 
-// advanceEviction takes the next step to drop the servers of m on degraded or absent machines, if they block a change
-// and other servers have their data. If the result done is true, the planner must make no other change to m in this
-// round.
+// advanceEviction takes the next step to drop the servers of m on degraded or absent machines. It drops them only if
+// they block a change and other servers have their data. If the result done is true, the planner must make no other
+// change to m in this round.
 func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *Model, f machineOverview, c serverCounts, now time.Time) (done bool, err error) {
 	known := p.rosters.byModelID[m.ID]
 	h := Holdings{known.manifest, known.servers, p.reports.Of(store.Type, store.Name)}

@@ -46,8 +46,8 @@ func (s recentlyDegraded) names() map[string]bool {
 // cannot reach it. The first server should therefore not run on an unreliable machine.
 type delayedStarts map[string]time.Time
 
-// shouldDelay reports whether machine should wait before it starts its servers of m. active is the number of the
-// model's active servers on all machines.
+// shouldDelay reports whether machine should wait before it starts its servers of m. suspected says whether machine was
+// degraded recently, and active is the number of the model's active servers on all machines.
 func (l delayedStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
 	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {

@@ -11,8 +11,8 @@ import (
 )
 
 // cleanUpDeletedModels deletes the coordination nodes that this machine's servers of deleted models leave behind, once
-// those servers have exited. If the machine was absent during the deletion, its servers have started again and
-// recreated these nodes.
+// those servers have exited. Such nodes exist if the machine was absent while a model was deleted: when it returns, the
+// model's servers start again and recreate them.
 func (r *reconcileLoop) cleanUpDeletedModels(ctx context.Context, record Record, localServers []Server) error {
 	runs := func(name string) bool {
 		return slices.ContainsFunc(localServers, func(s Server) bool { return s.Name == name })

@@ -8,9 +8,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wallclock"
 )
 
-// Traced returns m.Lineage, the list of the model's past loads, rollbacks and other replacements, with an entry for the
-// replacement that began the epoch e. e is the current epoch in the model's manifest. A replacement that is still under
-// way is left out.
+// Traced returns m.Lineage, the list of the model's past loads, rollbacks and other replacements, brought up to date.
+// Each replacement begins a new epoch, and e is the current epoch in the model's manifest. The result includes an entry
+// for the replacement that began e, unless a replacement is still under way.
 func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
 	if m.Paused() || m.Source != nil {
 		return m.Lineage

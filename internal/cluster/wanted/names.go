@@ -16,9 +16,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
-// A name belongs to a current model, which answers clients, and perhaps also to a challenger, a candidate to replace
-// it. Servers cannot change the name of their cluster, so a promotion swaps the roles of the two clusters NAME and
-// NAME@2. The keys of Record.Models are these cluster names, while users and backups call the models NAME and
+// Up to two models share a name: the current model, which answers clients, and a challenger, which is a candidate to
+// replace it. One of them runs in the cluster NAME and the other in the cluster NAME@2. Either cluster can have either
+// role: servers cannot change the name of their cluster, so promoting the challenger only swaps the roles. The keys of
+// Record.Models are these cluster names, while users and backups call the current model NAME and the challenger
 // NAME@challenger. The name of a new model cannot contain @.
 
 const (
@@ -147,8 +148,8 @@ func (r Record) Promote(challenger string) {
 	r.Models[challenger], r.Models[Rival(challenger)] = next, earlier
 }
 
-// NotePromotion records a promotion in the Lineage of the model that runs in the cluster promoted. It also sets the
-// Trial of the demoted model, which is now the challenger, to t.
+// NotePromotion adds a promotion to the promoted model's list of replacements (Model.Lineage). The argument promoted is
+// the name of that model's cluster. It also sets the Trial of the demoted model, which is now the challenger, to t.
 func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
 	next, earlier := r.Models[promoted], r.Models[Rival(promoted)]
 	earlier.Trial = t

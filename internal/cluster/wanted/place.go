@@ -102,8 +102,8 @@ func (f machineOverview) hasEnoughServers(m Model, c serverCounts) bool {
 }
 
 // canRemoveServer reports whether a server of m could hand over its data and leave now. expected is the number of
-// servers on absent machines that may still return. If the model's rows are partitioned, the handover needs all
-// members. Otherwise, it waits neither for the expected servers nor for those on degraded machines.
+// servers on absent machines that may still return. If the model's rows are partitioned, the handover needs all members
+// to be online. For other models, those expected servers and the servers on degraded machines may be offline.
 func (f machineOverview) canRemoveServer(m Model, c serverCounts, expected int) bool {
 	tolerated := expected + max(totalServers(f.faultyServers), f.faultyOfflineMembers)
 	if f.modelOwnsRows {
@@ -130,9 +130,10 @@ func (f machineOverview) machineToRemoveServerFrom(m Model, ranked []string) str
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// chooseMachineToExport returns the machine that should export m to a file, so that its surplus servers can stop. That
-// is only necessary if they cannot hand over their data; see Model.Fixed. Surplus servers are on machines that are
-// leaving, or remain from a canceled removal. The result is "" if there is no surplus, or until all servers are active.
+// chooseMachineToExport returns the machine that should export m to a file, so that the model's surplus servers can
+// stop. An export is only necessary if the servers cannot hand over their data; see Model.Fixed. A model has surplus
+// servers if some are on machines that are leaving, or are left over from a machine's removal that was canceled. The
+// result is "" if there is no surplus, or if not all servers are active yet.
 func chooseMachineToExport(m Model, f machineOverview, c serverCounts) (machine string) {
 	connected, staying := f.countAssignedServers(m)
 	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isAllActive(connected) {
@@ -168,8 +169,8 @@ func (m *Model) removeSurplusServers(leaving map[string]Departure) {
 // hand over its data. A server moves to another machine in two steps: one is added, and later the surplus one is
 // removed.
 //
-// A machine that was replaced stays in the result until its servers have been dropped from the model's manifest. If it
-// returns before that, these servers may have the only copy of the model.
+// An absent machine whose servers were replaced elsewhere stays in the result until they have been dropped from the
+// model's manifest. If the machine returns before that, its servers may have the only copy of the model.
 func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
@@ -252,9 +253,9 @@ func (f machineOverview) awaitsAbsentMachine(m Model) bool {
 // absentForever is the value in machineOverview.absentFor for a machine that will never return.
 const absentForever = time.Duration(1<<63 - 1)
 
-// shouldReplaceMachine reports whether the servers of m should start elsewhere, given that their machine has been away
-// for absentFor. That happens before f.replaceAfter if a newly joined machine has no server of m, because it is
-// probably the absent machine's replacement.
+// shouldReplaceMachine reports whether the servers of m on a machine that has been away for absentFor should start
+// elsewhere. They normally do after f.replaceAfter. They do so earlier if a newly joined machine has no server of m,
+// because the new machine is probably meant to replace the absent one.
 func (f machineOverview) shouldReplaceMachine(m Model, c serverCounts, absentFor time.Duration) bool {
 	switch {
 	case m.Fixed():

@@ -183,7 +183,8 @@ func (p *planner) nextModelState(ctx context.Context, r Record, name string, f m
 		err := p.doIfUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
 		m.NextConfig = ""
 
-		// The model starts from a file, so no server has data that would be worth waiting for.
+		// The model starts over from a file, so its servers' present data are not needed. Remove the absent, leaving
+		// and degraded machines from its placement at once, instead of waiting for them.
 		if m.Source != nil {
 			m.Machines = maps.Clone(m.Machines)
 			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool {
@@ -384,8 +385,8 @@ func storeNextConfig(ctx context.Context, s manifest.Store, m Model) error {
 	return err
 }
 
-// deleteCluster deletes all nodes of a cluster. Its id goes with them, so that a later cluster with the
-// name does not accept the state directories of this one.
+// deleteCluster deletes all coordination nodes of a cluster. That includes the cluster's id, so a later cluster with
+// the same name does not accept the state directories of this one.
 func deleteCluster(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	if err := resetCluster(ctx, c, typ, name); err != nil {
 		return err

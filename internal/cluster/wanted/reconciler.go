@@ -371,9 +371,9 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 
 // startServers executes the Start step s for the model m, unless servers on other machines should become active first.
 func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error {
-	// If s.Count is more than m assigns to this machine, the step restarts a server that exited before it had handed
-	// over its rows. It cannot hand them over while another server with rows is away, so assign it to this machine
-	// again instead.
+	// If s.Count is more than m assigns to this machine, the step restarts a server that was meant to leave, but exited
+	// before it had handed over its rows. The handover cannot finish while another server with rows is offline. In that
+	// case, assign the leaving server to this machine again.
 	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isServerWithRowsOffline(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
@@ -398,9 +398,9 @@ func (r *reconcileLoop) isServerWithRowsOffline(name string, m Model) bool {
 	return known.manifest.Ring.Copies > 0 && slices.ContainsFunc(slices.Collect(maps.Keys(known.awaySince)), elsewhere)
 }
 
-// undoScaleDown raises this machine's number of servers to s.Count again, after one of them could not leave. Otherwise,
-// that server would be started and retired over and over until the fault ends. The planner then decides again, knowing
-// of the fault.
+// undoScaleDown raises the number of servers that m assigns to this machine back to s.Count, after a fault has kept one
+// of them from leaving. Without this, that server would be started and told to leave over and over until the fault
+// ends. The planner then decides anew which server leaves, and this time knows of the fault.
 func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) error {
 	return Update(ctx, r.c, func(record *Record) error {
 		if now := record.Models[s.Name]; now.equal(m) && now.Machines != nil {

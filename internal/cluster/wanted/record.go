@@ -54,7 +54,7 @@ type Record struct {
 type Departure struct {
 	Host string `json:"host"`
 
-	// Slot identifies the machine's place for an etcd member. It is empty if that is not known.
+	// Slot is the host:port at which the machine can run an etcd member. It is empty if that is not known.
 	Slot string `json:"slot,omitempty"`
 
 	// Gone is set if the machine will never return, so that nothing can be moved from it.
@@ -128,14 +128,15 @@ type Trial struct {
 	// Noted is set once Epochs has been recorded, which distinguishes real zeros from missing values.
 	Noted bool `json:"noted,omitempty"`
 
-	// Epochs has the epoch of each of the two clusters, indexed by Side, when the trial began or at the last promotion.
+	// Epochs has the epoch numbers that the two clusters had when the comparison began, or at the last promotion. It is
+	// indexed by Side. An epoch is the time between two replacements of a cluster's model.
 	Epochs [2]uint64 `json:"epochs,omitzero"`
 	// Empty is set if the model had learned nothing when it became the challenger. EarlierRows is how many rows the
 	// current model had learned by then.
 	Empty       bool `json:"empty,omitempty"`
 	EarlierRows int  `json:"earlier_rows,omitempty"`
-	// Answered is set if the challenger was the current model before. Version is the number of the version that was
-	// archived when it was demoted, or 0.
+	// Answered is set if the challenger has answered clients before, as the current model. Version is the number of the
+	// version that was archived when that model was demoted to challenger, or 0.
 	Answered bool   `json:"answered,omitempty"`
 	Version  uint64 `json:"version,omitempty"`
 }
@@ -173,14 +174,15 @@ type Source struct {
 	// Replace is set if the servers already have a model, which keeps answering clients until the load begins.
 	Replace bool `json:"replace,omitempty"`
 
-	// Begun is set once the manifest tells the servers to suspend client calls for the load. Epoch is the number of the
-	// model's epoch at that time.
+	// Begun is set once the manifest tells the servers to suspend client calls for the load. Epoch is the model's epoch
+	// number at that time. Each replacement of the model begins a new epoch; see manifest.Epoch.
 	Begun bool   `json:"begun,omitempty"`
 	Epoch uint64 `json:"epoch,omitempty"`
-	// Version is the number of the version that a rollback restores.
+	// Version is the number of the archived version that the file contains: the one that a rollback restores, or the
+	// one as which the file was archived because of Import.
 	Version uint64 `json:"version,omitempty"`
-	// Import is set until the machine has tried to archive the file as a version. Examples is how many examples the
-	// model in the file has learned.
+	// Import is set if the file is to be archived as a version before it is loaded, and is cleared once the machine has
+	// tried that. Examples is how many examples the model in the file has learned.
 	Import   bool   `json:"import,omitempty"`
 	Examples uint64 `json:"examples,omitempty"`
 	// Rollback is set if the file is loaded to roll the model back. The replaced model is then discarded, even if the
@@ -193,10 +195,11 @@ type Source struct {
 	// Broken is set if the servers must restart because they cannot use their present model.
 	Broken bool `json:"broken,omitempty"`
 
-	// Restarted is set once the servers have been restarted without their data, because the field Config or Broken was
-	// set. The load then has no model to replace.
+	// Restarted is set once the servers have been told to restart without their data, as Config or Broken requires. The
+	// load then has no model to replace.
 	Restarted bool `json:"restarted,omitempty"`
-	// Undo is the number of the version that contains the replaced model. If there is none, NoUndo says why.
+	// Undo is the number of the archived version that contains the model which the load has replaced. If there is no
+	// such version, NoUndo says why.
 	Undo   uint64 `json:"undo,omitempty"`
 	NoUndo string `json:"no_undo,omitempty"`
 
@@ -236,8 +239,9 @@ func (r Record) Room(all []Machine) int {
 	return room
 }
 
-// Restore modifies r, the record in a backup, so that storing it restores the models. Each model with an entry in
-// configs, which is keyed by cluster, starts over with that configuration and source. Restore returns these models.
+// Restore modifies r, the record in a backup, so that storing it restores the models. configs maps cluster names to
+// configurations. Each model with an entry there starts over with that configuration, and loads its data from source.
+// Restore returns these models.
 func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
 	clear(r.Leaving)
 	restored := map[string]Model{}
@@ -280,8 +284,8 @@ func (r Record) CheckSource(s *Source) error {
 	return nil
 }
 
-// Refuse returns an error if "jubatus model" manages the model typ/name, so that other tools must not start, stop or
-// configure it.
+// Refuse returns an error if "jubatus model" manages the model typ/name. Other tools must not start, stop or configure
+// such a model.
 func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	r, err := Read(ctx, c)
 	if err == nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name))) {
@@ -453,7 +457,7 @@ type Machine struct {
 	// Release is the version of Jubatus that the machine runs. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
 
-	// Slot identifies the place for an etcd member that the machine offers.
+	// Slot is the host:port at which the machine offers to run an etcd member.
 	Slot string `json:"slot,omitempty"`
 
 	// MaxServers limits the number of servers on the machine. Zero means DefaultMaxServers.
