@@ -262,7 +262,8 @@ func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
 }
 
 // stopSignals has the signal for each action that stops a server. After SIGINT, a server stays a member of its cluster,
-// and after SIGTERM, it leaves. Servers of release e1f43a6 and of the original C++ Jubatus treat both signals alike.
+// and after SIGTERM, it leaves. Servers of release 1.2.0 (commit e1f43a6) and of the original C++ Jubatus treat both
+// signals alike.
 var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
 // executeActions executes actions, and returns how many processes could not be started or asked to stop.
@@ -301,14 +302,16 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 	return failures
 }
 
-// deferWakingWaiters records that the process of c has ended or was restarted. The calls that wait for that are only
-// released after the state is saved: a call must not report a server as stopped that the next agent would start again.
+// deferWakingWaiters records that the process of c has ended or was restarted, and queues the RPC calls that wait for
+// this event. They are only woken after the state file is saved. Otherwise, a call could report a server as stopped
+// while the file still lists it, and the next agent would start the server again.
 func (a *Agent) deferWakingWaiters(c *child) {
 	a.waitersToWake = append(a.waitersToWake, a.waiters[c]...)
 	delete(a.waiters, c)
 }
 
-// wakeQueuedWaiters wakes the calls whose child has ended or was restarted. The caller has saved the state file.
+// wakeQueuedWaiters wakes the RPC calls whose child has ended or was restarted. The caller must have saved the state
+// file first.
 func (a *Agent) wakeQueuedWaiters() {
 	for _, w := range a.waitersToWake {
 		close(w)
@@ -326,7 +329,7 @@ func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
 
 	// Rebuild the command line only if the child uses the agent's coordination service. A child of an earlier agent may
-	// use another service, and keeps its command line so that it stays there.
+	// use another service. It keeps its command line, so that it continues to use that service.
 	if a.usesCoordinationService(c.Cluster) {
 		if c.Options.BindInterface == "" {
 			// Use the agent's current address, because the machine's may have changed since the child was last started.
@@ -487,7 +490,8 @@ func (a *Agent) deleteNodes(ctx context.Context, s *serverSpec) error {
 // saveState records all children for the next agent.
 func (a *Agent) saveState() {
 	if a.Resume && a.closing {
-		// Do not record that the children stop with the agent, or the next agent would not start them again.
+		// The children are being stopped only because the agent stops. Leave the state file as it is, or the next agent
+		// would not start them again.
 		return
 	}
 	err := a.state.save(savedState{Boot: a.bootID, Children: a.scheduler.children, Former: a.scheduler.ports.formerPorts})

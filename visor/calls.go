@@ -338,8 +338,9 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 
 	path := coord.SupervisorPath(a.identity())
 	// Replace the previous agent's registration only if its servers still run. If they were killed with that agent,
-	// their registrations are stale too, and the agent's is left to expire with theirs. A script that waits for this
-	// agent to register then also waits until the stale servers are gone.
+	// their registrations are stale too. The old agent's registration is then left to expire together with theirs, and
+	// this agent can only register afterwards. So a script that waits for this agent to register also waits until the
+	// stale registrations of the servers are gone.
 	if adopted {
 		if err := replaceRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)

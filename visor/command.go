@@ -96,8 +96,8 @@ func (o *Options) hasOutdatedOptions(s *serverSpec) bool {
 	})
 }
 
-// parseOptionsFromArgs recovers the options of s from its command line, because version 1 of the state file has nothing
-// else. ok is false if the command line does not fit s.
+// parseOptionsFromArgs recovers the options of s from its command line, because version 1 of the state file does not
+// store them separately. ok is false if the command line does not fit s.
 func parseOptionsFromArgs(s *serverSpec) (_ serverOptions, ok bool) {
 	o := DefaultStartOptions()
 	texts := map[string]*string{"-B": &o.BindInterface, "-d": &o.DataDir, "-l": &o.LogDir, "-g": &o.LogConfig, "-x": &o.Mixer}
@@ -151,8 +151,9 @@ func parseCoordinationAddress(where []string) coordinationAddress {
 }
 
 // usesCoordinationService reports whether the agent uses the coordination service at l. Two lists of hosts name the
-// same service if they have a host in common. If o.Resume is set, any embedded etcd matches an agent that uses one:
-// etcd's addresses may change, and the agent's state file is stored with the data of that same etcd.
+// same service if they have a host in common. If o.Resume is set, and both l and the agent use the embedded etcd, the
+// hosts do not matter. They may have changed, but the etcd is the same, because the agent's state file, from which l
+// comes, is stored together with that etcd's data.
 func (o *Options) usesCoordinationService(l coordinationAddress) bool {
 	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })

@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own. A
-// directory lasts from a call of start to the call of stop, so the next start begins with an empty model, as in the
-// original C++ Jubatus.
+// This file assigns state directories to servers that use ZooKeeper. Servers that use the embedded etcd choose their
+// own directories. An assigned directory is used from a call of the RPC method start until the call of stop. So the
+// next call of start begins with an empty model, as in the original C++ Jubatus.
 
 // assignedDirSuffix ends the name of a state directory that is still assigned to a child. Directories of release 1.7.0
 // have no suffix, and are never renamed or pruned.
@@ -36,8 +36,8 @@ func (a *Agent) assignStateDirectory(c *child, now time.Time) {
 
 	since := now
 
-	// If the child has run before without a state directory, date the new directory from that earlier start. The server
-	// then accepts a model file that its earlier process has saved.
+	// If the child has run before without a state directory, use the time of that earlier start as the directory's
+	// Since. The server then accepts a model file that its earlier process has saved since that time.
 	if !c.Started.IsZero() {
 		since = c.Started
 	}
@@ -54,7 +54,8 @@ func (a *Agent) releaseStateDirectory(c *child) {
 
 	dir := c.Directory.Dir
 
-	// The path may come from a state file, so nothing outside the agent's folder is deleted or renamed.
+	// The path may come from a state file, and could then point anywhere. Only delete or rename it if it is within the
+	// agent's own folder.
 	own := filepath.Dir(filepath.Dir(dir)) == a.stateDirsFolder()
 	switch {
 	case own && c.EndedCleanly:

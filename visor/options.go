@@ -28,13 +28,15 @@ type Options struct {
 
 	// Bind is the address on which the agent listens.
 	Bind string
-	// Advertise is set if Host is not the address of an interface. Servers then get it with --advertise.
+	// Advertise is set if Host is not the address of one of this machine's network interfaces. The agent then passes
+	// Host to the servers with the option --advertise.
 	Advertise bool
 
 	// Port is the agent's own port. Children use the ports after it.
 	Port int
 
-	// Gateway is the port of the machine's gateway, or 0. No child gets it, even one that had it before.
+	// Gateway is the port of the machine's gateway, or 0 if there is none. No child is started on this port. A child
+	// that had it before gets another one.
 	Gateway int
 
 	// Programs maps the programs that the agent may start to the types of
@@ -53,8 +55,8 @@ type Options struct {
 	// Environment is the environment of the agent. Children inherit the variables that childenv.Filter keeps.
 	Environment []string
 
-	// Allow contains the directories that callers may choose for models, logs and log
-	// configurations of servers, without symbolic links. The defaults are always allowed.
+	// Allow lists the directories that RPC clients may choose for the models, logs and log configurations of servers.
+	// Symbolic links in these paths must already be resolved. The default paths are always allowed.
 	Allow []string
 
 	// Limits restricts the clients of the agent's own RPC server.

@@ -21,7 +21,8 @@ type restartPacer struct {
 	// interval is the time between two restarts once the burst is used up.
 	interval time.Duration
 
-	// caughtUpAt is when the pacer would have caught up with all restarts so far, at the rate of one per interval.
+	// caughtUpAt is when all restarts so far would be done if each took one interval and they ran one after the other.
+	// The further it lies in the future, the more of restartBurst is used up.
 	caughtUpAt time.Time
 }
 

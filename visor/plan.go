@@ -14,8 +14,8 @@ const (
 	// sparePorts is the number of extra ports after the regular range. They replace regular ports that other programs
 	// occupy.
 	sparePorts = 48
-	// maxCrashes is the maximum number of restarts of a child within
-	// crashWindow.
+	// maxCrashes is how often a child may crash within crashWindow and still be restarted. After one more crash, it
+	// counts as failed.
 	maxCrashes  = 5
 	crashWindow = time.Minute
 	// minStableRunTime is how long the replacement of a failed server must run until it no longer counts as failed. A
@@ -27,8 +27,8 @@ const (
 	handoverGrace = 6 * time.Hour
 )
 
-// backoffDelays has the delays before a crashed child is restarted, one for each number of its crashes within
-// crashWindow.
+// backoffDelays has the delays before a crashed child is restarted: the first after its first crash within crashWindow,
+// the second after its second, and so on.
 type backoffDelays [maxCrashes]time.Duration
 
 var defaultBackoff = backoffDelays{
@@ -82,7 +82,7 @@ type child struct {
 	// Again is set if a stopping child is to be restarted.
 	Again bool `json:"again,omitempty"`
 
-	// Leaves is set if the child leaves its cluster for good.
+	// Leaves is set if the server leaves its cluster for good when it stops, instead of staying a member.
 	Leaves bool `json:"-"`
 
 	// Directory is the server's state directory. It is nil unless the agent has assigned one.
@@ -110,8 +110,8 @@ type child struct {
 }
 
 // reportedState returns the state of c for metrics. A failed server that "jubatus model" manages is started again each
-// minute. It still counts as failed until it has run for minStableRunTime, so that its alert does not end with each
-// attempt.
+// minute. Such a server is reported as failed until it has run for minStableRunTime, so that an alert about the failure
+// is not cleared by each new attempt.
 func (c *child) reportedState(now time.Time) State {
 	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < minStableRunTime
 	if c.Retry && unproven {
@@ -278,8 +278,9 @@ func (p *childScheduler) recordExit(c *child, how exitInfo, now time.Time) []chi
 		c.Error, c.Output = how.text, how.output
 	}
 	if how.exitedZero {
-		// A process that exits cleanly has deleted its own nodes. Unless the agent stopped it, someone else did so on
-		// purpose, by a signal or by deleting its node. So it is only started again if a restart was requested.
+		// A process that exits cleanly has deleted its own nodes in the coordination service. If the agent did not stop
+		// it, someone else has stopped it on purpose, by a signal or by deleting its node. So it is only started again
+		// if a restart was requested.
 		if !c.Again {
 			c.Leaves = c.Leaves || !asked
 			return p.dropChild(c)
@@ -476,8 +477,8 @@ func (p *childScheduler) adopt(c *child, alive bool, now time.Time) []childActio
 	return p.recordExit(c, exitInfo{text: "ended while there was no agent"}, now)
 }
 
-// makeTimesMonotonic converts the wall-clock times that c has from a state file to monotonic times. The wall clock may
-// have been ahead when they were written.
+// makeTimesMonotonic converts the wall-clock times that c has from a state file to monotonic times. Times in the future
+// are replaced by now, because the wall clock may have been ahead when they were written.
 func (c *child) makeTimesMonotonic(now time.Time) {
 	c.Started = wallclock.Anchor(c.Started, now)
 	for i, t := range c.Crashes {
@@ -485,7 +486,8 @@ func (c *child) makeTimesMonotonic(now time.Time) {
 	}
 }
 
-// resume schedules an immediate start of c, a child whose process ended with the previous agent.
+// resume adds c to p.children, and schedules its immediate start. c is a child of the previous agent whose process
+// ended when that agent did.
 func (p *childScheduler) resume(c *child, now time.Time) {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)

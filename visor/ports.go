@@ -7,8 +7,8 @@ import (
 
 const maxPort = 65535
 
-// portPool has the ports for children, which follow the agent's own. A port that is returned goes to the end of the
-// queue, so that another cluster does not get it soon.
+// portPool manages the ports for children, which are the port numbers after the agent's own port. A port that is
+// released goes to the end of the queue, so that another cluster does not get it soon.
 type portPool struct {
 	// capacity is the maximum number of children.
 	capacity int

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Only Linux has all these functions. On other systems an agent identifies its
-// children by process id and does not adopt those of a previous agent.
+// This file has stubs for the functions that only work on Linux. On other systems, an agent identifies its children by
+// process id, and does not adopt those of a previous agent.
 
 var errUnsupported = errors.New("only supported on Linux")
 

@@ -17,8 +17,8 @@ import (
 // ready anyway. Without the limit, one broken model would keep a load balancer away from the machine's other models.
 const resumeReadyTimeout = 5 * time.Minute
 
-// checkReady returns an error while clients should call another machine, and a rolling restart should wait for this
-// one. Any goroutine may call it.
+// checkReady returns an error while this machine is not ready. During that time, clients should call another machine,
+// and a rolling restart should wait for this one. Any goroutine may call it.
 func (a *Agent) checkReady() error {
 	if err := a.checkInitialServersReady(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
 		return err
@@ -92,8 +92,9 @@ func (a *Agent) confirmReady(ctx context.Context, s serverSpec) error {
 
 var errUnready = errors.New("its /readyz has the reason")
 
-// callReadyz calls the route /readyz, which needs no TLS. A server without HTTP counts as ready once it rejects the
-// request.
+// callReadyz requests the HTTP route /readyz of the server at addr, and returns an error if the server is not ready.
+// The route needs no TLS. A server that does not speak HTTP counts as ready if it accepts the connection and then
+// rejects the request.
 func callReadyz(ctx context.Context, addr string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
 	if err != nil {

@@ -31,10 +31,9 @@ const (
 	MethodRestartServer = "restart_server"
 )
 
-// StartOptions are the options for servers in a call of start. On the wire,
-// they are an array of 20 elements, the last of which may be missing. Agents
-// only use those marked with a command-line option, which they pass to the
-// server.
+// StartOptions are the options for servers in a call of the RPC method start. On the wire, they are an array of 20
+// elements, followed by Intervals if that is true. Elements at the end may be missing. Of the 20, agents only use the
+// fields whose comment names a command-line option, and pass them to the server with that option.
 type StartOptions struct {
 	Port                int
 	BindAddress         string
@@ -57,8 +56,8 @@ type StartOptions struct {
 	Daemon              bool
 	ConfigTest          bool
 
-	// Intervals is set if the user has set IntervalSec or IntervalCount, even if only to the default. It is only sent
-	// if it is true, because the original C++ Jubatus does not have it.
+	// Intervals is true if the user has set IntervalSec or IntervalCount, even if only to the default value. The field
+	// is only sent if it is true, because the original C++ Jubatus does not have it.
 	Intervals bool
 }
 

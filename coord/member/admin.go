@@ -121,8 +121,9 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 }
 
 // writeThroughVoter calls f with a client of one voter after the other, until a voter accepts the calls that f makes.
-// Without certificates, only a voter on this machine does. That voter may not have answered when s was made, as during
-// an election, so the slots are asked again a few times.
+// Without certificates, only a voter on this machine accepts them. That voter may be missing from the survey s, for
+// example because of an election at that time. So if all voters refuse, the slots are asked for their state again, a
+// few times, to find it.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
 	voters := votersWithQuorum(s.Answers, s.Ensemble.ID)

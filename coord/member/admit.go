@@ -17,9 +17,10 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3client"
 )
 
-// This file adds a member for a slot that joins an ensemble. Members may refuse etcd's own call for that, so the slot's
-// process sends an HTTP join request to one of them. The request succeeds only if the ensemble should have a member at
-// that address, and if the process there has really sent it, which the member checks by calling back.
+// This file adds an etcd member for a slot (an address that can host a member) that joins an ensemble. The existing
+// members may refuse etcd's own call for adding a member, so the slot's process sends an HTTP join request to one of
+// them. The request succeeds only if the ensemble should have a member at the slot's address, and if the process at
+// that address has really sent the request. The receiving member checks this by calling that process back.
 
 // A joinRequest asks a voter to add an etcd member at the sender's address, which is in the field Slot.
 type joinRequest struct {
@@ -42,16 +43,16 @@ type joinResponse struct {
 	Open bool `json:"open"`
 }
 
-// joinConfirmPath is the HTTP path at which a voter calls back the sender of a join request, to verify that it has sent
-// it.
+// joinConfirmPath is the HTTP path at which a voter calls back the address in a join request, to verify that the
+// request came from there.
 const joinConfirmPath = slotPath + "/application"
 
 // joinConfirmTimeout is how long a voter waits for the sender of a join request to confirm that it has sent it.
 const joinConfirmTimeout = time.Second
 
-// addMemberTimeout is the timeout for adding a member, which takes several changes. It is
-// longer than necessary, since another attempt would have to begin by removing
-// the member that this one may have added.
+// addMemberTimeout is the timeout for adding a member, which takes several changes to the ensemble. It is generous
+// because a timeout is costly: the next attempt would first have to remove the member that the interrupted attempt may
+// have added.
 const addMemberTimeout = 4 * changeTimeout
 
 // maxJoinRequestBytes is the size limit for the body of a request to join the ensemble.
@@ -179,8 +180,8 @@ func (f *clientPortServer) admitSlot(ctx context.Context, a joinRequest) (*joinR
 		return nil, err
 	}
 
-	// Read openKey again, because the ensemble may have begun to accept writes since e was read. The joining slot must
-	// then record from the start that its membership is permanent.
+	// Read openKey again, because the ensemble may have begun to accept writes since e was read. If it has, the joining
+	// slot must record at once that it has joined for good (see Record.Permanent).
 	opened, err := c.Get(ctx, openKey, clientv3.WithCountOnly())
 	if err != nil {
 		return nil, err

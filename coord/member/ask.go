@@ -29,7 +29,7 @@ const fetchSlotStateTimeout = quorumReadTimeout + 500*time.Millisecond
 const maxAnswerBytes = 1 << 20
 
 // connectTimeout is the timeout for connecting to another slot. It is short because the slots are polled before each
-// decision, which an address that no machine has any more would delay.
+// decision. An address that no longer belongs to any machine delays every decision by this timeout.
 const connectTimeout = 400 * time.Millisecond
 
 // newSlotHTTPClient returns an HTTP client for polling the state of slots. It uses TLS unless certs is nil. With certs,
@@ -167,8 +167,8 @@ func newSlotStateHandler(f memberFolder, answer func(context.Context) Answer) ht
 	})
 }
 
-// programName returns the name of the program with the command line args: the name of its file, or the subcommand if
-// that is jubatus.
+// programName returns the name of the program with the command line args. That is the name of its file or, if the file
+// is named jubatus, the subcommand.
 func programName(args []string) string {
 	if len(args) == 0 {
 		return ""

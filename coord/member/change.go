@@ -85,7 +85,7 @@ func (c *ensembleClient) setDesiredVoters(ctx context.Context, oldSlots, newSlot
 }
 
 // enableWritesIfAllJoined lets a new ensemble begin to accept writes, provided that every voter in e.Wanted has
-// confirmed that its membership is permanent. Otherwise, it changes nothing.
+// confirmed that it has joined for good (see Record.Permanent). Otherwise, it changes nothing.
 func (c *ensembleClient) enableWritesIfAllJoined(ctx context.Context, e *Ensemble) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, w := range e.Wanted {
@@ -145,8 +145,8 @@ func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 	return err
 }
 
-// removeMember removes member id from the ensemble, and deletes the key with which it has confirmed that its membership
-// is permanent.
+// removeMember removes member id from the ensemble. It also deletes the member's key under confirmedKeys, which records
+// that the member has joined for good.
 func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err

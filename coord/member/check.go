@@ -208,8 +208,8 @@ func (s *Survey) diagnoseLostMajority() []Problem {
 	return problems
 }
 
-// diagnoseMovedSlots returns a problem for each machine that has a new address, and that has its etcd data but still
-// waits for the other members. The old addresses do not answer then, although nothing is lost.
+// diagnoseMovedSlots returns a problem for each machine whose address has changed, and which has its etcd data but
+// still waits for the other members. Nothing answers at the old address of such a machine, although no data is lost.
 func (s *Survey) diagnoseMovedSlots() (problems []Problem) {
 	for _, address := range s.Asked {
 		a := s.Answers[address]

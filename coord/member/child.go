@@ -24,12 +24,12 @@ import (
 type memberProcess struct {
 	cmd *exec.Cmd
 
-	// secret is what this process sends first on a connection to the member, so that the member accepts calls that it
-	// refuses from other clients.
+	// secret is what the parent process sends first on a connection to the member, so that the member accepts calls
+	// that it refuses from other clients.
 	secret string
 	input  io.Closer // closing it stops the member
 
-	// stopping is set once this process has asked the member to stop.
+	// stopping is set once the parent process has asked the member to stop.
 	stopping atomic.Bool
 	done     chan struct{} // closed when the process has ended
 	err      error         // why it failed; set before done is closed
@@ -56,8 +56,8 @@ func startMemberProcess(l launchSpec, lock, listener *os.File, logger *slog.Logg
 		Args:       []string{processName, l.Slot.String(), "for", l.Process.Program, "pid", fmt.Sprint(l.Process.PID)},
 		Env:        childenv.Filter(os.Environ()),
 		ExtraFiles: []*os.File{lock, listener},
-		// The member gets its own process group, so that Ctrl-C does not stop it. This process still needs the member while
-		// it leaves the cluster.
+		// The member gets its own process group, so that Ctrl-C does not stop it. After Ctrl-C, the parent process
+		// still needs the member in order to leave the cluster.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
 	out := &logRelay{logger: logger, memberStopping: &c.stopping}
@@ -82,8 +82,8 @@ func startMemberProcess(l launchSpec, lock, listener *os.File, logger *slog.Logg
 }
 
 // explainExit returns the error that says why a member's process has ended. The parameter ended is the result of
-// waiting for the process, and panicked is the first line of its panic, if any. A panic before the data was verified
-// counts as damage.
+// waiting for the process, and panicked is the first line of its panic, if any. If the member panicked before it had
+// verified its data, the data counts as damaged, and the result is a *damageError.
 func explainExit(ended error, log *logRelay, panicked string) error {
 	log.mu.Lock()
 	defer log.mu.Unlock()
@@ -99,8 +99,8 @@ func explainExit(ended error, log *logRelay, panicked string) error {
 	return fmt.Errorf("the member ended (%w): %s", ended, reason)
 }
 
-// stop stops the member, and waits until its process has ended. Only this process then holds the lock on the member's
-// directory.
+// stop stops the member, and waits until its process has ended. The lock on the member's directory, which both
+// processes have shared, is then held by the parent process alone.
 func (c *memberProcess) stop() {
 	c.stopping.Store(true)
 	c.input.Close()

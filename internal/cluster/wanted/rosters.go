@@ -20,8 +20,8 @@ const (
 	modelsPerRosterPoll = 32
 )
 
-// rosterCache remembers the roster of each model, which is the list of the servers that have its data, and since when
-// any of them has had no session.
+// rosterCache remembers the roster of each model, which is the list of its members: the servers that have its data. For
+// each member without a session in the coordination service, it also remembers since when that has been so.
 type rosterCache struct {
 	c    coord.Coordinator
 	view *coord.View
@@ -95,8 +95,8 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	return c, nil
 }
 
-// areAllRowsOnRunningServers reports whether the running servers have copies of all rows of the members that have no
-// session.
+// areAllRowsOnRunningServers reports whether every row of the absent members, those without a session, also has a copy
+// on a running server.
 func (r cachedRoster) areAllRowsOnRunningServers() bool {
 	return r.manifest.Dispensable(r.manifest.Away(r.servers))
 }

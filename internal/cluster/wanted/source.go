@@ -27,8 +27,8 @@ import (
 
 // Transfer moves data between a file and the servers of a cluster.
 type Transfer interface {
-	// Hold returns the name of the file for whose load or save the server at addr has suspended client calls to the
-	// cluster name, or "" if it has not.
+	// Hold asks the server at addr whether it has suspended client calls to the cluster called name, in order to load
+	// or save a file. It returns the name of that file, or "" if calls are not suspended.
 	Hold(ctx context.Context, addr, name string) (string, error)
 	// Save writes the cluster's model to the file at path, and Load replaces the model by that file. Both fail unless
 	// hold equals the manifest's Hold, the file for which the servers have suspended client calls.
@@ -68,8 +68,8 @@ const (
 func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, view *coord.View, reread <-chan struct{}) {
 	defer rec.Transfer.Close()
 
-	// failed has the time of each model's last failed load. waiting has the models whose load waits for servers to
-	// register, as they were at the last attempt. Both are keyed by Model.ID.
+	// failed has the time of each model's last failed load. waiting has an entry for each model whose load waits for
+	// servers to register: the Model as it was at the last attempt. Both maps are keyed by Model.ID.
 	failed := map[string]time.Time{}
 	waiting := map[string]Model{}
 
@@ -247,8 +247,8 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 		return err
 	}
 
-	// A restore has replaced the model's entry meanwhile, so the file is no longer to be loaded. Clear the manifest's
-	// Hold here, or client calls would stay suspended.
+	// The update has changed nothing, because the restore of a backup has replaced the model's entry meanwhile. So the
+	// file is no longer to be loaded. Clear the manifest's Hold here, or client calls would stay suspended.
 	if begun.Source == nil {
 		return swapCallSuspension(ctx, s, file, "", false)
 	}
@@ -273,8 +273,8 @@ func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m M
 	file := m.Source.File
 
 	// Wait until all servers have suspended client calls, so that the old model contains every acknowledged update. The
-	// wait also detects an unreachable server before the load assigns rows to it. With rows, that server could no
-	// longer unregister itself because of its fault.
+	// wait also detects an unreachable server before the load assigns rows to it. That matters because a faulty server
+	// can unregister itself only as long as no rows are assigned to it.
 	if failed = rec.awaitCallSuspension(ctx, s, file); failed == nil {
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
@@ -360,8 +360,8 @@ func (m *Model) recordLoadResult(failed error) {
 }
 
 // cancelFileLoad cancels the load or export of source if the servers still have their whole old model, and reports
-// whether it did. It clears the manifest's Hold then, so that they resume client calls. A load that has begun a new
-// epoch cannot be canceled, only completed.
+// whether it did. To cancel, it clears the manifest's Hold, so that the servers resume client calls. Once a load has
+// advanced the manifest's Epoch, it cannot be canceled, only completed.
 func cancelFileLoad(ctx context.Context, s manifest.Store, source *Source) (undone bool, err error) {
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
@@ -373,9 +373,9 @@ func cancelFileLoad(ctx context.Context, s manifest.Store, source *Source) (undo
 	return undone && err == nil, err
 }
 
-// areAllServersRegistered reports whether exactly the servers of m that are placed on connected machines have
-// registered. It does not wait for servers that a fault keeps from registering. They get the new model when they
-// rejoin, like the servers of an absent machine.
+// areAllServersRegistered reports whether as many servers of m have registered as m places on the connected machines,
+// no more and no fewer. Servers that cannot register because of a fault are not expected. They get the new model when
+// they rejoin, like the servers of an absent machine.
 func areAllServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
 	machines, reports, err := readHealth(ctx, s.Coordinator)
 	if err != nil {
@@ -394,8 +394,8 @@ func areAllServersRegistered(ctx context.Context, s manifest.Store, m Model) (bo
 	return placed > 0 && len(registered) == placed, nil
 }
 
-// exportModel saves m, whose servers cannot hand over their data, to the file m.Source. Then it removes the surplus
-// servers from the model's Machines.
+// exportModel saves the model m to the file m.Source, and then removes the surplus servers from m.Machines. It is used
+// for models whose servers cannot hand over their data to other servers.
 func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
 	err := rec.Files.createDir()

@@ -35,7 +35,7 @@ func (p DiskProbes) Begin() {
 	}
 }
 
-// Await begins a probe, and returns when that or ctx has ended.
+// Await begins a probe, and waits until the probe has ended or ctx is done.
 func (p DiskProbes) Await(ctx context.Context) {
 	ended := make(chan struct{})
 	select {

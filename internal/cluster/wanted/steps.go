@@ -69,8 +69,8 @@ type Step struct {
 	ID string
 }
 
-// serverStartupTimeout is how long a surplus server has to become active before it is retired anyway. It is also the
-// delay after which a failed server is started again.
+// serverStartupTimeout is how long a surplus server that is still starting is given to become active. After that, it is
+// retired even if it is not active. It is also the delay after which a failed server is started again.
 const serverStartupTimeout = time.Minute
 
 // planSteps returns what machine must do next so that its servers, which are listed in localServers, match r.
@@ -99,9 +99,9 @@ func planSteps(r Record, machine string, localServers []Server, unfinishedHandov
 		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping || s.Outdated }):
 			continue
 		case failed >= 0 && m.Fallback != nil && (m.Fallback.Keeps || servers[failed].Others == 0):
-			// A server does not start with the new configuration. Revert only if the learned model fits both configurations,
-			// or if no other server runs with the new one. Otherwise, the model has already been emptied, and reverting would
-			// not restore it.
+			// A server does not start with the new configuration. Revert only if the learned data are valid under both
+			// configurations, or if no other server runs with the new one. If neither is true, the servers with the new
+			// configuration have already emptied the model, and reverting would not restore its data.
 			step.Verb, step.ID = Revert, servers[failed].ID
 		case unfinishedHandovers[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
 			step.Verb, step.Count = Start, len(servers)+1
@@ -134,8 +134,8 @@ func planSteps(r Record, machine string, localServers []Server, unfinishedHandov
 // logDecoration matches the text that a server's log puts around the cause of a fatal error.
 var logDecoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
 
-// Reason returns one line that says why a process has exited: the last error in output, or else how, which describes
-// the exit status.
+// Reason returns one line that says why a process has exited. That is the last error in the process's output. If there
+// is none, it is the parameter how, a description of the exit status.
 func Reason(how, output string) string {
 	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
 		return logDecoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
