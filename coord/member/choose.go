@@ -48,8 +48,9 @@ func (s *Survey) Chosen() (slots []Slot) {
 	return slots
 }
 
-// setDesiredMembership stores p as the desired membership of e. It returns errChanged if the operator has meanwhile
-// changed the list of desired voters, or has excluded an address that p would add.
+// setDesiredMembership stores p as the desired membership of e. It returns errChanged if the stored list of desired
+// voters no longer equals e.Wanted, or if the operator has excluded an address that p would add (see
+// slotExclusionWrites).
 func (c *ensembleClient) setDesiredMembership(ctx context.Context, e *Ensemble, p desiredMembership) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {

@@ -142,8 +142,8 @@ func readLastLogPosition(dir string) (last logPosition, err error) {
 	return last, nil
 }
 
-// openWAL calls open for the write-ahead log of the member in dir, positioned at its newest snapshot, which it also
-// returns.
+// openWAL uses the function open to open the write-ahead log of the member in dir at the log's newest snapshot. It
+// returns the log and the position of that snapshot.
 func openWAL(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.WAL, error)) (*wal.WAL, *walpb.Snapshot, error) {
 	logger, logs := zap.NewNop(), filepath.Join(dir, "member", "wal")
 	snapshots, err := wal.ValidSnapshotEntries(logger, logs)
@@ -159,8 +159,9 @@ func openWAL(dir string, open func(*zap.Logger, string, *walpb.Snapshot) (*wal.W
 	return w, at, err
 }
 
-// commitAllLogEntries marks all entries of the log in dir as committed. The ensemble may have committed the last ones
-// without this member knowing it. etcd would drop them when a recovery makes this member the ensemble's only one.
+// commitAllLogEntries marks all entries of the log in dir as committed. The ensemble may have committed the last
+// entries without this member knowing it. Unless they are marked, etcd drops them when a recovery makes this member the
+// ensemble's only one.
 func commitAllLogEntries(dir string) error {
 	w, _, err := openWAL(dir, wal.Open)
 	if err != nil {
@@ -210,8 +211,9 @@ func rewritePeerAddresses(dir string, peers map[ID]string) (err error) {
 	return skipAppliedLogEntries(dir, index, term, state)
 }
 
-// skipAppliedLogEntries makes the member in dir ignore its log up to index, which its database already contains.
-// Otherwise it would replay earlier changes of membership, which would restore outdated peer addresses.
+// skipAppliedLogEntries makes the member in dir skip its log entries up to index, whose changes are already in its
+// database. Otherwise, the member would replay earlier changes of membership when it starts, and so restore outdated
+// peer addresses.
 func skipAppliedLogEntries(dir string, index, term uint64, members *raftpb.ConfState) error {
 	w, at, err := openWAL(dir, wal.Open)
 	if err != nil {
@@ -270,8 +272,8 @@ func readMembers(dir string) (members []Member, err error) {
 	return members, nil
 }
 
-// makeVoter makes a stopped member a voter in its own database. Without this,
-// etcd could not make a learner the only member.
+// makeVoter marks the stopped member id as a voter in that member's own database in dir. A recovery makes the member
+// the only one of its ensemble, which etcd cannot do with a learner.
 func makeVoter(dir string, id ID) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

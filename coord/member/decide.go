@@ -123,8 +123,9 @@ func decideStep(s observedState) memberDecision {
 	return memberDecision{slotAction: actionWait, reason: reason}
 }
 
-// stepForExistingEnsemble returns the step for a slot without data that has discovered the running ensemble e. It joins
-// if e should have a member at its address. Otherwise, it remains a client, or waits while e is still being founded.
+// stepForExistingEnsemble returns the step for a slot without data that has discovered the running ensemble e. The slot
+// joins e if e should have a member at the slot's address. Otherwise, this process remains only a client of e, or waits
+// if e is still being founded.
 func (s observedState) stepForExistingEnsemble(e *Ensemble) memberDecision {
 	if len(e.Wanted) == 0 {
 		return memberDecision{slotAction: actionWait, reason: "the ensemble is being founded"}
@@ -166,8 +167,8 @@ func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
 		return s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
 	if s.hasData {
-		// There are local data, but no membership file says of which ensemble. Do not join any ensemble: once the local
-		// member runs, it reports the right one.
+		// There are local data, but no membership file says which ensemble they belong to. Do not join any ensemble:
+		// once the local member runs, it reports the right one.
 		return nil
 	}
 	if e := s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
@@ -192,9 +193,9 @@ func (s observedState) hasQuorumWithoutLocalMember() bool {
 	return 2*others > len(voters)
 }
 
-// isMajorityLost reports whether an ensemble that is still forming can never get a majority again. That is certain if
-// all its intended voters that are in s.initialSlots answer, none has joined it permanently, and none has a member that
-// could be elected leader.
+// isMajorityLost reports whether this slot's ensemble, which is still forming, can never get a majority again. That is
+// certain if all its intended voters that are in s.initialSlots answer, none of the intended voters has joined it
+// permanently, and no member of theirs, nor the local member, could be elected leader.
 func (s observedState) isMajorityLost() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canBeElectedLeader(own) {
 		return false
@@ -212,9 +213,9 @@ func (s observedState) isMajorityLost() bool {
 	return true
 }
 
-// canBeElectedLeader reports whether the member whose state is a could be elected leader of this slot's ensemble: it is
-// a voter, and more than half of the voters may still have their data. As in etcd, the member's own list of voters
-// counts, even if it is outdated.
+// canBeElectedLeader reports whether the member that the answer a describes could be elected leader of this slot's
+// ensemble. For that, the member must be a voter, and it must be possible that more than half of the voters still have
+// their data. As in etcd's elections, the voters are those that the member itself lists, even if its list is outdated.
 func (s observedState) canBeElectedLeader(a *Answer) bool {
 	if a.Member == nil {
 		// The member is not running. If it has data, it may lead once it runs.
@@ -239,9 +240,9 @@ func (s observedState) canBeElectedLeader(a *Answer) bool {
 }
 
 // shouldAbandonEnsemble reports whether this slot should discard its ensemble, which is still forming and has the local
-// member as its only voter. That is so if the operator has corrected the cluster list, or if an intended voter has
-// joined another ensemble that takes precedence. The other one does if that voter has joined it for good, or if its
-// founder's address sorts first.
+// member as its only voter. The slot should do so if the operator has restarted this process with a different cluster
+// list, or if an intended voter has joined another ensemble that takes precedence. The other ensemble takes precedence
+// if that voter has joined it permanently, or if its founder's address sorts before that of this ensemble's founder.
 //
 // It reports false unless the local member runs, because only that member knows the current voters.
 func (s observedState) shouldAbandonEnsemble() bool {
@@ -263,8 +264,8 @@ func (s observedState) shouldAbandonEnsemble() bool {
 	})
 }
 
-// reasonNotToBootstrap returns why a slot without data can neither found an ensemble nor rejoin the one that it
-// belonged to. It returns "" if the slot may found one.
+// reasonNotToBootstrap returns why this slot, which has no data, must wait instead of founding an ensemble, or "" if it
+// may found one. For a slot that has belonged to an ensemble, the reason says why it cannot rejoin that ensemble.
 func (s observedState) reasonNotToBootstrap() string {
 	var silent, differ []string
 	for _, address := range s.initialSlots {

@@ -41,7 +41,7 @@ type maintenanceTask struct {
 	// another member is removed, or if no voter can take over.
 	nextLeader ID
 
-	// desiredMembership is the new value for the ensemble, for taskChangeDesiredMembership.
+	// desiredMembership is the desired membership that taskChangeDesiredMembership stores in the ensemble.
 	desiredMembership
 }
 
@@ -116,9 +116,10 @@ func (s observedState) removalTask(e *Ensemble, m Member) maintenanceTask {
 	return t
 }
 
-// findWrongPeerAddress returns the id and the correct peer address of a member that some member lists under a wrong
-// address. That happens if one member was started before another's new address was known. It checks e, the leader's own
-// view, first: a member that the leader cannot reach would not receive any other correction.
+// findWrongPeerAddress returns the id and the correct peer address of a member that is listed under a wrong address in
+// any member's view of the ensemble. That happens if one member was started before another's new address was known. The
+// leader's own view, e, is checked first: while the leader has a wrong address for a member, that member cannot receive
+// any other correction.
 func (s observedState) findWrongPeerAddress(e *Ensemble) (id ID, peer string) {
 	views := []*Ensemble{e}
 	for _, address := range sortedKeys(s.answers) {
@@ -141,15 +142,17 @@ func (s observedState) findWrongPeerAddress(e *Ensemble) (id ID, peer string) {
 	return 0, ""
 }
 
-// isRunning reports whether m has answered as a running member at its address. etcd's own checks are not enough: it
-// would promote a learner that has lost its data, and a single voter would then lose its majority.
+// isRunning reports whether m has answered as a running member at its address. etcd's own checks before a change of
+// members cannot replace this one: etcd would promote a learner that has lost its data. An ensemble with a single voter
+// would then have two voters, of which only one runs, and so no majority.
 func (s observedState) isRunning(m Member) bool {
 	return s.answers[m.Address].runsMember(m.ID)
 }
 
 // areAllDesiredVotersRunning reports whether every address in e.Wanted runs a voter that has already learned of its
-// promotion. Until then, losing one disk could cost the majority. So no slot may record its membership as permanent
-// yet: the slots must remain free to discard this ensemble and found another.
+// promotion. Until that is so, the loss of one disk could leave the ensemble without a majority forever. The slots
+// would then have to discard this ensemble and found another, so none of them may record its membership as permanent
+// yet.
 func (s observedState) areAllDesiredVotersRunning(e *Ensemble) bool {
 	for _, w := range e.Wanted {
 		a := s.answers[w]

@@ -13,19 +13,20 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 )
 
-// This file distinguishes the writes of Jubatus from manual edits, as with etcdctl, which members refuse.
-// Processes act on what the keys say, so one edit could stop or empty a model. Callers of both kinds have the
-// same certificate, and released programs do not identify themselves, so the form of the request decides.
-// That prevents mistakes, and is no access control.
+// This file distinguishes the writes of Jubatus from manual edits, such as those made with etcdctl. Members refuse
+// manual edits, because processes act on what the keys say, so that one edit could stop or empty a model. Jubatus and
+// etcdctl use the same certificate, and released versions of Jubatus do not identify themselves, so only the form of a
+// request tells the two apart. This check prevents mistakes; it is not access control.
 
-// These keys belong to package coord/etcd, which keeps the bookkeeping for its tree of nodes and its ids in them.
+// These keys belong to package coord/etcd. It uses them for the bookkeeping of its ZooKeeper-like tree of nodes and of
+// its id generators.
 const (
 	internalKeys  = "/.jubatus/"
 	directoryKeys = internalKeys + "directory"
 	firstIDKey    = internalKeys + "first_id"
 )
 
-// minAdvancedID is the smallest value to which etcd.AdvanceIDs sets an id generator. A write of a smaller one is
+// minAdvancedID is the smallest value to which etcd.AdvanceIDs sets an id generator. A write of a smaller value is
 // refused as a manual edit.
 const minAdvancedID = 1 << 20
 
@@ -56,9 +57,9 @@ func containsJubatusKeys(key, end []byte) bool {
 	return rangeOverlapsPrefixes([]string{coord.Root + "/", internalKeys}, key, end)
 }
 
-// touchesInternalKey reports whether a condition or an operation of r names a single key below /.jubatus. All
-// transactions of Jubatus do, because each change of a node involves bookkeeping keys there: the node's directory
-// marker, or its parent's counter.
+// touchesInternalKey reports whether a condition or an operation of r names a single key (not a range) below /.jubatus.
+// Every transaction of Jubatus names such a key, because package coord/etcd cannot change a node of its tree without a
+// bookkeeping key there: the key that marks the node as a directory, or the counter of the node's parent.
 func touchesInternalKey(r *pb.TxnRequest) bool {
 	internal := func(key, end []byte) bool { return len(end) == 0 && strings.HasPrefix(string(key), internalKeys) }
 	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {

@@ -10,8 +10,8 @@ type Ensemble struct {
 	ID      ID       `json:"id"`
 	Members []Member `json:"members"`
 
-	// Serves is set if there is a majority of voters: a linearizable read succeeded before everything else here was
-	// read. Otherwise, the other fields may be outdated.
+	// Serves is set if a majority of the voters is working, as shown by a linearizable read that succeeded before the
+	// other fields were read. If it is not set, the other fields may be outdated.
 	Serves bool `json:"serves"`
 
 	// Open is set once the ensemble accepts writes, which it does after all its initial voters have joined for good.
@@ -117,7 +117,7 @@ type Answer struct {
 	Expires time.Time `json:"expires,omitzero"`
 }
 
-// hasNeverJoined reports whether the address whose state is a has never been part of an ensemble.
+// hasNeverJoined reports whether the slot that gave this answer has never been part of an ensemble.
 func (a *Answer) hasNeverJoined() bool { return a.Record == nil && !a.Data }
 
 // runsMember reports whether member is running at the address whose state is a. a is nil if that address has not
@@ -126,7 +126,8 @@ func (a *Answer) runsMember(member ID) bool {
 	return a != nil && a.Member != nil && a.Member.ID == member
 }
 
-// belongsTo reports whether the membership file in a names ensemble.
+// belongsTo reports whether the slot that gave this answer has joined the given ensemble, according to the slot's
+// membership file.
 func (a *Answer) belongsTo(ensemble ID) bool { return a.Record != nil && a.Record.Ensemble == ensemble }
 
 // members returns the members of the slot's ensemble, as its running member reports them or else as its membership file

@@ -35,8 +35,8 @@ func (f memberFolder) path(name string) string { return filepath.Join(string(f),
 
 func (f memberFolder) dataDir() string { return f.path("etcd") }
 
-// hasData reports whether a member was ever started from this folder, which
-// shows in a write-ahead log.
+// hasData reports whether a member was ever started from this folder, that is, whether the folder contains a
+// write-ahead log.
 func (f memberFolder) hasData() bool { return hasWAL(f.dataDir()) }
 
 // moveDataAside renames the directory of etcd's data and returns its new name, or "" if there is no data. It deletes
@@ -81,8 +81,8 @@ func (f memberFolder) discardMembership(now time.Time) error {
 // unlocked, only closed.
 type memberFolderLock struct{ file *os.File }
 
-// ensureLockable creates the folder if necessary, and checks that this process can lock
-// it: otherwise the error wraps fs.ErrPermission.
+// ensureLockable creates the folder if necessary, and checks that this process can open the folder's lock file. If the
+// process lacks the permission, the error wraps fs.ErrPermission.
 func (f memberFolder) ensureLockable() error {
 	l, err := f.openLock()
 	if err != nil {
@@ -134,11 +134,12 @@ func (f memberFolder) acquireLock(ctx context.Context) (*memberFolderLock, error
 	}
 }
 
-// acquire locks the file as soon as it is free. After an error, the file is closed, or will be.
+// acquire locks the file as soon as it is free. If acquire returns an error, it has closed the file, or will close it
+// in the background.
 //
-// All servers of a machine wait for this lock to take over its etcd member, so they wait in the kernel instead of
-// polling. That wait cannot be canceled. If ctx ends first, the waiting goroutine stays until the lock is free, and
-// then releases it at once.
+// All Jubatus servers on a machine wait for this lock, in order to take over the machine's etcd member. Because there
+// may be many, they block in the kernel instead of polling. That wait cannot be canceled. If ctx ends first, the
+// waiting goroutine stays until it gets the lock, and then releases it at once.
 func (l *memberFolderLock) acquire(ctx context.Context) error {
 	free, err := l.tryLock()
 	if err != nil {
@@ -197,10 +198,10 @@ func (l *memberFolderLock) isLockFileOf(f memberFolder) bool {
 	return err == nil && os.SameFile(own, there)
 }
 
-// createOrAdoptFolder makes sure that dir has a folder for the member at s. If there is none, but one for an address
-// that this machine no longer has, it renames that folder and returns its old name. Otherwise, it creates the folder.
-// The function ours reports whether the machine still has an address. All processes on a machine may call
-// createOrAdoptFolder at once.
+// createOrAdoptFolder makes sure that dir has a folder for the member at s. If that folder is missing, but dir has one
+// for an address that this machine no longer has, createOrAdoptFolder renames the old folder and returns its old name.
+// If there is neither, it creates the folder. The function ours reports whether the machine still has a slot's address.
+// All processes on a machine may call createOrAdoptFolder at once.
 func createOrAdoptFolder(ctx context.Context, dir string, s Slot, ours func(Slot) bool) (from string, err error) {
 	l, err := memberFolder(dir).acquireLock(ctx)
 	if err != nil {

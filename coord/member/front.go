@@ -48,7 +48,8 @@ const quorumReadTimeout = 700 * time.Millisecond
 // more often than every five minutes.
 var keepalivePolicy = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
 
-// flowWindow is a fixed window for gRPC's flow control, which saves the pings that would size a dynamic one.
+// flowWindow is the fixed size of the window for gRPC's flow control. Without a fixed size, gRPC would send pings to
+// estimate the best one.
 const flowWindow = 1 << 20
 
 // clientPortServer serves a member's client port: etcd's API, and the member's state over HTTP. It replaces etcd's own
@@ -72,7 +73,7 @@ type clientPortServer struct {
 	privilegedServer *grpc.Server
 	http             *http.Server
 	listener         net.Listener
-	cancel           context.CancelFunc // ends the goroutines that do not use the port
+	cancel           context.CancelFunc // ends the goroutines that closing the listener does not end
 	wg               sync.WaitGroup
 	addMemberMu      sync.Mutex // held while a member is added
 }
@@ -108,8 +109,8 @@ func (f *clientPortServer) serve(l net.Listener) {
 	f.wg.Go(func() { f.diskStall.run(ctx, string(f.launch.Folder)) })
 }
 
-// stop closes all connections. A graceful stop would wait for the end of all
-// watches.
+// stop closes all connections at once. It does not stop gracefully, because that would wait until the clients have
+// ended all their watches.
 func (f *clientPortServer) stop() {
 	f.cancel()
 	f.listener.Close()
@@ -315,8 +316,9 @@ func (e *Ensemble) parseKeys(keys map[string]string) {
 	}
 }
 
-// addressOf returns the client address of the member id. It prefers the address in e.Confirmed, and otherwise looks for
-// the one whose peer address equals peer.
+// addressOf returns the client address of the member id, whose peer address is peer. It prefers the address in
+// e.Confirmed, and then the slot in e.memberSlots that has this peer address. If there is neither, it assumes that the
+// client port is the peer port minus one.
 func (e *Ensemble) addressOf(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address

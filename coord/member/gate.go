@@ -23,8 +23,8 @@ const handshakeTimeout = 10 * time.Second
 // recordTypeHandshake is the first byte of a TLS connection.
 const recordTypeHandshake = 0x16
 
-// authenticatingListener is a listener that accepts nodes with TLS, and also connections without
-// it until the ensemble is encrypted.
+// authenticatingListener is a listener that accepts TLS connections from nodes with a certificate of the cluster. Until
+// the ensemble is encrypted, it also accepts connections without TLS.
 type authenticatingListener struct {
 	net.Listener
 	certs       *cert.Folder
@@ -40,7 +40,7 @@ type authenticatingListener struct {
 	wg   sync.WaitGroup
 }
 
-// newTLSListener wraps l in a authenticatingListener, which checks the certificates of clients. If certs is nil, it
+// newTLSListener wraps l in an authenticatingListener, which checks the certificates of clients. If certs is nil, it
 // returns l itself.
 func newTLSListener(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
 	if certs == nil {
@@ -127,8 +127,9 @@ func (g *authenticatingListener) authenticateConn(ctx context.Context, conn net.
 	return &authenticatedConn{Conn: secure, certs: g.certs, openedAt: time.Now()}, nil
 }
 
-// tlsConfigFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member treats every
-// connection with HTTP/2 as gRPC. Clients of gRPC offer only HTTP/2.
+// tlsConfigFor returns the TLS configuration for a client. It chooses HTTP/1.1 for clients that offer it, such as curl
+// and Prometheus, because a member treats every HTTP/2 connection as gRPC. This does not affect gRPC clients, which
+// offer only HTTP/2.
 func (g *authenticatingListener) tlsConfigFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if slices.Contains(hello.SupportedProtos, "http/1.1") {
 		return g.certs.ServerHTTP1().GetConfigForClient(hello)
@@ -176,8 +177,9 @@ func (c plainConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// authenticatedConn is a connection from a node that has shown its certificate. Its RemoteAddr is a authenticatedAddr,
-// by which handlers recognize that. The connection fails once the certificate is revoked.
+// authenticatedConn is a connection from a node that has shown its certificate. Its RemoteAddr returns an
+// authenticatedAddr, so that handlers can tell that the caller is authenticated. The connection fails once the
+// certificate is revoked.
 type authenticatedConn struct {
 	*tls.Conn
 	certs    *cert.Folder

@@ -28,11 +28,11 @@ type Config struct {
 	Dir string
 
 	// SlotFlag is the address in Slots at which this machine hosts a member, or SlotNone. If it is empty, the machine
-	// hosts members at all addresses in Slots that it has.
+	// hosts a member at each address in Slots that is one of its own.
 	SlotFlag string
 
-	// TLS has the certificates of this process. The members of an ensemble that it
-	// founds accept only processes with certificates of the same cluster.
+	// TLS has the certificates of this process. If this process founds an ensemble with them, the members of that
+	// ensemble accept only processes with certificates of the same cluster.
 	TLS *cert.Folder
 
 	// Insecure allows this process to found an ensemble that other machines can reach, without certificates. Any of
@@ -40,9 +40,9 @@ type Config struct {
 	// connect to members that have no TLS.
 	Insecure bool
 
-	// Offer makes this machine volunteer to run an etcd member, until the process ends. Once a machine that runs a
-	// member does so, the ensemble chooses its members itself from the volunteers. Offer has no effect until Host.Use
-	// is called.
+	// Offer makes this machine volunteer to run an etcd member, until the process ends. Once a machine that already
+	// runs a member volunteers, the ensemble begins to choose its members itself from the volunteers. Offer has no
+	// effect until Host.Use is called.
 	Offer bool
 
 	// Voters is how many voters an ensemble that chooses its members aims for at first: 3, which is the default, 5 or
@@ -69,8 +69,8 @@ type Config struct {
 	resolver func(host string) ([]netip.Addr, error)
 }
 
-// Host runs the etcd members of this machine, or waits as a standby while other processes do. A machine may have no
-// member to run.
+// Host runs the etcd members of this machine, or waits as a standby while other processes run them. On some machines,
+// there is no member to run.
 type Host struct {
 	offersSlot bool
 
@@ -105,8 +105,9 @@ func (h *Host) hostedSlots() []*slotHost {
 	return h.slots
 }
 
-// Start begins to compete with this machine's other processes for running its etcd members, and returns at once. The
-// context only bounds the resolution of host names.
+// Start returns a Host without waiting for any etcd member to run. In the background, the Host competes with the other
+// processes on this machine for the locks that decide which process runs each of the machine's members. The context
+// only bounds the resolution of host names.
 func Start(ctx context.Context, config Config) (*Host, error) {
 	if len(os.Args) > 0 && os.Args[0] == processName {
 		return nil, errors.New("host a slot: this program does not call member.Main")
@@ -138,8 +139,8 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if config.SlotFlag != SlotNone {
 		h.wg.Go(func() { h.searchForSlots(config, err) })
 	}
-	// Warn of an even number of slots only before the ensemble is founded, and only if it will not choose its members
-	// itself. Otherwise, the list only serves to find the ensemble.
+	// Warn of an even number of slots only if the list will determine the voters: the ensemble has not been founded
+	// yet, and will not choose its members itself. In all other cases, the list only serves to find the ensemble.
 	if advice := Advice(config.Slots); advice != "" && h.Local() != "" && len(h.Known()) == 0 && !config.Offer {
 		config.Logger.Warn(advice)
 	}

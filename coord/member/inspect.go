@@ -19,8 +19,8 @@ type Report struct {
 
 	// Version is the version of etcd.
 	Version string
-	Leader  bool // whether it leads the ensemble
-	Learner bool // whether it only copies the data
+	Leader  bool // whether the member leads the ensemble
+	Learner bool // whether the member only copies the data, and does not vote
 
 	// Size is the size of the database file in bytes, of which InUse are occupied.
 	Size  int64

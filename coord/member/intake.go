@@ -22,8 +22,8 @@ const (
 	writeBurst = 16 << 20
 	writeRate  = 4 << 20
 
-	// maxWriteDelay is how long a write waits until its host may write again. It is
-	// less than the time after which clients try another member.
+	// maxWriteDelay is the longest time for which the rate limit delays a write; a write that would have to wait longer
+	// is refused. It is less than the time after which clients try another member.
 	maxWriteDelay = time.Second
 
 	// maxTrackedHosts is how many hosts a writeLimiter tracks before it forgets the idle ones.

@@ -43,11 +43,12 @@ func (m localAddresses) hasAddr(a netip.Addr) bool {
 	return a.IsLoopback() || slices.Contains(m.interfaceAddrs, a)
 }
 
-// localSlots returns the elements of slots that are on the machine m. If flag, the value of Config.SlotFlag, is empty,
-// they are those whose addresses m has. Otherwise flag names the only one, or is SlotNone.
+// localSlots returns the elements of slots that belong to the machine whose addresses are in m. flag is the value of
+// Config.SlotFlag. If it is empty, the result has all slots whose addresses the machine has. If it is SlotNone, the
+// result is empty. Otherwise, the result is the one slot that flag names.
 //
-// The member of a slot listens on the slot's address only. If flag names a slot whose address m does not have, the
-// network is assumed to translate it, and the member listens on all addresses.
+// The member of a slot listens on the slot's address only. If flag names a slot whose address the machine does not
+// have, the network is assumed to translate that address (NAT), and the member listens on all addresses.
 func localSlots(slots []Slot, m localAddresses, flag string) ([]localSlot, error) {
 	switch flag {
 	case "":
@@ -122,7 +123,7 @@ func (m localAddresses) remoteHosts(slots []Slot) []string {
 }
 
 // localSlots finds the slots that this machine may host: its slots in c.Slots, and slots that it has hosted for the
-// same ensemble before. It creates their folders, and sets the default of c.Dir.
+// same ensemble before. It creates their folders, and sets c.Dir to DefaultDir if c.Dir is empty.
 func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	if c.SlotFlag == SlotNone {
 		return nil, nil
@@ -146,7 +147,7 @@ func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
 	}
 	for _, l := range local {
 		// A folder may only be reused for a new address if it belongs to an IP address that this machine has lost. A
-		// host name stays valid when the address changes.
+		// folder that belongs to a host name is never reused, because the name stays valid when the IP address changes.
 		ours := func(s Slot) bool { ip, err := netip.ParseAddr(s.Host); return err != nil || m.hasAddr(ip) }
 		from, err := createOrAdoptFolder(ctx, c.Dir, l.Slot, ours)
 		if err != nil && !errors.Is(err, fs.ErrPermission) {

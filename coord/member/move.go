@@ -8,13 +8,14 @@ import (
 
 // This file finds the new peer addresses of members whose machines have changed their addresses.
 
-// unknownPeer is the peer address of a member whose new address is not known yet.
-// Its old address may belong to another machine now.
+// unknownPeer is a placeholder for the peer address of a member whose new address is not known yet. The member's old
+// address is not used instead, because it may belong to another machine now.
 const unknownPeer = "127.0.0.1:1"
 
 // changedPeerAddresses returns the current peer addresses of the members of this slot's ensemble, or nil if none
-// differs from the membership file. It recognizes members by their ids. If it finds too few for a majority, the result
-// missing says what to wait for.
+// differs from the membership file. It recognizes members by their ids. If the ensemble has no majority now, and too
+// few voters have been found to form one, peers is nil, and missing is a message that names the members that were not
+// found.
 func changedPeerAddresses(s observedState) (peers map[ID]string, missing string) {
 	r := s.record
 	if r == nil || len(r.Members) == 0 {
@@ -37,7 +38,7 @@ func changedPeerAddresses(s observedState) (peers map[ID]string, missing string)
 		peers[m.ID] = now[m.ID]
 		if peers[m.ID] == "" && e != nil {
 			// The member's machine has not answered. Use the peer address that the running ensemble has stored for the
-			// member, because the member itself has reported it.
+			// member. That address is trusted because the member itself has reported it.
 			peers[m.ID] = m.Peer
 		}
 		if peers[m.ID] == "" {
@@ -77,8 +78,8 @@ func (s observedState) currentPeerAddresses() map[ID]string {
 // maxFormerAddresses is the largest number of addresses in Record.Former.
 const maxFormerAddresses = 100
 
-// updateRecord returns r with the state of the ensemble that m reports. It returns r unchanged if that state may be
-// outdated.
+// updateRecord returns a copy of r that is updated with the state of the ensemble in the member's status m. It returns
+// r unchanged if that state may be outdated.
 func updateRecord(r Record, m *Status) Record {
 	e := &m.Ensemble
 	if !e.Serves || len(e.Wanted) == 0 {

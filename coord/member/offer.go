@@ -21,8 +21,9 @@ const defaultReplaceAfter = 10 * time.Minute
 // offerRetryPause is the pause after a failed attempt to register this machine as a candidate for an etcd member.
 const offerRetryPause = time.Second
 
-// Use gives the host a client of its ensemble, with which it registers this machine as a candidate for a member, and
-// reads the other candidates. The client must stay open until Stop is called.
+// Use gives the host a client of its ensemble. The host uses the client to register this machine as a candidate for
+// running an etcd member (if Config.Offer is set), and to list the other candidates. The client must stay open until
+// Stop is called.
 func (h *Host) Use(client *etcd.Client) {
 	h.client.Store(client)
 	if !h.offersSlot {
@@ -108,8 +109,8 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 	maps.Copy(s.answers, fetchSlotStates(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// updateDownTimes returns, for each address that should have a member of e but has no running one, since when that has
-// been so. The map before is the result of the previous call.
+// updateDownTimes returns a map with each address that should have a member of e but has no running one. The value is
+// the time at which the address was first seen in that state. The argument before is the result of the previous call.
 func (s observedState) updateDownTimes(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.memberSlots() {

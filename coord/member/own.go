@@ -21,18 +21,18 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 )
 
-// This file connects a process to the etcd member that it has started. Over this connection, it founds, repairs and
-// changes the ensemble. The member therefore accepts calls that it refuses otherwise: writes while the ensemble is
-// still forming, changes of members, and calls to a learner. The connection begins with a secret that only the two
-// processes have.
+// This file connects a process to the etcd member that it has started. The process uses this connection to found,
+// repair and change the ensemble. On this connection, the member therefore accepts calls that it refuses from other
+// clients: writes while the ensemble is still forming, changes of members, and calls while the member is a learner. The
+// connection begins with a secret that only the process and its member know.
 
 // newSecret returns a random secret, which a client sends first on a connection to a member's client port to get
 // privileged access. Its first byte distinguishes such a connection from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
-// matchSecret returns a cmux matcher for connections whose first bytes are secret. Apart from the fixed first byte, it
-// reads all len(secret) bytes and compares them in constant time, so that an attacker cannot guess the secret byte by
-// byte.
+// matchSecret returns a cmux matcher for connections that begin with the given secret. The first byte is the same in
+// all secrets, and is checked on its own. The matcher then reads all remaining bytes before it compares them in
+// constant time, so that an attacker cannot guess the secret byte by byte.
 func matchSecret(secret string) cmux.Matcher {
 	return func(r io.Reader) bool {
 		got := make([]byte, len(secret))

@@ -34,7 +34,7 @@ func peerURL(address string, encrypted bool) string {
 	return "http://" + address
 }
 
-// peerAddress returns the address in a peer URL.
+// peerAddress returns the host:port part of a peer URL.
 func peerAddress(peer string) string {
 	_, address, _ := strings.Cut(peer, "://")
 	return address
@@ -61,8 +61,8 @@ func peerTLS(certs *cert.Folder) (info transport.TLSInfo) {
 	return info
 }
 
-// peerPortServer serves a member's port for the other members. It replaces etcd's own
-// server, which accepts connections either with TLS or without.
+// peerPortServer serves the port on which a member accepts connections from the other members. It replaces etcd's own
+// server, which cannot accept both TLS and plain connections on the same port.
 type peerPortServer struct {
 	http http.Server
 	done chan struct{}

@@ -9,10 +9,10 @@ import (
 
 // This file decides which machines have members, if the ensemble chooses them itself from the machines that volunteer.
 //
-// The number of voters is odd: one until three machines are available, since two would stop if either was lost. With
-// two machines, the second one has a learner, which only copies the data. A member that is down for long is replaced if
-// another machine is available, and otherwise keeps its place. A replaced machine that returns is a candidate like any
-// other.
+// The number of voters is odd. There is one voter until three machines are available, because an ensemble with two
+// voters would stop if either was lost. With two machines, the second one has a learner, which only copies the data. A
+// member that is down for Config.ReplaceAfter is replaced if another machine is available, and otherwise remains a
+// member. If a machine returns after its member was replaced, it is a candidate like any other.
 
 // votersKey stores how many voters there should be. Only an ensemble that chooses its members has this key.
 const votersKey = etcd.EnsembleKeys + "voters"
@@ -20,7 +20,7 @@ const votersKey = etcd.EnsembleKeys + "voters"
 // These are the default and the largest number of voters of an ensemble that chooses its members itself.
 const (
 	defaultVoters = 3
-	maxVoters     = maxSlots - 2 // leaves room in a cluster list for all members and one more machine
+	maxVoters     = maxSlots - 2 // so that all members and one more machine fit in a cluster list
 )
 
 // A desiredMembership lists the addresses at which an ensemble should have voters or a learner. Its fields
@@ -68,8 +68,9 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 		case slices.Contains(s.lostSlots, w):
 			lost = append(lost, w)
 		case slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return s.isRunning(m) && (!m.Learner || len(e.voters()) == 1) }):
-			// A voter runs at this address. A learner counts too while the ensemble has only one voter, because no
-			// learner is then promoted until all intended voters have joined.
+			// A voter runs at this address. While the ensemble has only one voter, a running learner counts too.
+			// Waiting for its promotion could take forever, because such an ensemble promotes no learner until all
+			// intended voters have joined.
 			steady++
 		}
 	}
@@ -99,8 +100,8 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 	case size < len(wanted):
 		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offeredSlots, w) })
 		if i < 0 {
-			// There is no voter to remove: only those on machines that have volunteered are removed automatically, and
-			// never the local one.
+			// No voter can be removed. A voter is only removed automatically if its machine has volunteered, and the
+			// local voter never is.
 			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)
@@ -115,9 +116,9 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 	return now
 }
 
-// needsNewRaftLearner reports whether e should get a new learner. That is so if it has none, or if its learner has been
-// down long enough to be replaced. It is also so if the learner's address does not answer and has no member, and
-// therefore no data, as after its machine has changed its address.
+// needsNewRaftLearner reports whether e should get a new learner. It should if it has none, or if its learner has been
+// down long enough to be replaced. It also should if the address chosen for the learner does not answer and e has no
+// member there, so that no data are lost by giving it up. That happens when the machine has changed its address.
 func (s observedState) needsNewRaftLearner(e *Ensemble) bool {
 	vacated := s.answers[e.Learner] == nil && len(e.membersAt(e.Learner)) == 0
 	return e.Learner == "" || vacated || slices.Contains(s.lostSlots, e.Learner)

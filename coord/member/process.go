@@ -19,10 +19,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
-// This file is the process in which a member runs. It is a separate one because
-// etcd exits when the disk fails or its data is inconsistent, and because a
-// panic in one of its goroutines cannot be recovered. This must not cause a
-// server to lose its model.
+// This file has the code of the child process in which an etcd member runs. The member needs a process of its own
+// because etcd exits when the disk fails or its data is inconsistent, and because a panic in one of its goroutines
+// cannot be recovered. Such a failure must not end the Jubatus server that hosts the member, which would lose its
+// model.
 
 // processName is the name of a member's process in the process list. Main recognizes such a process by it.
 const processName = "jubatus-member"
@@ -71,7 +71,7 @@ type launchSpec struct {
 	Calm  time.Duration `json:"calm"`
 
 	// Token, Initial and Found are only set for a member's first start. Initial maps the names of all members to their
-	// peer URLs. Found is set for a new ensemble, whose id is derived from Token.
+	// peer URLs. Found is set if the member founds a new ensemble, whose id is then derived from Token.
 	Token   string            `json:"token,omitempty"`
 	Initial map[string]string `json:"initial,omitempty"`
 	Found   bool              `json:"found,omitempty"`
@@ -117,7 +117,8 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 	}
 	stop := make(chan struct{})
 	go func() {
-		// The input ends when the hosting process closes the pipe or exits. Then stop, and exit anyway after stopTimeout.
+		// The input ends when the hosting process closes the pipe or exits. Then stop the member, and exit after
+		// stopTimeout even if the member has not stopped by then.
 		_, _ = io.Copy(io.Discard, in)
 		close(stop)
 		time.Sleep(stopTimeout)
@@ -179,7 +180,7 @@ func serveMember(input io.Reader, logger *slog.Logger) error {
 func transferLeadership(server *etcdserver.EtcdServer) {
 	done := make(chan struct{})
 
-	// After a timeout, this goroutine keeps running, at most until the server stops.
+	// If the timeout below expires, this goroutine keeps running, at most until the server stops.
 	go func() {
 		defer close(done)
 		_ = server.TryTransferLeadershipOnShutdown()

@@ -33,9 +33,9 @@ func (id *ID) UnmarshalText(text []byte) error {
 // Record is the membership file in an etcd member's directory: it says which ensemble the slot (the member's address)
 // has joined. It is written before the member first starts, and replaced atomically.
 type Record struct {
-	// Permanent is set once the slot has joined the ensemble for good, which precedes the ensemble's first write. The
-	// file is then never deleted, so the slot never again takes part in founding another ensemble. Until Permanent is
-	// set, the ensemble is still forming, and may be discarded.
+	// Permanent is set once the slot has joined the ensemble for good. That happens before the ensemble accepts its
+	// first write from a client. The file is then never deleted, so the slot never again takes part in founding another
+	// ensemble. Until Permanent is set, the ensemble is still forming, and may be discarded.
 	Permanent bool `json:"permanent"`
 
 	// Encrypted is set once the members accept connections with TLS only.

@@ -19,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-// Backup writes the ensemble's database to the file at path. It contains the whole tree, including configurations and
-// ids.
+// Backup writes the ensemble's database to the file at path. The backup contains all keys, including the models'
+// configurations and the id generators.
 func (s *Survey) Backup(ctx context.Context, path string) error {
 	if s.Ensemble == nil {
 		return errNoMajority
@@ -46,8 +46,8 @@ func downloadDatabase(ctx context.Context, certs *cert.Folder, slot Slot, path s
 	return nil
 }
 
-// AdvanceIDs makes all id generators skip ahead, so that new ids cannot collide with those in a model that was trained
-// under another ensemble.
+// AdvanceIDs makes all id generators skip ahead, so that new ids cannot collide with the ids in a model that was
+// trained with ids from another ensemble.
 func (s *Survey) AdvanceIDs(ctx context.Context) error {
 	if s.Ensemble == nil {
 		return errNoMajority
@@ -55,11 +55,10 @@ func (s *Survey) AdvanceIDs(ctx context.Context) error {
 	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error { return etcd.AdvanceIDs(ctx, c.Client, time.Now()) })
 }
 
-// Restore creates a new ensemble from a backup, with its first member in this
-// machine's slot, which it returns. The process that hosts the slot, now or
-// later, continues with the new data. The other slots then join the new
-// ensemble, and all clients use it. If the old ensemble has configurations,
-// force must be set.
+// Restore creates a new ensemble from the backup in file. It puts the first member in this machine's slot, and returns
+// that slot's address. The process that hosts the slot, now or later, continues with the new data. The other slots then
+// join the new ensemble, and all clients use it. If the old ensemble is running and stores configurations of models,
+// Restore fails unless force is set.
 func Restore(ctx context.Context, config Config, file string, force bool) (string, error) {
 	if _, err := os.Stat(file); err != nil {
 		return "", fmt.Errorf("restore: %w", err)
@@ -91,7 +90,7 @@ func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 	return local, err
 }
 
-// hasStoredModelConfigs reports whether the ensemble has any configuration.
+// hasStoredModelConfigs reports whether the ensemble stores the configuration of any model.
 func (s *Survey) hasStoredModelConfigs(ctx context.Context) (bool, error) {
 	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
@@ -129,10 +128,9 @@ func (s *Survey) knownEnsembles(f memberFolder) (ids []ID) {
 	return slices.DeleteFunc(slices.Compact(ids), func(id ID) bool { return id == 0 })
 }
 
-// Recover creates a new ensemble from the data of a slot of this machine, which
-// it returns, after most members were lost forever. All slots that do not
-// answer must be listed as destroyed: otherwise one of them could have
-// acknowledged writes that are missing in this data.
+// Recover creates a new ensemble after most members were lost forever. It uses the data of one of this machine's slots,
+// and returns that slot's address. All slots that do not answer must be listed in destroyed. Otherwise, one of them
+// could still hold acknowledged writes that the local data lack.
 func Recover(ctx context.Context, config Config, destroyed []Slot) (string, error) {
 	local, err := config.requireLocalSlots(ctx)
 	if err != nil {
@@ -275,8 +273,8 @@ func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, dest
 			continue
 		}
 
-		// The latest log has the most acknowledged writes. Among equal logs, prefer a local one, because only that can
-		// be recovered on this machine.
+		// The latest log has the most acknowledged writes. Among equal logs, prefer a local one, because a recovery can
+		// only use data that are on this machine.
 		isLater := where == "" || best.logEnd.isBefore(r.logEnd)
 		winsTie := r.logEnd == best.logEnd && r.isLocal
 		if isLater || winsTie {

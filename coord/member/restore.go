@@ -26,10 +26,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// This file creates a new ensemble from old data: a backup, or the data of one
-// slot after the majority was lost. The ensemble has a new id, records the ids
-// of those that it replaces, and continues with ids and revisions that are
-// larger than theirs.
+// This file creates a new ensemble from old data: a backup, or the data of one slot after the majority was lost. The
+// new ensemble has a new ensemble id, and records the ids of the ensembles that it replaces. Its id generators and its
+// etcd revisions continue with larger values than those ensembles have used.
 
 // restoreRevisionBump is added to the revision of a restored database, so that clients never see revisions go back. It
 // exceeds the number of changes that can have been made after a backup.
@@ -168,7 +167,8 @@ func restoreDatabase(database, dir string, slot Slot, r Record) error {
 }
 
 // editDatabase starts a member from the data in dir without opening any port, calls change with a client of that
-// member, and saves its database to the file outPath. The flag force makes it the only member of its ensemble.
+// member, and saves the member's database to the file outPath. If force is set, the member becomes the only member of
+// its ensemble (etcd's force-new-cluster).
 func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, outPath string, change func(*clientv3.Client) error) (err error) {
 	config := embed.NewConfig()
 	config.Name, config.Dir, config.ForceNewCluster = slot.String(), dir, force
@@ -205,8 +205,9 @@ func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bo
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// clearLowWaterMarks clears every model's low-water mark: the updates that a server's copy of the model must contain
-// before the server may start with it. A mark in the backup could require updates that only lost servers had.
+// clearLowWaterMarks clears every model's low-water mark. The mark says which updates a server's copy of the model must
+// contain before the server may start with that copy. A mark from a backup could require updates that only lost servers
+// had, so that no server could start.
 func clearLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
@@ -223,9 +224,9 @@ func clearLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
 	return nil
 }
 
-// resetEnsembleKeys replaces the etcd keys with the old ensemble's membership by those for the new ensemble in r. It
-// also ends all sessions, which deletes the nodes of processes that have ended since the backup. Running processes open
-// new sessions and register again.
+// resetEnsembleKeys overwrites the etcd keys that describe the old ensemble's membership with the values for the new
+// ensemble in r. It also ends all sessions, so that the ephemeral nodes of processes that have ended since the backup
+// are deleted. Processes that still run open new sessions and register again.
 func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error {
 	sessions, err := c.Leases(ctx)
 	if err != nil {

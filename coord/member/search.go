@@ -38,8 +38,9 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// competeForLocalSlots finds the addresses at which this machine should host etcd members, and starts to compete for
-// each one that is new to h. The error is a *hostingError if this process cannot write a member's directory.
+// competeForLocalSlots finds the addresses at which this machine should host etcd members. For each address that is new
+// to h, it starts a goroutine that waits for the lock on the member's directory, and then hosts the member. The error
+// is a *hostingError if this process cannot write a member's directory.
 func (h *Host) competeForLocalSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.localSlots(ctx)
 	if err != nil {
@@ -127,8 +128,9 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}
 }
 
-// recordFailure stores and returns the reason why an etcd member of this machine cannot be hosted, or "". err is the
-// result of competeForLocalSlots. It is not a failure if another user's process hosts the member.
+// recordFailure stores in h.hostingFailure why an etcd member of this machine cannot be hosted, and returns that
+// reason, or "" if there is no failure. err is the result of competeForLocalSlots. A lack of permission for a member's
+// directory does not count as a failure if another user's process already hosts that member.
 func (h *Host) recordFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// keepRevisions is the length of the history that watches can read. A watch that falls further behind starts again,
-	// which loses nothing.
+	// keepRevisions is how many past revisions etcd keeps for watches to read. A watch that falls further behind is
+	// started again, and no information is lost by that.
 	keepRevisions = 1000
 
 	// segmentSize is how much of the write-ahead log is allocated at a time, and keptSegments is how many segments are
@@ -57,9 +57,8 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 	c.AdvertiseClientUrls = []url.URL{{Scheme: scheme, Host: l.Slot.Addr()}}
 	c.AdvertisePeerUrls = []url.URL{{Scheme: scheme, Host: peer}}
 
-	// The election timeout is much longer than the delays of a local network or
-	// a busy disk. Without its leader, the ensemble answers again after about a
-	// second.
+	// The election timeout is much longer than the delays that a local network or a busy disk causes. After the loss of
+	// its leader, the ensemble answers again within about a second.
 	c.TickMs, c.ElectionMs = 50, 500
 
 	// PreVote keeps a member that was disconnected from deposing the leader when it returns.
@@ -78,8 +77,8 @@ func etcdConfig(l launchSpec, certs *cert.Folder, logger *slog.Logger) *embed.Co
 
 	// Compact in small batches, because writes wait for each batch, and its values may be large.
 	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond
-	// The leader compares the members' data, and stops all writes if they differ. The check at a
-	// member's start stays off: it would wait for every member that does not answer.
+	// The leader periodically compares the members' data, and stops all writes if they differ. etcd's similar check at
+	// a member's start stays disabled, because it would wait for every member that does not answer.
 	c.CorruptCheckTime = corruptCheckPeriod
 	_ = c.ServerFeatureGate.(featuregate.MutableFeatureGate).Set(string(features.CompactHashCheck) + "=true") // cannot fail: the feature exists
 

@@ -29,8 +29,8 @@ const (
 	maxPause = time.Second
 
 	// unwantedSlotPause is the shortest pause between two polls of the ensemble by a machine that should have no
-	// member. It is long because there may be a thousand such machines. The members ask for a machine's state as soon
-	// as they want a member there, which ends the pause.
+	// member. It is long because there may be a thousand such machines. It does not delay joining: as soon as the
+	// ensemble wants a member on a machine, the members request that machine's state, and the request ends the pause.
 	unwantedSlotPause = 30 * time.Second
 
 	// minFreeDiskBytes is the disk space that a member needs to be started.
@@ -99,8 +99,8 @@ type slotHost struct {
 	// replaceAfter is how long a member must be down before another machine replaces it.
 	replaceAfter time.Duration
 
-	// ensembleClient points to the client with which the leader's process reads which machines volunteer for a member.
-	// Host.Use sets it.
+	// ensembleClient points to Host.client, which Host.Use sets. While the local member is the leader, this process
+	// uses the client to list the machines that volunteer to run a member.
 	ensembleClient *atomic.Pointer[etcd.Client]
 
 	// downSince maps each address that should have a member, but has no running one, to the time since which that has
@@ -192,8 +192,8 @@ func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 		}
 		progress, err := h.installRestoredData()
 
-		// A request for this slot's state sets h.stateRequested to end the pause. Clear that flag only if takeStep is
-		// then called, or the request would have no effect.
+		// A request for this slot's state sets h.stateRequested, which overrides h.pausedUntil. Clear that flag only
+		// in an iteration that calls takeStep, or the request would have no effect.
 		isIdle := !progress && err == nil
 		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
 			progress, err = h.takeStep(ctx, h.observeState(ctx))
@@ -233,8 +233,8 @@ func listenInheritable(ctx context.Context, addr netip.Addr, port int) (*os.File
 	return file, errors.Join(err, l.Close())
 }
 
-// startStatusServer starts an HTTP server on etcd's client port, which reports the local state to other machines while
-// no member runs.
+// startStatusServer starts an HTTP server on etcd's client port. This server reports the local state to other machines
+// while no member runs.
 func (h *slotHost) startStatusServer() error {
 	l, err := net.FileListener(h.clientSocket)
 	if err != nil {
@@ -270,8 +270,9 @@ func (h *slotHost) startStatusServer() error {
 	return nil
 }
 
-// stopStatusServer closes this process's listener, and returns once it accepts no more connections. It must precede the
-// start of a member: passing the socket on makes it blocking, and nothing could interrupt an Accept that began then.
+// stopStatusServer closes this process's listener, and returns once it accepts no more connections. It must be called
+// before a member is started. Passing the socket to the member's process puts the socket into blocking mode, and
+// nothing could interrupt an Accept that this process began after that.
 func (h *slotHost) stopStatusServer() {
 	// Close the listener directly, because h.statusServer.Close only does so if Serve has already begun.
 	h.statusListener.Close()
@@ -385,8 +386,8 @@ func (h *slotHost) takeStep(ctx context.Context, s observedState) (progress bool
 	case actionDiscardMembership:
 		h.stopMember()
 
-		// Another member may have become a voter since the step was decided. Check that in this member's data, which
-		// cannot change now that it has stopped.
+		// Another member may have become a voter since the step was decided. So check again that the local member is
+		// the only voter, this time in its data on disk, which cannot change now that it has stopped.
 		if next.onlyIfSoleVoter {
 			if alone, err := isSoleVoter(h.folder.dataDir(), s.record.Member); !alone || err != nil {
 				// Keep the data. The next step starts the member again.
@@ -398,8 +399,9 @@ func (h *slotHost) takeStep(ctx context.Context, s observedState) (progress bool
 	case actionStayClient:
 		h.pausedUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:
-		// Warn early that this process may not found an ensemble without certificates. It only tries to found one once
-		// all machines answer, and by then a daemon has detached from the terminal, where the user would see the error.
+		// While still waiting, warn that this process may not found an ensemble without certificates. The process only
+		// tries to found one once all machines answer. If it runs as a daemon, it has detached from the terminal by
+		// then, and the user would not see the error.
 		if s.record == nil && !h.mayBootstrapEnsemble() {
 			next.reason += "; " + ErrInsecure.Error()
 		}

@@ -222,7 +222,7 @@ func String(slots []Slot) string {
 	return strings.Join(texts, ",")
 }
 
-// Addrs returns the addresses for clients.
+// Addrs returns the client address, host:port, of each slot.
 func Addrs(slots []Slot) []string {
 	addrs := make([]string, len(slots))
 	for i, s := range slots {
@@ -231,8 +231,8 @@ func Addrs(slots []Slot) []string {
 	return addrs
 }
 
-// Advice returns a warning if slots has an even number of addresses, or "". Such an ensemble survives the loss of no
-// more members than one with a member less.
+// Advice returns a warning if the number of slots is even, and otherwise "". An even number of members tolerates no
+// more failures than the next smaller odd number.
 func Advice(slots []Slot) string {
 	if n := len(slots); n%2 == 0 {
 		return fmt.Sprintf("a cluster list of %d slots survives the loss of %d, no more than one of %d: prefer an odd number",

@@ -2,30 +2,30 @@ package member
 
 import "time"
 
-// This file decides when a member frees disk space. The database keeps old
-// revisions of its keys until it is compacted. The space is then used again, but
-// the file only becomes smaller when it is defragmented. The write-ahead log has
-// everything that was written lately.
+// This file decides when a member frees disk space. The database keeps old revisions of its keys until it is compacted.
+// Their space can then be reused, but the file only becomes smaller when it is defragmented. The write-ahead log takes
+// space too, because it contains all recent writes.
 
 const (
 	// defaultQuota is the maximum size of an ensemble's data. A large cluster needs
 	// some megabytes.
 	defaultQuota = 128 << 20
 
-	// defaultDefragmentAfter is how long space must have been unused before a member
-	// defragments its database, which blocks the member.
+	// defaultDefragmentAfter is how long space in the database file must have been unused before a member defragments
+	// the file. The member waits that long because it is blocked while it defragments.
 	defaultDefragmentAfter = 5 * time.Minute
 
 	// maxSmallWriteBytes is the size up to which a write counts as small, so that it may exceed the quota; see
 	// databaseUsage.hasRoomFor.
 	maxSmallWriteBytes = 4 << 10
 
-	// logEntriesPerSnapshot is the number of log entries after which etcd takes a snapshot and drops older entries. It is
-	// also the largest number that a restart reads.
+	// logEntriesPerSnapshot is the number of log entries after which etcd takes a snapshot and drops older entries. It
+	// is also the largest number of entries that a member replays when it restarts.
 	logEntriesPerSnapshot = 1000
 
-	// logPaddingThreshold is the total size of recent log entries at which empty entries are appended. That makes etcd,
-	// which only counts entries, drop the large ones sooner.
+	// logPaddingThreshold is the total size in bytes of recent log entries at which no-op entries are appended to the
+	// Raft log. etcd limits the log by the number of entries, not by their size, so this makes it drop the large
+	// entries sooner.
 	logPaddingThreshold = 32 << 20
 )
 
@@ -52,8 +52,8 @@ func (u databaseUsage) hasRoomFor(write int) bool {
 }
 
 // needsCompaction reports whether to delete old revisions now, because the data has grown much since the last
-// compaction. The flag periodicCheckDue is set now and then, so that old revisions are also deleted without such
-// growth. etcd's own compaction always keeps the last keepRevisions.
+// compaction. The caller sets periodicCheckDue at regular intervals, so that old revisions are also deleted without
+// such growth. etcd's automatic compaction is not enough, because it always keeps the last keepRevisions revisions.
 func (u databaseUsage) needsCompaction(periodicCheckDue bool) bool {
 	hasGrown := u.inUse >= u.quota/4 && u.inUse-u.inUseAfterCompaction >= u.quota/8
 	isOccasionalDue := periodicCheckDue && u.inUse >= u.quota/8

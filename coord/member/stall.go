@@ -8,15 +8,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// A follower whose disk hangs applies no changes, but it still passes the renewals of leases on to the leader. An idle
-// client would keep its session there, and its watches would never fire. So such a member refuses its clients, which
-// then use another one.
+// This file detects that a member's disk hangs. A follower whose disk hangs applies no changes, but it still passes the
+// renewals of leases on to the leader. An idle client of that follower would keep its session and notice nothing, while
+// its watches would never fire. So such a member refuses its clients, which then use another member.
 
 // diskProbeTimeout is how long a probe may take before the disk counts as hung.
 const diskProbeTimeout = 3 * time.Second
 
-// A stallDetector finds out whether a member's disk hangs. A failed read does not prove that, because reads also fail
-// on all members of a busy ensemble.
+// A stallDetector finds out whether a member's disk hangs, by timing a test write. A failed read from etcd does not
+// prove that the disk hangs, because such reads also fail on all members of a busy ensemble.
 type stallDetector struct {
 	probeRequests chan struct{}
 

@@ -73,8 +73,8 @@ func (h *slotHost) bootstrapEnsemble() error {
 		return fmt.Errorf("found an ensemble: %w", err)
 	}
 
-	// Write the membership file before starting the member. After a crash, the slot must not count as one that never
-	// joined an ensemble.
+	// Write the membership file before starting the member. Otherwise, after a crash in between, the slot would count
+	// as one that never joined an ensemble.
 	if err := writeRecord(string(h.folder), r); err != nil {
 		return err
 	}
@@ -84,8 +84,8 @@ func (h *slotHost) bootstrapEnsemble() error {
 }
 
 // warnOfDataAtOtherAddress logs a warning if this machine has the data of a fully formed ensemble for the same port,
-// but another host name or address. The operator may have meant to continue that ensemble. Its data are not taken over,
-// because processes on one machine may also run separate clusters.
+// but for another host name or address. The operator may have meant to continue that ensemble. This process does not
+// take over those data, because processes on one machine may also belong to separate clusters.
 func (h *slotHost) warnOfDataAtOtherAddress() {
 	dir := filepath.Dir(string(h.folder))
 	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid

@@ -28,7 +28,8 @@ const (
 	// others do not do the same.
 	defragmentingKey = etcd.EnsembleKeys + "defragmenting"
 
-	// defragmentLeaseTTL is how long defragmentingKey outlives a member that stops while it defragments.
+	// defragmentLeaseTTL is the lifetime of the lease on defragmentingKey. If a member stops while it defragments, the
+	// key disappears after at most this time.
 	defragmentLeaseTTL = time.Minute
 )
 
@@ -49,7 +50,8 @@ type spaceReclaimer struct {
 	// bytesWritten counts the bytes that clients have written since the log entry writtenSinceIndex.
 	bytesWritten atomic.Int64
 
-	// writtenSinceIndex is the log entry from which bytesWritten counts. Only run uses it and the next three fields.
+	// writtenSinceIndex is the index of the log entry from which bytesWritten counts. This field and the next three
+	// need no lock, because only the goroutine of the method run uses them.
 	writtenSinceIndex uint64
 
 	// lastPeriodicCheck is when run last checked for old revisions regardless of the database's growth.
@@ -199,7 +201,8 @@ func (u *spaceReclaimer) disarmSpaceAlarms(ctx context.Context) error {
 func (u *spaceReclaimer) padRaftLog(ctx context.Context, n int) {
 	var wg sync.WaitGroup
 	for range n {
-		// Each call of AuthStatus appends one entry. Errors are ignored, because freeSpace counts the entries again.
+		// Each call of AuthStatus appends one entry. Errors are ignored: freeSpace counts the entries again on its next
+		// call, and pads the log further if necessary.
 		wg.Go(func() { _, _ = u.server.AuthStatus(ctx, &pb.AuthStatusRequest{}) })
 	}
 	wg.Wait()
@@ -208,9 +211,10 @@ func (u *spaceReclaimer) padRaftLog(ctx context.Context, n int) {
 // compactUnlessEnoughSpace deletes the old revisions in all members, unless the function enough reports true for the
 // current usage. It then waits briefly for the space to become free in this member.
 //
-// If forWrite is set and there is still no room, further compactions pause. A precautionary compaction must not cause
-// that pause: concurrent writes can keep it from its goal, and would then be refused although only old revisions fill
-// the quota.
+// forWrite says that a write is waiting for the space. If it is set and the compaction does not free enough, further
+// compactions are suspended for a while. A precautionary compaction, for which forWrite is false, must not suspend
+// them. It can miss its goal merely because of concurrent writes, and writes would then be refused although another
+// compaction could make room for them.
 func (u *spaceReclaimer) compactUnlessEnoughSpace(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
