@@ -65,21 +65,25 @@ func NewLock(c Coordinator, dir string) *Lock {
 
 // TryLock gets the lock for writing if no other process has it or waits for
 // it, and reports whether this Lock now holds it.
-func (l *Lock) TryLock(ctx context.Context) (bool, error) { return l.lock(ctx, writePrefix, 0) }
+func (l *Lock) TryLock(ctx context.Context) (bool, error) {
+	return l.acquireWithRetries(ctx, writePrefix, 0)
+}
 
 // TryRLock gets the lock for reading if no other process has it for writing or
 // waits for that, and reports whether this Lock now holds it.
-func (l *Lock) TryRLock(ctx context.Context) (bool, error) { return l.lock(ctx, readPrefix, 0) }
+func (l *Lock) TryRLock(ctx context.Context) (bool, error) {
+	return l.acquireWithRetries(ctx, readPrefix, 0)
+}
 
 // Lock gets the lock for writing, after all processes that asked for it earlier. It returns false if that takes longer
 // than limit, and an error if ctx ends.
 func (l *Lock) Lock(ctx context.Context, limit time.Duration) (bool, error) {
-	return l.lock(ctx, writePrefix, limit)
+	return l.acquireWithRetries(ctx, writePrefix, limit)
 }
 
 // RLock is like Lock, but gets the lock for reading.
 func (l *Lock) RLock(ctx context.Context, limit time.Duration) (bool, error) {
-	return l.lock(ctx, readPrefix, limit)
+	return l.acquireWithRetries(ctx, readPrefix, limit)
 }
 
 // Held reports whether the lock is certainly held: the session in which this Lock
@@ -145,14 +149,14 @@ func (l *Lock) beginCall(ctx context.Context) error {
 
 func (l *Lock) endCall() { <-l.sem }
 
-// lock gets the lock with a node whose name begins with prefix, and waits for at most limit.
-func (l *Lock) lock(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
+// acquireWithRetries gets the lock with a node whose name begins with prefix, and waits for at most limit.
+func (l *Lock) acquireWithRetries(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
 	if err := l.beginCall(ctx); err != nil {
 		return false, err
 	}
 	defer l.endCall()
 	for {
-		got, err := l.acquire(ctx, prefix, limit)
+		got, err := l.acquireInCurrentSession(ctx, prefix, limit)
 		if err == nil {
 			return got, nil
 		}
@@ -168,7 +172,7 @@ func (l *Lock) lock(ctx context.Context, prefix string, limit time.Duration) (bo
 	}
 }
 
-func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
+func (l *Lock) acquireInCurrentSession(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
 	session := l.c.Session()
 	l.mu.Lock()
 	if l.node != "" && l.session != session.ID {

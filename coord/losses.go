@@ -31,7 +31,7 @@ type Losses struct {
 // close the result.
 func FollowLosses(c Coordinator, typ, name string) *Losses {
 	l := &Losses{c: c, activesPath: ActivesPath(typ, name), nodesPath: NodesPath(typ, name), lostAt: make(map[Identity]time.Time)}
-	l.stop = wait.Go(context.Background(), l.run)
+	l.stop = wait.Go(context.Background(), l.watchActiveServers)
 	return l
 }
 
@@ -47,7 +47,7 @@ func (l *Losses) List() map[Identity]time.Time {
 	return maps.Clone(l.lostAt)
 }
 
-func (l *Losses) run(ctx context.Context) {
+func (l *Losses) watchActiveServers(ctx context.Context) {
 	changes := l.c.Watch(ctx, l.activesPath)
 	var before []Identity
 	var session string

@@ -41,10 +41,10 @@ type Presence struct {
 	nodes []*managedNode // in the order added
 	locks []*Lock
 
-	// allSessionIDs lists all sessions that this process has had. Only run uses it.
+	// allSessionIDs lists all sessions that this process has had. Only runUpdater uses it.
 	allSessionIDs []string
 
-	// lastFailure is the failure that was last logged. Only run uses it.
+	// lastFailure is the failure that was last logged. Only runUpdater uses it.
 	lastFailure string
 }
 
@@ -65,7 +65,7 @@ type managedNode struct {
 	createErrors chan error
 
 	// createdInSession is the session in which the node was last created, or is empty. Only the goroutine of
-	// Presence.run uses it and the next three fields.
+	// Presence.runUpdater uses it and the next three fields.
 	createdInSession string
 
 	// createAttemptSession is the session in which a request to create the node was last sent, or is empty if there is
@@ -89,7 +89,7 @@ func NewPresence(c Coordinator, logger *slog.Logger) *Presence {
 		wake:         make(chan struct{}, 1),
 		ctx:          ctx, stop: stop,
 	}
-	p.wg.Go(p.run)
+	p.wg.Go(p.runUpdater)
 	return p
 }
 
@@ -108,7 +108,7 @@ func (p *Presence) Keep(path string, data []byte) <-chan struct{} {
 func (p *Presence) Drop(path string) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := p.find(path)
+	n := p.findManagedNode(path)
 	if n == nil {
 		gone := make(chan struct{})
 		close(gone)
@@ -122,7 +122,7 @@ func (p *Presence) Drop(path string) <-chan struct{} {
 func (p *Presence) Has(path string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := p.find(path)
+	n := p.findManagedNode(path)
 	return n != nil && n.shouldExist && wait.Closed(n.settled)
 }
 
@@ -183,7 +183,7 @@ func (p *Presence) Close(ctx context.Context) {
 func (p *Presence) addManagedNode(path string, data []byte, failed chan error) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	n := p.find(path)
+	n := p.findManagedNode(path)
 	if n == nil {
 		n = &managedNode{path: path, settled: make(chan struct{})}
 	}
@@ -197,7 +197,7 @@ func (p *Presence) setShouldExist(n *managedNode, wanted bool) <-chan struct{} {
 	if n.shouldExist == wanted {
 		return n.settled
 	}
-	closeOnce(n.settled)
+	closeIfOpen(n.settled)
 	n.shouldExist, n.settled = wanted, make(chan struct{})
 	p.nodes = slices.DeleteFunc(p.nodes, func(other *managedNode) bool { return other == n })
 	if wanted {
@@ -210,14 +210,14 @@ func (p *Presence) setShouldExist(n *managedNode, wanted bool) <-chan struct{} {
 	return n.settled
 }
 
-// closeOnce closes a channel that may be closed already.
-func closeOnce(c chan struct{}) {
+// closeIfOpen closes a channel that may be closed already.
+func closeIfOpen(c chan struct{}) {
 	if !wait.Closed(c) {
 		close(c)
 	}
 }
 
-func (p *Presence) find(path string) *managedNode {
+func (p *Presence) findManagedNode(path string) *managedNode {
 	i := slices.IndexFunc(p.nodes, func(n *managedNode) bool { return n.path == path })
 	if i < 0 {
 		return nil

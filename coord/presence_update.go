@@ -11,9 +11,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// run creates and deletes nodes in the coordination service so that they match p.nodes. It does so whenever the
+// runUpdater creates and deletes nodes in the coordination service so that they match p.nodes. It does so whenever the
 // session, one of the nodes or p.nodes changes, and retries after a failure.
-func (p *Presence) run() {
+func (p *Presence) runUpdater() {
 	sessions := p.c.SessionChanges(p.ctx)
 	var retry <-chan time.Time
 	for {
@@ -36,7 +36,8 @@ func (p *Presence) run() {
 func (p *Presence) updateTree() bool {
 	session := p.c.Session()
 	if session.ID == "" || !session.Valid {
-		// Nothing can be done without a valid session. No retry is needed, because run wakes when the session changes.
+		// Nothing can be done without a valid session. No retry is needed, because runUpdater wakes when the session
+		// changes.
 		return true
 	}
 	if !slices.Contains(p.allSessionIDs, session.ID) {
@@ -74,7 +75,7 @@ func (p *Presence) updateNode(n *managedNode, session Session) error {
 	case n.createdInSession != session.ID:
 		return p.createNode(ctx, n, data, session)
 	case n.mayHaveChanged.Swap(false):
-		restore, err := p.mustRecreateNode(ctx, n)
+		restore, err := p.handlePossibleNodeChange(ctx, n)
 		if err != nil {
 			n.mayHaveChanged.Store(true)
 			return err
@@ -98,7 +99,7 @@ func (p *Presence) recordNodeExists(n *managedNode, exists bool) {
 		return
 	}
 	n.createErrors = nil
-	closeOnce(n.settled)
+	closeIfOpen(n.settled)
 	if !exists {
 		p.forgetNode(n)
 	}
@@ -106,7 +107,7 @@ func (p *Presence) recordNodeExists(n *managedNode, exists bool) {
 
 // forgetNode removes n from p.nodes and stops watching it. The caller must hold p.mu.
 func (p *Presence) forgetNode(n *managedNode) {
-	closeOnce(n.settled)
+	closeIfOpen(n.settled)
 	if n.unwatch != nil {
 		n.unwatch()
 	}
@@ -196,9 +197,9 @@ func (p *Presence) adoptOrDeleteExistingNode(ctx context.Context, n *managedNode
 	return false, p.c.Delete(ctx, n.path)
 }
 
-// mustRecreateNode reports whether n must be created again, because another process has deleted or replaced it. It also
-// sends the path of a deleted node to the channel of Deleted.
-func (p *Presence) mustRecreateNode(ctx context.Context, n *managedNode) (restore bool, err error) {
+// handlePossibleNodeChange reports whether n must be created again, because another process has deleted or replaced it.
+// It also sends the path of a deleted node to the channel of Deleted.
+func (p *Presence) handlePossibleNodeChange(ctx context.Context, n *managedNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case err == nil && node.Owner == n.createdInSession:

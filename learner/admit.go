@@ -47,7 +47,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 		// A node that has withdrawn from its cluster because of a fault must refuse forwarded calls itself, because
 		// proxies still call the owner of a key after that owner's coordination session has ended.
 		if needsOwner && req.Relayed() {
-			if err := n.checkWithdrawn(); err != nil {
+			if err := n.checkNotWithdrawn(); err != nil {
 				return nil, err
 			}
 		}
@@ -81,7 +81,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 			defer n.callTracker.modelChangesInFlight.Add(-1)
 		}
 		if holdable {
-			if err := n.checkCallsSuspended(kind); err != nil {
+			if err := n.checkCallsNotSuspended(kind); err != nil {
 				return nil, err
 			}
 		}
@@ -104,9 +104,9 @@ var (
 	errReplacing      = lifecycle.Refusal(outcome.Replacing.Error())
 )
 
-// checkCallsSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model is
-// being loaded or moved.
-func (n *Node) checkCallsSuspended(kind lifecycle.Call) error {
+// checkCallsNotSuspended returns an error if the manifest suspends calls of the given kind, as it does while the model
+// is being loaded or moved.
+func (n *Node) checkCallsNotSuspended(kind lifecycle.Call) error {
 	if n.cluster == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 	switch progress := n.replayProgressError(s); {
 	case s.Phase >= lifecycle.Draining:
 		return lifecycle.ErrLeaving
-	case progress == nil && s.Phase > lifecycle.Restoring && n.checkCallsSuspended(lifecycle.Update) == errReplacing:
+	case progress == nil && s.Phase > lifecycle.Restoring && n.checkCallsNotSuspended(lifecycle.Update) == errReplacing:
 		return errReplacing
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
@@ -160,7 +160,7 @@ func (n *Node) hasEngineAndJournal() bool { return n.life.State().Phase > lifecy
 // checkReady returns nil if the node should receive calls, and otherwise the reason. A node that has only lost its
 // coordination session is still ready.
 func (n *Node) checkReady() error {
-	if err := n.checkWithdrawn(); err != nil {
+	if err := n.checkNotWithdrawn(); err != nil {
 		return err
 	}
 
@@ -170,7 +170,7 @@ func (n *Node) checkReady() error {
 		return progress
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
-	case n.checkCallsSuspended(lifecycle.Update) != nil:
+	case n.checkCallsNotSuspended(lifecycle.Update) != nil:
 		return errCallsSuspended
 	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")

@@ -45,7 +45,8 @@ type cluster struct {
 	// manifest again.
 	justRejoined atomic.Bool
 
-	// presence, view and pool are set by open. pool has the connections for the engine's calls to other nodes.
+	// presence, view and pool are set by createPresenceViewAndPool. pool has the connections for the engine's calls to
+	// other nodes.
 	presence *coord.Presence
 	view     *coord.View
 	pool     *rpc.Pool
@@ -92,9 +93,9 @@ func newCluster(o *Options, s *service.Service) *cluster {
 	return c
 }
 
-// open creates what the node needs to use the coordination service, which need not have been
+// createPresenceViewAndPool creates what the node needs to use the coordination service, which need not have been
 // reached yet. shutdown must follow.
-func (c *cluster) open() {
+func (c *cluster) createPresenceViewAndPool() {
 	c.presence = coord.NewPresence(c.coordinator, c.Log)
 	c.view = coord.NewView(c.coordinator, c.Log)
 	timeout := c.CallTimeout()
@@ -120,8 +121,8 @@ func (c *cluster) connect(ctx context.Context, persist bool) error {
 	}
 }
 
-// join creates the coordination nodes that all servers of the cluster share.
-func (c *cluster) join(ctx context.Context) error {
+// createSharedCoordNodes creates the coordination nodes that all servers of the cluster share.
+func (c *cluster) createSharedCoordNodes(ctx context.Context) error {
 	if err := coord.Prepare(ctx, c.coordinator, c.Type, c.Name); err != nil {
 		return err
 	}
@@ -170,8 +171,8 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.isCompatibleConfig, Divided: c.service.Divided,
-		Find: n.files.findPath, Unpack: n.unpack, ConfigFor: n.configAfterLoading, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.read, Preserve: n.clearKeepingPendingPredictions,
+		Find: n.files.findPath, Unpack: n.prepareModelFromFile, ConfigFor: n.configAfterLoading, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
+		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.readModelFile, Preserve: n.clearKeepingPendingPredictions,
 		Watched: c.watchdog.Call,
 	}
 	if c.joinsRingOnlyWhenServing() {
@@ -347,7 +348,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 		cancel()
 	}
 	if c.handover.Placement() != nil && (leave || !c.member.Server().Disk) {
-		c.handOver(ctx)
+		c.handOverDataAndLeave(ctx)
 		return
 	}
 	c.mixer.Drain(ctx)
@@ -360,9 +361,9 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 	}
 }
 
-// handOver moves this node's data to other nodes, shares what it has learned since the last MIX, and removes the node
-// from the roster, the manifest's list of servers.
-func (c *cluster) handOver(ctx context.Context) {
+// handOverDataAndLeave moves this node's data to other nodes, shares what it has learned since the last MIX, and
+// removes the node from the roster, the manifest's list of servers.
+func (c *cluster) handOverDataAndLeave(ctx context.Context) {
 	obstacle := c.handover.Resign(ctx)
 	c.mixer.Drain(ctx)
 	if obstacle == nil {

@@ -30,14 +30,14 @@ func (c *cluster) NextID(ctx context.Context) (uint64, error) {
 
 // Owners implements engine.Peers.
 func (c *cluster) Owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
-	owners, err := c.owners(ctx, key, n)
+	owners, err := c.lookUpOwners(ctx, key, n)
 	if err == nil && len(owners) == 0 {
 		err = config.RuntimeError(outcome.NoOwner.With(c.Name).Error())
 	}
 	return owners, err
 }
 
-func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
+func (c *cluster) lookUpOwners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
 	ring, err := c.cachedRing(ctx)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (c *cluster) call(ctx context.Context, addr, method string, args ...[]byte)
 	return c.callOn(ctx, callConnection, addr, method, args)
 }
 
-func (c *cluster) probe(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {
+func (c *cluster) callOnProbeConnection(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {
 	return c.callOn(ctx, probeConnection, addr, method, args)
 }
 

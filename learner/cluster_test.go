@@ -110,8 +110,8 @@ func TestRing(t *testing.T) {
 			Connect: func(context.Context) (coord.Coordinator, error) { return service.Open(), nil },
 			Log:     slog.New(slog.DiscardHandler),
 		}, declared)
-		c.open()
-		if err := errors.Join(c.connect(t.Context(), false), c.join(t.Context()), c.register(t.Context())); err != nil {
+		c.createPresenceViewAndPool()
+		if err := errors.Join(c.connect(t.Context(), false), c.createSharedCoordNodes(t.Context()), c.register(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		look := service.Open()

@@ -16,7 +16,8 @@ func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present
 func (n *Node) configAfterLoading(learned string) string {
 	c, err := n.storedEngine.Declarations.For(learned)
 	if err != nil {
-		// The error can be ignored, because loading the model later fails on the same configuration (see unpack).
+		// The error can be ignored, because loading the model later fails on the same configuration (see
+		// prepareModelFromFile).
 		return learned
 	}
 	return c.Text

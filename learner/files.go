@@ -250,7 +250,7 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 // replaceFromFile replaces the model by that of f. path names f in the log. replaced returns the new model's version,
 // as in mix.Node.Load.
 func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
-	commit, err := n.unpack(f, path)
+	commit, err := n.prepareModelFromFile(f, path)
 	if err != nil {
 		return err
 	}
@@ -261,9 +261,9 @@ func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(bef
 	return n.journal.Replace(context.Background(), len(f.User), replace)
 }
 
-// unpack checks and decodes the model in f, without changing the node. The returned function commit installs that
-// model, and its caller must hold the model's lock. path names f in the log.
-func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
+// prepareModelFromFile checks and decodes the model in f, without changing the node. The returned function commit
+// installs that model, and its caller must hold the model's lock. path names f in the log.
+func (n *Node) prepareModelFromFile(f *modelfile.File, path string) (commit func(), err error) {
 	r, err := n.checkedModelReader(f)
 	if err != nil {
 		return nil, err

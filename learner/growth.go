@@ -127,10 +127,10 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 	for pause := sizeCheckPeriod; wait.Sleep(ctx, pause); {
 		loading, rounds := g.isLoading(), g.roundsAtLastCheck
 		if !loading {
-			g.check(g.readHeap, runtime.GC, g.mixState())
+			g.checkModelSize(g.readHeap, runtime.GC, g.mixState())
 		}
 		all := g.readHeap().withGarbage
-		pause = g.checkInterval(all - before)
+		pause = g.timeUntilNextCheck(all - before)
 		before = all
 
 		changing := wait.Woken(g.updateSignal) || loading || g.roundsAtLastCheck != rounds || pause == fastSizeCheckPeriod
@@ -157,18 +157,18 @@ func (g *sizeLimiter) noteDeletion() {
 	wait.Wake(g.updateSignal)
 }
 
-// checkInterval returns the time until the next check. change is by how many bytes the heap has changed since the last
-// one.
-func (g *sizeLimiter) checkInterval(change int64) time.Duration {
+// timeUntilNextCheck returns the time until the next check. change is by how many bytes the heap has changed since the
+// last one.
+func (g *sizeLimiter) timeUntilNextCheck(change int64) time.Duration {
 	if max(change, -change) > g.max/256 {
 		return fastSizeCheckPeriod
 	}
 	return sizeCheckPeriod
 }
 
-// check measures the model with read, and decides whether updates are refused. If the model may be too large, it first
-// calls collect to force a garbage collection, because much of the heap may be garbage.
-func (g *sizeLimiter) check(read func() heapSizes, collect func(), s mixState) {
+// checkModelSize measures the model with read, and decides whether updates are refused. If the model may be too large,
+// it first calls collect to force a garbage collection, because much of the heap may be garbage.
+func (g *sizeLimiter) checkModelSize(read func() heapSizes, collect func(), s mixState) {
 	h := read()
 	if err := g.engineLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
 		g.storeSizeAndError(h.live, err)

@@ -25,7 +25,7 @@ func TestGrowth(t *testing.T) {
 	} {
 		g := sizeLimiter{max: 100}
 		now, collections := test.before, 0
-		g.check(func() heapSizes { return now }, func() { now = test.after; collections++ }, mixState{})
+		g.checkModelSize(func() heapSizes { return now }, func() { now = test.after; collections++ }, mixState{})
 		if collections != test.collections || (g.checkMayGrow() != nil) != test.full {
 			t.Errorf("%s: %d collections, %v", test.name, collections, g.checkMayGrow())
 		}
@@ -39,7 +39,7 @@ func TestGrowthOfBoundedEngines(t *testing.T) {
 	g.engineLimitCheck.Store(new(func() error { return overflow }))
 
 	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
-		g.check(func() heapSizes { return heapSizes{live: 120, withGarbage: 120} }, func() {}, mixState{})
+		g.checkModelSize(func() heapSizes { return heapSizes{live: 120, withGarbage: 120} }, func() {}, mixState{})
 		if err := g.checkMayGrow(); (err == nil) != (overflow == nil) {
 			t.Errorf("with the overflow %v, an update gets %v", overflow, err)
 		}
@@ -52,7 +52,7 @@ func TestGrowthCollections(t *testing.T) {
 		g := sizeLimiter{max: 100}
 		collections := 0
 		for range 1000 {
-			g.check(func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }, func() {
+			g.checkModelSize(func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }, func() {
 				collections++
 				time.Sleep(10 * time.Millisecond)
 			}, mixState{})
@@ -64,12 +64,12 @@ func TestGrowthCollections(t *testing.T) {
 		time.Sleep(gcTimeDivisor * g.lastCollection.took)
 		read := func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }
 		collections = 0
-		g.check(read, func() { collections++ }, mixState{})
+		g.checkModelSize(read, func() { collections++ }, mixState{})
 		if collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
 		g.mayHaveShrunk.Store(true)
-		g.check(read, func() { collections++ }, mixState{})
+		g.checkModelSize(read, func() { collections++ }, mixState{})
 		if collections != 1 {
 			t.Error("no collection after data were deleted")
 		}
@@ -96,7 +96,7 @@ func TestGrowthInCluster(t *testing.T) {
 		{90, mixState{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
 		{100, mixState{peers: 2, rounds: 2}, "must be deleted"},
 	} {
-		g.check(func() heapSizes { return heapSizes{live: step.size, withGarbage: step.size} }, func() {}, step.mixState)
+		g.checkModelSize(func() heapSizes { return heapSizes{live: step.size, withGarbage: step.size} }, func() {}, step.mixState)
 		if err := g.checkMayGrow(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
 			t.Errorf("step %d: %v, want %q", i, err, step.want)
 		}

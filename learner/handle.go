@@ -44,7 +44,7 @@ func (n *Node) registerMethods() {
 		// get_positions does not occupy one of the server's threads, because it may wait for the coordination service.
 		register(&m, m.Role == service.Read)
 	}
-	n.addLateLabels()
+	n.setUpLateLabelService()
 	for name := range n.nonEngineHandlers() {
 		m, _ := n.service.Method(name) // every service has these methods
 		register(m, true)
@@ -53,7 +53,7 @@ func (n *Node) registerMethods() {
 		n.cluster.handover = n.newHandover()
 		n.addWatchdog()
 		n.addLoadMeters()
-		n.registerRouting()
+		n.registerManifestMethods()
 		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
 	}
 }

@@ -11,8 +11,9 @@ import (
 
 // This file connects a node with its latelabel.Service.
 
-// addLateLabels creates the service that keeps predictions until their labels arrive, and registers its methods.
-func (n *Node) addLateLabels() {
+// setUpLateLabelService creates the service that keeps predictions until their labels arrive, and registers its
+// methods.
+func (n *Node) setUpLateLabelService() {
 	server := latelabel.Server{Name: n.opts.Name, Life: n.life, RPC: n.server, Log: n.log, Handler: n.wrapEngineHandler}
 	if c := n.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{

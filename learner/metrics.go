@@ -170,9 +170,9 @@ func (r *engineReport) metricValues() map[*metrics.Metric]float64 {
 	return figures
 }
 
-// processes returns the processes of all clusters, or only the node if it is
+// listClusterProcesses returns the processes of all clusters, or only the node if it is
 // standalone.
-func (n *Node) processes(ctx context.Context) ([]activity.Process, error) {
+func (n *Node) listClusterProcesses(ctx context.Context) ([]activity.Process, error) {
 	if n.cluster != nil {
 		return wanted.Processes(ctx, n.cluster.coordinator)
 	}

@@ -175,7 +175,7 @@ func (n *Node) newServer() *rpc.Server {
 		Limits:      n.opts.Limits,
 		IdleTimeout: n.opts.Timeout,
 		Logger:      n.log,
-		Commit:      n.commit,
+		Commit:      n.commitJournal,
 		Failed:      n.logFailedCall,
 		Stopping:    n.stoppingError(),
 	})

@@ -196,7 +196,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	site := web.Options{
 		Settings: opts.HTTP, Service: s, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
-		Collectors: append(slices.Clone(opts.Collectors), n.metrics()), Processes: n.processes,
+		Collectors: append(slices.Clone(opts.Collectors), n.metrics()), Processes: n.listClusterProcesses,
 	}
 	if n.cluster != nil || opts.State != "" {
 		site.Ready = n.checkReady

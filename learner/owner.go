@@ -28,8 +28,8 @@ func (n *Node) newHandover() *handover.Handover {
 	}
 	return handover.New(handover.Server{
 		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsOwnerWithAllData,
-		Compare: n.fetchMissingDataFromPeers, Empty: n.isEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
-		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
+		Compare: n.fetchMissingDataFromPeers, Empty: n.isEngineKnownEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
+		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 
@@ -56,8 +56,8 @@ func (n *Node) fetchMissingDataFromPeers(ctx context.Context) error {
 	return n.journal.Flush(ctx)
 }
 
-// isEmpty reports whether the engine is known to have no data.
-func (n *Node) isEmpty() bool {
+// isEngineKnownEmpty reports whether the engine is known to have no data.
+func (n *Node) isEngineKnownEmpty() bool {
 	n.model.RLock()
 	defer n.model.RUnlock()
 	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
@@ -104,8 +104,8 @@ func convertHandoverRefusal(err error) error {
 	return err
 }
 
-// registerRouting registers the methods with which proxies and servers follow the manifest.
-func (n *Node) registerRouting() {
+// registerManifestMethods registers the methods with which proxies and servers follow the manifest.
+func (n *Node) registerManifestMethods() {
 	c := n.cluster
 	n.server.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		return mpack.AppendRaw(out, c.member.Placement().Text()), nil

@@ -72,7 +72,7 @@ func (n *Node) idleTimeoutText() string { return strconv.Itoa(int(n.opts.Timeout
 func (n *Node) dryRun(ctx context.Context) error {
 	n.opts.State = ""
 	if n.cluster != nil {
-		n.cluster.open()
+		n.cluster.createPresenceViewAndPool()
 		if err := n.cluster.connect(ctx, false); err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func (n *Node) prepare(ctx context.Context) error {
 
 func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
 	if n.cluster != nil {
-		if err := n.join(ctx); err != nil {
+		if err := n.joinClusterAndLog(ctx); err != nil {
 			return err
 		}
 	}
@@ -114,8 +114,8 @@ func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
 	return n.configure(ctx, test)
 }
 
-func (n *Node) join(ctx context.Context) error {
-	if err := n.cluster.join(ctx); err != nil {
+func (n *Node) joinClusterAndLog(ctx context.Context) error {
+	if err := n.cluster.createSharedCoordNodes(ctx); err != nil {
 		return err
 	}
 	n.log.Info("joining to the cluster " + n.opts.Name)
@@ -281,7 +281,7 @@ func (n *Node) startFromModelFile(path string) error {
 	if err := n.buildEngine(f.System.Config, path, false); err != nil {
 		return err
 	}
-	commit, err := n.unpack(f, path)
+	commit, err := n.prepareModelFromFile(f, path)
 	if err != nil {
 		return err
 	}

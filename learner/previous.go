@@ -64,22 +64,22 @@ func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
 }
 
-// read returns the content of a model file with the replaced model of the given epoch. The caller must call release
-// when it no longer needs content. It implements member.Server.Previous.
-func (m *previousModels) read(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
+// readModelFile returns the content of a model file with the replaced model of the given epoch. The caller must call
+// release when it no longer needs content. It implements member.Server.Previous.
+func (m *previousModels) readModelFile(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
 	p, err := m.ofEpoch(epoch)
 	if err != nil {
 		return nil, nil, err
 	}
-	err = m.withFile(ctx, p, func(path string) (err error) {
+	err = m.withTempModelFile(ctx, p, func(path string) (err error) {
 		content, release, err = files.Map(path)
 		return err
 	})
 	return content, release, err
 }
 
-// withFile converts p to a model file, calls use with its path, and deletes the file.
-func (m *previousModels) withFile(ctx context.Context, p *previousModel, use func(path string) error) error {
+// withTempModelFile converts p to a model file, calls use with its path, and deletes the file.
+func (m *previousModels) withTempModelFile(ctx context.Context, p *previousModel, use func(path string) error) error {
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
 	}
@@ -94,16 +94,17 @@ func (m *previousModels) withFile(ctx context.Context, p *previousModel, use fun
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // the next conversion deletes what remains
 
-	path, err := m.convert(ctx, p.Dir, dir)
+	path, err := m.convertToModelFile(ctx, p.Dir, dir)
 	if err != nil {
 		return err
 	}
 	return use(path)
 }
 
-// convert turns a replaced model into a model file in dir, and returns the file's path. aside is the directory that has
-// the model's checkpoint and journal, which convert replays. If aside is "", the file has an empty model.
-func (m *previousModels) convert(ctx context.Context, aside, dir string) (string, error) {
+// convertToModelFile turns a replaced model into a model file in dir, and returns the file's path. aside is the
+// directory that has the model's checkpoint and journal, which are replayed. If aside is "", the file has an empty
+// model.
+func (m *previousModels) convertToModelFile(ctx context.Context, aside, dir string) (string, error) {
 	if aside == "" {
 		return m.writeEmptyModel(filepath.Join(dir, "empty.jubatus"))
 	}

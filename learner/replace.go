@@ -71,7 +71,7 @@ func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, 
 	if err != nil {
 		return err
 	}
-	commit, err := n.unpack(f, r.path)
+	commit, err := n.prepareModelFromFile(f, r.path)
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (r replacedModel) Reports(context.Context) ([]versions.Report, error) {
 }
 
 func (r replacedModel) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.previous.withFile(ctx, &r.previousModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
+	return r.report.Examples, r.n.previous.withTempModelFile(ctx, &r.previousModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
 }
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }

@@ -104,13 +104,13 @@ func (r *nodeRunner) startStandalone(ctx context.Context) error {
 // what it is waiting for.
 func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	c := r.cluster
-	c.open()
+	c.createPresenceViewAndPool()
 	if err := r.listen(); err != nil {
 		return err
 	}
 	r.life.Set(lifecycle.State{Reason: "it is waiting for the coordination service at " + r.opts.Coordinator})
 	r.serve()
-	offline, err := r.connect(ctx)
+	offline, err := r.awaitCoordinator(ctx)
 	if err != nil {
 		return err
 	}
@@ -298,10 +298,10 @@ func (n *Node) shutdownCluster(leave bool) {
 // it serves its stored model. Until it has read the manifest, it cannot know whether the model was cleared or replaced.
 const offlineWait = 4 * time.Second
 
-// connect waits for the coordination service. If that takes longer than offlineWait and the state directory belongs to
-// a member of a cluster, it starts the node from the stored model in the meantime (see startOffline). The result
-// offline reports whether the node was started in this way.
-func (r *nodeRunner) connect(ctx context.Context) (offline bool, err error) {
+// awaitCoordinator waits for the coordination service. If that takes longer than offlineWait and the state directory
+// belongs to a member of a cluster, it starts the node from the stored model in the meantime (see startOffline). The
+// result offline reports whether the node was started in this way.
+func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
 	ctx, cancel := context.WithCancel(ctx)
@@ -370,7 +370,7 @@ func (n *Node) cachedManifestAllowsServing() bool {
 // if the cached state with which the node started turns out to be outdated.
 func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	c := r.cluster
-	if err := r.join(ctx); err != nil {
+	if err := r.joinClusterAndLog(ctx); err != nil {
 		return err
 	}
 	text, _, err := c.lockAndReadConfig(ctx, r.localConfigText())

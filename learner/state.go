@@ -31,7 +31,7 @@ func (n *Node) newStore() *durable.Store {
 		o.Cluster, o.Foreign, o.Shared = n.opts.Name, n.opts.Foreign, &n.version
 		o.Default, o.ID = n.opts.DefaultState, c.member.Service()
 		if n.opts.Mixer == mix.LinearMixer {
-			o.Mixing, o.Floor, o.First = mix.Repeating, c.readFloor, n.initialModelVersion
+			o.Mixing, o.Floor, o.First = mix.Repeating, c.readRequiredChanges, n.initialModelVersion
 		}
 		// A journal normally keeps its records until other servers have received their changes. Do not do that in a
 		// directory that an agent has provided: if there is never a MIX, the journal would grow without limit.
@@ -68,9 +68,9 @@ func (n *Node) closeState() error {
 	return errors.Join(n.journal.Close(), err)
 }
 
-// readFloor returns the cluster's floor: the changes that every model of the cluster must contain, and whose journal
-// records may therefore be deleted. An outdated result is harmless: the node only keeps more of its journal.
-func (c *cluster) readFloor(ctx context.Context) (changes.Floor, error) {
+// readRequiredChanges returns the cluster's floor: the changes that every model of the cluster must contain, and whose
+// journal records may therefore be deleted. An outdated result is harmless: the node only keeps more of its journal.
+func (c *cluster) readRequiredChanges(ctx context.Context) (changes.Floor, error) {
 	if c.member.Epochs {
 		return c.member.Cached().LegacyFloor(), nil
 	}
@@ -115,7 +115,7 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 	if n.durable == nil {
 		if m.Name == "clear" {
-			h = n.clearInMemory(h)
+			h = n.beginEpochAfterClear(h)
 		}
 		return n.wrapEngineHandler(m, n.consumers.Advancing(m, h, h))
 	}
@@ -132,9 +132,9 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 }
 
-// clearInMemory wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of the
-// model. It is for nodes without a state directory.
-func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
+// beginEpochAfterClear wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of
+// the model. It is for nodes without a state directory.
+func (n *Node) beginEpochAfterClear(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)
 		if err == nil {
@@ -145,5 +145,5 @@ func (n *Node) clearInMemory(h engine.Handler) engine.Handler {
 	}
 }
 
-// commit makes all changes so far durable. The RPC server calls it before it sends responses.
-func (n *Node) commit() error { return n.journal.Commit() }
+// commitJournal makes all changes so far durable. The RPC server calls it before it sends responses.
+func (n *Node) commitJournal() error { return n.journal.Commit() }

@@ -17,13 +17,13 @@ func (n *Node) getStatus(c *engine.Call) error {
 	status := procinfo.Status(n.opts.Program, n.opts.Version, n.started, n.opts.Now())
 	set := func(key, value string) { status[key] = value }
 	maps.Copy(status, n.currentReport().status)
-	n.status(set)
+	n.addStatusEntries(set)
 	c.Out = wire.AppendStatus(c.Out, n.opts.nodeID(), status)
 	return nil
 }
 
-// status calls set with the node's own entries of get_status, and those of its cluster.
-func (n *Node) status(set func(key, value string)) {
+// addStatusEntries calls set with the node's own entries of get_status, and those of its cluster.
+func (n *Node) addStatusEntries(set func(key, value string)) {
 	o := &n.opts
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
 	flag := func(key string, v bool) { number(key, int64(metrics.Flag(v))) }

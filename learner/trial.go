@@ -44,12 +44,12 @@ func (n *Node) trialLayer() layer {
 	c := &trialHandlers{
 		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, pendingPredictions: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
 	}
-	return c.wrap
+	return c.wrapTrialMethods
 }
 
-// wrap is the layer that intercepts the calls with a trial.Request. It also stores the wrapped handlers in c, so that
-// the intercepted calls can use them.
-func (c *trialHandlers) wrap(m *service.Method, usual rpc.Handler) rpc.Handler {
+// wrapTrialMethods is the layer that intercepts the calls with a trial.Request. It also stores the wrapped handlers in
+// c, so that the intercepted calls can use them.
+func (c *trialHandlers) wrapTrialMethods(m *service.Method, usual rpc.Handler) rpc.Handler {
 	query, _ := c.engine.Measure()
 	switch m.Name {
 	case query:

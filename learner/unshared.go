@@ -45,7 +45,7 @@ func (n *Node) loadInitialModel(path string) error {
 	if err != nil {
 		return err
 	}
-	commit, err := n.unpack(f, path)
+	commit, err := n.prepareModelFromFile(f, path)
 	if err == nil {
 		// No lock is needed, because nothing else uses the model yet.
 		n.replica.Replace(commit, changes.Model{})

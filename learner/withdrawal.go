@@ -50,8 +50,8 @@ func (n *Node) dataSummaryForWatchdog() (c watchdog.Contents) {
 	return c
 }
 
-// checkWithdrawn returns an error while the node has withdrawn from its cluster.
-func (n *Node) checkWithdrawn() error {
+// checkNotWithdrawn returns an error while the node has withdrawn from its cluster.
+func (n *Node) checkNotWithdrawn() error {
 	if n.cluster == nil {
 		return nil
 	}

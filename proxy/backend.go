@@ -179,9 +179,9 @@ func (s *backendSet) get(id coord.Identity) *backend {
 	return b
 }
 
-// retain drops the healthy servers for which the function wanted returns false. Failed ones stay, so that their state
-// is not forgotten.
-func (s *backendSet) retain(wanted func(coord.Identity) bool) {
+// dropHealthyUnless drops the healthy servers for which the function wanted returns false. Failed ones stay, so that
+// their state is not forgotten.
+func (s *backendSet) dropHealthyUnless(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, b := range s.byID {

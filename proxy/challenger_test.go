@@ -33,7 +33,7 @@ func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
 		o := mirroredClientCall{outgoingCall: call, client: discardedReply{}, comparison: c, executingCluster: "ads", wantsReport: true}
 		o.Send(nil, mpack.AppendNil(trial.Report{Scores: make([]trial.Score, scores)}.Begin(nil)))
 
-		if got, err := (<-challenger.queue).key(); err != nil || !bytes.Equal(got, want) {
+		if got, err := (<-challenger.queue).routingKey(); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("with %d scores, the copy has the key %x, %v; want %x", scores, got, err, want)
 		}
 	}

@@ -50,9 +50,9 @@ func (s *backendSet) countConditions() (n [unreachable + 1]int) {
 	return n
 }
 
-// processes returns the processes of all clusters, or only the proxy if it is not
+// listProcesses returns the processes of all clusters, or only the proxy if it is not
 // registered.
-func (p *Proxy) processes(ctx context.Context) ([]activity.Process, error) {
+func (p *Proxy) listProcesses(ctx context.Context) ([]activity.Process, error) {
 	if c := p.opt.Coordinator; c != nil {
 		return wanted.Processes(ctx, c)
 	}

@@ -80,8 +80,8 @@ func (c *copiedCall) size() int64 {
 	return int64(len(c.params) + len(c.originalReport.Datum) + scoreBytes*len(c.originalReport.Scores))
 }
 
-// key returns the bytes that choose the copy's server, or nil if any will do.
-func (c *copiedCall) key() ([]byte, error) {
+// routingKey returns the bytes that choose the copy's server, or nil if any will do.
+func (c *copiedCall) routingKey() ([]byte, error) {
 	if c.affinity != nil {
 		return c.affinity, nil
 	}
@@ -167,7 +167,7 @@ func (m *trafficMirror) run(ctx context.Context) {
 // server, so that no copy is dropped while servers restart.
 func (m *trafficMirror) send(ctx context.Context, c *copiedCall) {
 	p := m.comparison.p
-	key, err := c.key()
+	key, err := c.routingKey()
 	for err == nil && time.Now().Before(c.deadline) {
 		to := p.clusterNamed(c.m.table.Type, m.cluster)
 		if server := chooseHealthyByHash(c.id, to.activeBackends(ctx, nil)); server != nil {

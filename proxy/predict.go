@@ -52,9 +52,9 @@ func (c *call) assignPredictionID() {
 	c.prediction.attempts.Store(0)
 }
 
-// paramsOf returns the params for the attempt a. Each attempt of predict that may be executed gets an id of its own, so
-// that its prediction can be discarded while those of other attempts stay.
-func (c *call) paramsOf(a *attempt) []byte {
+// paramsForAttempt returns the params for the attempt a. Each attempt of predict that may be executed gets an id of its
+// own, so that its prediction can be discarded while those of other attempts stay.
+func (c *call) paramsForAttempt(a *attempt) []byte {
 	if c.prediction.id == 0 {
 		return c.params
 	}

@@ -46,7 +46,7 @@ func (p *Proxy) registerPingMethod() {
 			level = standing.Isolated
 		}
 		if q != nil {
-			level = max(level, q.check(ctx))
+			level = max(level, q.awaitReadiness(ctx))
 		}
 		if level == standing.Isolated && p.backends.countFailedHosts(p.opt.Addr) > 1 {
 			level = standing.Alone
@@ -87,14 +87,14 @@ func newQuorumChecker(c coord.Coordinator) *quorumChecker {
 func (q *quorumChecker) run(ctx context.Context) {
 	wait.Each(ctx, q.wake, func() {
 		next := time.Now().Add(minQuorumReadInterval)
-		q.read(ctx)
+		q.probeQuorum(ctx)
 		wait.Sleep(ctx, time.Until(next))
 	})
 }
 
-// read reads one node, and records the result. Reads in etcd are linearizable, so success proves that a majority is
-// reachable.
-func (q *quorumChecker) read(ctx context.Context) {
+// probeQuorum reads one node, and records the result. Reads in etcd are linearizable, so success proves that a majority
+// is reachable.
+func (q *quorumChecker) probeQuorum(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
 	defer cancel()
 	began := time.Now()
@@ -117,9 +117,10 @@ func (q *quorumChecker) read(ctx context.Context) {
 	q.readEnded = make(chan struct{})
 }
 
-// check returns whether the proxy is ready, unready or isolated, judged by recent reads from the coordination service,
-// and requests another read. It waits for that read, for at most pingQuorumWait, only if there is no recent result.
-func (q *quorumChecker) check(ctx context.Context) standing.Level {
+// awaitReadiness returns whether the proxy is ready, unready or isolated, judged by recent reads from the coordination
+// service, and requests another read. It waits for that read, for at most pingQuorumWait, only if there is no recent
+// result.
+func (q *quorumChecker) awaitReadiness(ctx context.Context) standing.Level {
 	q.mu.Lock()
 	if q.pingedAt.IsZero() {
 		q.pingedAt = time.Now()

@@ -283,7 +283,7 @@ func (c *call) prepareHedge(slowServer *backend) (next int) {
 		c.pendingAttempts++
 		return hedgeRespondNow
 	}
-	if c.shouldRetryOtherOwner(slowServer) {
+	if c.shouldStopWaitingFor(slowServer) {
 		c.pendingAttempts++
 		return hedgeRespondNow
 	}
@@ -327,7 +327,7 @@ func (c *call) chooseHedgeServer() *backend {
 			}
 		}
 		c.recordTriedServers()
-		return c.nextSuccessor()
+		return c.nextUntriedRingServer()
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (p *Proxy) closeConnections(b *backend) {
 	if b.flight.load.Load() == 0 {
 		return
 	}
-	for conn := range uint64(p.connsPerServer()) {
+	for conn := range uint64(p.maxCallsPerServer()) {
 		if client, err := p.pool.Client(b.addr, conn); err == nil {
 			// Close in a goroutine, because closing can block.
 			p.spawn(client.Close)
@@ -84,8 +84,8 @@ func (p *Proxy) closeConnections(b *backend) {
 	}
 }
 
-// connsPerServer returns how many calls of this proxy a server can execute at a time.
-func (p *Proxy) connsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
+// maxCallsPerServer returns how many calls of this proxy a server can execute at a time.
+func (p *Proxy) maxCallsPerServer() int { return min(p.opt.Threads, daemon.Threads()) }
 
 // canServeAsLastResort reports whether the faulty, unregistered server with the health report r may still get this
 // proxy's calls when no other can be reached. It must be on the proxy's own host, have a working disk, and hold the

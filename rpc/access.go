@@ -206,10 +206,10 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// admitMemberOrDeny handles a call of m for which the caller's role is not sufficient. If the caller's address belongs
-// to a member of the cluster, it grants the caller the role node and returns m. Otherwise it returns a substitute for m
-// whose handler fails.
-func (c *conn) admitMemberOrDeny(m *method) *method {
+// grantNodeRoleOrDeny handles a call of m for which the caller's role is not sufficient. If the caller's address
+// belongs to a member of the cluster, it grants the caller the role node and returns m. Otherwise it returns a
+// substitute for m whose handler fails.
+func (c *conn) grantNodeRoleOrDeny(m *method) *method {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
 		c.changeCaller(cert.Caller{Role: cert.Node})
@@ -221,11 +221,11 @@ func (c *conn) admitMemberOrDeny(m *method) *method {
 // accessDeniedMethod returns a substitute for m whose handler fails, because the caller lacks the required role, need.
 func (c *conn) accessDeniedMethod(m *method, need role.Role) *method {
 	c.stopReading = c.role == role.None
-	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
+	err := c.s.recordAccessDenial(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
-func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Caller, encrypted bool) error {
+func (s *Server) recordAccessDenial(what string, need role.Role, from net.Addr, caller cert.Caller, encrypted bool) error {
 	s.stats.accessDenied.Add(1)
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
@@ -293,7 +293,7 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 	}
 	if c.role == role.None && !c.encrypted {
 		c.stopReading = true
-		return nil, c.s.deny(methodAuthenticate, role.None, req.Remote, req.Caller, false)
+		return nil, c.s.recordAccessDenial(methodAuthenticate, role.None, req.Remote, req.Caller, false)
 	}
 	caller, t, ok := c.s.applyToken(secret, req.Remote, req.Caller)
 	if !ok {
@@ -400,7 +400,7 @@ func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, ne
 		need = role.None
 	}
 	c := ctx.Value(connContextKey{}).(*conn)
-	return s.deny(what, need, c.req.Remote, caller, c.encrypted)
+	return s.recordAccessDenial(what, need, c.req.Remote, caller, c.encrypted)
 }
 
 // connContextKey is the key of an HTTP connection in the context of its requests.

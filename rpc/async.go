@@ -203,7 +203,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	now := c.s.now()
 	r.m.latency.record(now - r.start)
 	if !r.notify {
-		c.resetIdle(now)
+		c.restartIdleTimeout(now)
 	}
 
 	a.mu.Lock()
@@ -213,7 +213,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	}
 	if r != a.head {
 		a.outOfOrderBytes -= bytesCountedInBudget(cap(r.buf))
-		r.buf = r.append(r.buf[:0], result, err)
+		r.buf = r.appendResponse(r.buf[:0], result, err)
 		a.outOfOrderBytes += bytesCountedInBudget(cap(r.buf))
 		r.ready = true
 		a.updateMemoryBudget()
@@ -221,7 +221,7 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 		return
 	}
 	start := len(a.out)
-	a.out = r.append(a.out, result, err)
+	a.out = r.appendResponse(a.out, result, err)
 	if r.bytesSentEarly > 0 {
 		a.out = slices.Delete(a.out, start, start+r.bytesSentEarly)
 	}
@@ -244,15 +244,15 @@ func (a *replyQueue) finish(r *Reply, b *Batch, result []byte, err error) {
 	}
 	a.updateMemoryBudget()
 	more := len(a.out) > 0 && !c.madeByExecute
-	a.signalChange()
+	a.wakeConnGoroutine()
 	a.mu.Unlock()
 	if more {
 		b.add(a)
 	}
 }
 
-// append appends to out the response message with result or err.
-func (r *Reply) append(out, result []byte, err error) []byte {
+// appendResponse appends to out the response message with result or err.
+func (r *Reply) appendResponse(out, result []byte, err error) []byte {
 	if r.notify {
 		return out
 	}
@@ -322,7 +322,7 @@ func (a *replyQueue) endWrite(buf []byte, err error) {
 		a.spare = buf[:0]
 	}
 	a.updateMemoryBudget()
-	a.signalChange()
+	a.wakeConnGoroutine()
 }
 
 // updateMemoryBudget adjusts the amount charged to Options.Memory to the present size of the queue's buffers. The
@@ -338,8 +338,8 @@ func (a *replyQueue) updateMemoryBudget() {
 	}
 }
 
-// signalChange wakes the connection's goroutine if it waits. The caller holds a.mu.
-func (a *replyQueue) signalChange() {
+// wakeConnGoroutine wakes the connection's goroutine if it waits. The caller holds a.mu.
+func (a *replyQueue) wakeConnGoroutine() {
 	if a.waiting {
 		a.waiting = false
 		a.wake <- struct{}{}
@@ -375,13 +375,14 @@ func (a *replyQueue) waitUntilOrCanceled(canceled <-chan struct{}, ok func() boo
 		case <-canceled:
 		}
 		a.mu.Lock()
-		// signalChange clears a.waiting. If the flag is still set, the select above has ended for another reason: the
-		// wait was canceled, or the connection has ended.
+		// wakeConnGoroutine clears a.waiting. If the flag is still set, the select above has ended for another reason:
+		// the wait was canceled, or the connection has ended.
 		if a.waiting {
 			a.waiting = false
 			return false
 		}
-		// signalChange has sent a value. Consume it if the select above has not, or it would end the next wait early.
+		// wakeConnGoroutine has sent a value. Consume it if the select above has not, or it would end the next wait
+		// early.
 		select {
 		case <-a.wake:
 		default:

@@ -47,7 +47,7 @@ func (p *Pool) Cancel(via *Pool, shouldCancel func(h ResponseHandler, index int)
 
 		// Errors are ignored. If the cancellation is lost, the server executes the calls, which does no harm.
 		if other, err := via.Client(c.addr, 0); err == nil {
-			_ = other.Start(new(Call), discardResponse{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
+			_ = other.Start(new(Call), discardingResponseHandler{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
 		}
 	}
 }
@@ -81,10 +81,10 @@ func (c *Client) encodeCancellation(shouldCancel func(h ResponseHandler, index i
 	return params
 }
 
-// discardResponse discards a response.
-type discardResponse struct{}
+// discardingResponseHandler discards a response.
+type discardingResponseHandler struct{}
 
-func (discardResponse) HandleResponse(*Batch, int, []byte, error) {}
+func (discardingResponseHandler) HandleResponse(*Batch, int, []byte, error) {}
 
 // isCancellation reports whether the current request calls methodCancel, and its caller has a role that may cancel
 // calls.
@@ -159,9 +159,9 @@ func (x *canceledCallIDs) add(ids []uint32) {
 	x.nonEmpty.Store(len(x.ids) > 0)
 }
 
-// has reports whether the call with the id current is canceled. It also forgets the ids of earlier calls, because the
-// client will reuse them for new calls when its ids wrap around.
-func (x *canceledCallIDs) has(current uint32) bool {
+// containsAndDropEarlier reports whether the call with the id current is canceled. It also forgets the ids of earlier
+// calls, because the client will reuse them for new calls when its ids wrap around.
+func (x *canceledCallIDs) containsAndDropEarlier(current uint32) bool {
 	if !x.nonEmpty.Load() {
 		return false
 	}
@@ -174,9 +174,9 @@ func (x *canceledCallIDs) has(current uint32) bool {
 	return found
 }
 
-// checkCanceled makes the current call fail if it is a canceled query.
-func (c *conn) checkCanceled() {
-	if c.canceled.has(c.req.ID) && c.schedule.cancelable {
+// abortCallIfCanceled makes the current call fail if it is a canceled query.
+func (c *conn) abortCallIfCanceled() {
+	if c.canceled.containsAndDropEarlier(c.req.ID) && c.schedule.cancelable {
 		c.s.stats.disconnected.Add(1)
 		c.schedule.abortErr = errCanceled
 	}

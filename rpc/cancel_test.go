@@ -90,7 +90,7 @@ func TestCancellationsWrapAround(t *testing.T) {
 		id       uint32
 		canceled bool
 	}{{last - 1, false}, {last, true}, {last, true}, {first, false}, {first + 1, true}, {first + 2, false}, {last - 2, false}} {
-		if got := x.has(step.id); got != step.canceled {
+		if got := x.containsAndDropEarlier(step.id); got != step.canceled {
 			t.Errorf("%#x: %t", step.id, got)
 		}
 	}

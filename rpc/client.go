@@ -57,7 +57,7 @@ func (c *Client) Addr() string { return c.addr }
 // Ready waits until the Client is connected.
 func (c *Client) Ready(ctx context.Context) error {
 	if !wait.For(ctx, c.connected) {
-		return &CallError{Kind: contextError(ctx), Addr: c.addr, notSent: true}
+		return &CallError{Kind: errorKindForContext(ctx), Addr: c.addr, notSent: true}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -152,7 +152,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 // Wait waits for the result, as Call does. It must not be called twice.
 func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	c := p.c
-	kind := p.wait(ctx)
+	kind := p.awaitEndOrTimeout(ctx)
 	if kind != nil && !c.forgetCall(&p.call) {
 		// The call has ended just as the wait gave up. Wait until its handler has run, and return the call's outcome
 		// after all.
@@ -173,15 +173,15 @@ func (p *Pending) Wait(ctx context.Context) ([]byte, error) {
 	return nil, &CallError{Kind: kind, Addr: c.addr}
 }
 
-// wait waits for the call to end, and then returns nil. If ctx ends or the timeout expires first, it returns the
-// CallError.Kind for that. The timeout is extended while a large response is arriving.
-func (p *Pending) wait(ctx context.Context) (kind error) {
+// awaitEndOrTimeout waits for the call to end, and then returns nil. If ctx ends or the timeout expires first, it
+// returns the CallError.Kind for that. The timeout is extended while a large response is arriving.
+func (p *Pending) awaitEndOrTimeout(ctx context.Context) (kind error) {
 	for used := time.Duration(0); ; {
 		select {
 		case <-p.done:
 			return nil
 		case <-ctx.Done():
-			return contextError(ctx)
+			return errorKindForContext(ctx)
 		case <-p.timer.C:
 		}
 		more := TransferTime(int(p.c.partialResponseBytes.Load())) - used

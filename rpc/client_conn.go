@@ -153,7 +153,7 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 			reader.Wait()
 		}
 		if pool != nil {
-			pool.removeEnded(c)
+			pool.removeEndedClient(c)
 		}
 	}()
 	return c
@@ -171,10 +171,10 @@ func (c *Client) closeWhenIdle() {
 	}
 }
 
-// markInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close c
-// before that call. The parameter expire is PoolOptions.Expire. If expire is below a second, markInUse also reports
+// tryMarkInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close c
+// before that call. The parameter expire is PoolOptions.Expire. If expire is below a second, tryMarkInUse also reports
 // false if c has no calls in flight and the pool last handed it out at least expire ago.
-func (c *Client) markInUse(expire time.Duration) bool {
+func (c *Client) tryMarkInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -275,7 +275,7 @@ func (c *Client) endWrite(buf []byte, n int, err error) {
 	c.writtenBytes -= uint64(len(buf) - n)
 	if err != nil {
 		c.mu.Unlock()
-		c.shutdown(connectionError(err), err)
+		c.shutdown(errorKindForConnection(err), err)
 		c.mu.Lock()
 	}
 	c.writing, c.currentWriteLen = false, 0

@@ -34,10 +34,10 @@ func (c *Client) readLoop() {
 			}
 			err := in.fill(r)
 			if errors.Is(err, budget.ErrFull) {
-				err = c.refuseResponse(in, &batch, now, err)
+				err = c.skipResponseAndFailCall(in, &batch, now, err)
 			}
 			if err != nil {
-				c.shutdown(connectionError(err), err)
+				c.shutdown(errorKindForConnection(err), err)
 				return
 			}
 			now = time.Now()
@@ -54,7 +54,7 @@ func (c *Client) readLoop() {
 			// The call for this response has timed out, so the response is dropped.
 		case len(errObj) == 1 && errObj[0] == 0xc0:
 			if _, keeps := ca.handler.(*pendingResponseHandler); keeps {
-				result = in.detachBytes(result)
+				result = in.copyOrTakeBuffer(result)
 			}
 			ca.handler.HandleResponse(&batch, ca.index, result, nil)
 		default:
@@ -78,13 +78,14 @@ func (c *Client) takeCall(id uint32, now time.Time) (ca *Call, last bool) {
 	return ca, c.retired && len(c.pending) == 0
 }
 
-// refuseResponse skips the rest of the response that is arriving, and fails the response's call with the error reason.
-func (c *Client) refuseResponse(in *messageReader, b *Batch, now time.Time, reason error) error {
+// skipResponseAndFailCall skips the rest of the response that is arriving, and fails the response's call with the error
+// reason.
+func (c *Client) skipResponseAndFailCall(in *messageReader, b *Batch, now time.Time, reason error) error {
 	id, ok := in.s.responseID(in.buf[in.r:in.w])
 	if !ok {
 		return errBadMessage
 	}
-	in.skip()
+	in.skipCurrentMessage()
 	ca, last := c.takeCall(id, now)
 	if ca != nil {
 		ca.handler.HandleResponse(b, ca.index, nil, &RemoteError{Object: mpack.AppendRaw(nil, reason.Error()), Result: nilObject})

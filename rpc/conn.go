@@ -127,7 +127,7 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	c.req.Batch = &c.batch
 	c.req.conn = c
 	c.identifyCaller(as)
-	c.resetIdle(s.now())
+	c.restartIdleTimeout(s.now())
 	return c
 }
 
@@ -141,7 +141,7 @@ func (c *conn) newMessageReader() *messageReader {
 
 // serve answers requests until the connection ends.
 func (c *conn) serve() {
-	err := c.run()
+	err := c.answerRequests()
 	c.executing.Store(false)
 	if err == errHTTP {
 		c.memory.Close()
@@ -171,9 +171,9 @@ func (c *conn) serve() {
 	}
 }
 
-// run answers requests. It returns nil when the client, the idle timeout or
+// answerRequests answers requests. It returns nil when the client, the idle timeout or
 // the server's shutdown ends the connection, and otherwise an error.
-func (c *conn) run() error {
+func (c *conn) answerRequests() error {
 	c.setReadDeadline()
 	if !c.isInMemory && (c.s.http != nil || c.s.acceptsTLS()) {
 		if more, err := c.read(); err != nil || !more {
@@ -195,7 +195,7 @@ func (c *conn) run() error {
 		return c.refuseExcessConnection()
 	}
 	for {
-		executed, err := c.executeAll()
+		executed, err := c.executeReceivedRequests()
 		if err != nil {
 			return err
 		}
@@ -218,14 +218,14 @@ func (c *conn) run() error {
 	}
 }
 
-// executeAll executes all requests that have arrived completely, and reports whether there
+// executeReceivedRequests executes all requests that have arrived completely, and reports whether there
 // were any.
-func (c *conn) executeAll() (executed bool, err error) {
+func (c *conn) executeReceivedRequests() (executed bool, err error) {
 	for {
 		msg, err := c.in.next()
 		switch {
 		case err == errTooLarge:
-			if err := c.handleTooLarge(); err != nil {
+			if err := c.refuseOrRaiseSizeLimit(); err != nil {
 				return executed, err
 			}
 			continue
@@ -263,7 +263,7 @@ func (c *conn) dispatch() {
 	if m != nil && c.req.Caller.Models != "" && m.isAccessControlled() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.accessDeniedMethod(m, role.Node)
 	} else if m != nil && !c.mayCall(m) {
-		m = c.admitMemberOrDeny(m)
+		m = c.grantNodeRoleOrDeny(m)
 	}
 	if m != nil && m.async != nil {
 		c.startAsync(m)
@@ -303,7 +303,7 @@ func (c *conn) dispatch() {
 		c.req.releaseAttachment()
 		return
 	}
-	c.resetIdle(c.cachedNow)
+	c.restartIdleTimeout(c.cachedNow)
 	if c.req.attached != nil {
 		c.sendAttachedBody()
 	} else if len(c.out) >= c.flushThreshold {
@@ -411,7 +411,7 @@ func (c *conn) flush() {
 
 	// Commit before writing, so that no client sees an acknowledgment of a change that a crash could lose.
 	if c.uncommitted {
-		c.commit()
+		c.commitOrFailReplies()
 	}
 	if len(c.out) == 0 {
 		return
@@ -426,9 +426,9 @@ func (c *conn) flush() {
 	}
 }
 
-// commit makes the changes of the executed calls durable. If that fails, all replies that have not been sent become
-// errors.
-func (c *conn) commit() {
+// commitOrFailReplies makes the changes of the executed calls durable. If that fails, all replies that have not been
+// sent become errors.
+func (c *conn) commitOrFailReplies() {
 	c.uncommitted = false
 	err := c.s.opt.Commit()
 	if err == nil {

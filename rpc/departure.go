@@ -27,15 +27,15 @@ func (a *replyQueue) probeForDisconnect() {
 		}
 
 		a.mu.Lock()
-		a.appendReplyByteAhead()
+		a.queueReplyByteEarly()
 		a.mu.Unlock()
 		a.flushNow()
 	}
 }
 
-// appendReplyByteAhead queues one more byte of the next reply, if that byte does not depend on the call's result. The
+// queueReplyByteEarly queues one more byte of the next reply, if that byte does not depend on the call's result. The
 // caller holds a.mu.
-func (a *replyQueue) appendReplyByteAhead() {
+func (a *replyQueue) queueReplyByteEarly() {
 	r := a.head
 	if r == nil || r.notify || a.closed {
 		return

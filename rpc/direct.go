@@ -44,7 +44,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 
 	web := httpConnOf(ctx)
 	nc := s.inProcessConnFor(web)
-	c := nc.begin(ctx, from)
+	c := nc.resetForCall(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identifyCaller(&as)
 	c.dispatch()
@@ -53,10 +53,10 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.flush()
 
 	if c.async != nil && !nc.collectReply() {
-		s.wg.Go(nc.abandon)
-		return nil, &CallError{Kind: cmp.Or(contextError(ctx), ErrClosed)}
+		s.wg.Go(nc.discardReplyAndClose)
+		return nil, &CallError{Kind: cmp.Or(errorKindForContext(ctx), ErrClosed)}
 	}
-	defer nc.release(web)
+	defer nc.cacheOrClose(web)
 	return parseReply(nc.reply)
 }
 
@@ -111,9 +111,9 @@ func (s *Server) inProcessConnFor(web *httpConn) *inProcessConn {
 	return d
 }
 
-// begin resets c for a call from the address from, and returns its conn. The conn reuses the buffers of earlier calls,
-// but not their state.
-func (c *inProcessConn) begin(ctx context.Context, from net.Addr) *conn {
+// resetForCall resets c for a call from the address from, and returns its conn. The conn reuses the buffers of earlier
+// calls, but not their state.
+func (c *inProcessConn) resetForCall(ctx context.Context, from net.Addr) *conn {
 	c.ctx, c.from = ctx, from
 	old := &c.conn
 	c.conn = conn{
@@ -133,17 +133,17 @@ func (c *inProcessConn) collectReply() bool {
 	return ok
 }
 
-// abandon waits for the reply to a call whose client has disconnected, discards it, and ends c.
-func (c *inProcessConn) abandon() {
+// discardReplyAndClose waits for the reply to a call whose client has disconnected, discards it, and ends c.
+func (c *inProcessConn) discardReplyAndClose() {
 	c.conn.async.callerLeft.Store(true)
 	c.conn.async.takeReplies(nil)
 	c.conn.async.close()
-	c.release(nil)
+	c.cacheOrClose(nil)
 }
 
-// release stores c in the HTTP connection web, for reuse by the next call on that connection. It closes c instead if
-// web is nil or already stores another inProcessConn.
-func (c *inProcessConn) release(web *httpConn) {
+// cacheOrClose stores c in the HTTP connection web, for reuse by the next call on that connection. It closes c instead
+// if web is nil or already stores another inProcessConn.
+func (c *inProcessConn) cacheOrClose(web *httpConn) {
 	c.conn.memory.Close()
 	c.ctx, c.reply, c.conn.req = nil, nil, Request{}
 	if cap(c.conn.out) > minBufferSize {

@@ -129,12 +129,12 @@ func (e *CallError) Error() string { return e.Kind.Error() }
 // TLS handshake failed, its request was not sent, or it was not answered.
 func (e *CallError) Unwrap() []error {
 	if e.Cause == nil {
-		return []error{e.Kind, e.errorKind()}
+		return []error{e.Kind, e.deliveryOutcome()}
 	}
-	return []error{e.Kind, e.Cause, e.errorKind()}
+	return []error{e.Kind, e.Cause, e.deliveryOutcome()}
 }
 
-func (e *CallError) errorKind() *outcome.Kind {
+func (e *CallError) deliveryOutcome() *outcome.Kind {
 	connecting := errors.Is(e.Kind, ErrConnect)
 	switch {
 	case connecting && cert.IsTLSError(e.Cause):
@@ -153,8 +153,8 @@ func NotSent(err error) bool {
 	return errors.As(err, &e) && e.notSent
 }
 
-// connectionError returns the CallError.Kind for err, the error that ended a connection.
-func connectionError(err error) (kind error) {
+// errorKindForConnection returns the CallError.Kind for err, the error that ended a connection.
+func errorKindForConnection(err error) (kind error) {
 	var errno syscall.Errno
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, net.ErrClosed), errors.Is(err, io.ErrClosedPipe):
@@ -168,8 +168,8 @@ func connectionError(err error) (kind error) {
 	}
 }
 
-// contextError returns the CallError.Kind for a call whose context ctx has ended.
-func contextError(ctx context.Context) error {
+// errorKindForContext returns the CallError.Kind for a call whose context ctx has ended.
+func errorKindForContext(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return ErrTimeout
 	}

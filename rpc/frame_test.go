@@ -202,7 +202,7 @@ func TestEagerInputFitsRaws(t *testing.T) {
 	for len(kept) < len(sent) {
 		msg, err := in.next()
 		if msg != nil {
-			kept = append(kept, in.detachBytes(msg))
+			kept = append(kept, in.copyOrTakeBuffer(msg))
 			if copied := &kept[len(kept)-1][0] != &msg[0]; copied != (len(msg) < busyBufferSize) {
 				t.Errorf("a message of %d bytes: copied = %v", len(msg), copied)
 			}

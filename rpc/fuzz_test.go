@@ -39,7 +39,7 @@ func FuzzServerFrames(f *testing.F) {
 			}
 			// Ends the input, but keeps the other direction open: replies
 			// to what has arrived are still awaited.
-			s.drain()
+			s.beginShutdown()
 		}()
 		got, err := io.ReadAll(client)
 		if err != nil {
@@ -87,7 +87,7 @@ func FuzzSkip(f *testing.F) {
 			}
 			if msg == nil {
 				if !skipped && in.hasPartialMessage() && which>>(i%8)&1 == 1 {
-					in.skip()
+					in.skipCurrentMessage()
 					skipped = true
 				}
 				continue

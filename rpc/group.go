@@ -91,7 +91,7 @@ func (g *threadGroup) cancel(client any, wake chan struct{}) {
 
 // hasWaiters reports whether any call waits for one of the threads of g.
 func (g *threadGroup) hasWaiters() bool {
-	_, waiting := g.load()
+	_, waiting := g.countCalls()
 	return waiting > 0
 }
 
@@ -110,8 +110,8 @@ func (g *threadGroup) lastCallSerial() uint64 {
 	return g.serial
 }
 
-// load returns how many calls execute and wait.
-func (g *threadGroup) load() (running, waiting int) {
+// countCalls returns how many calls execute and wait.
+func (g *threadGroup) countCalls() (running, waiting int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.size - g.free, g.waiting.n

@@ -163,7 +163,7 @@ func (c *conn) serveHTTP() {
 	case port.conns <- hc:
 		<-hc.ended
 		if d := hc.cachedCallConn.Swap(nil); d != nil {
-			d.release(nil)
+			d.cacheOrClose(nil)
 		}
 	case <-port.closed:
 		c.nc.Close()

@@ -126,9 +126,9 @@ func (in *messageReader) next() ([]byte, error) {
 	return nil, nil
 }
 
-// skip discards the present message, which is not complete, and releases the memory that it occupies. The method next
-// discards the rest of the message as it arrives.
-func (in *messageReader) skip() {
+// skipCurrentMessage discards the present message, which is not complete, and releases the memory that it occupies. The
+// method next discards the rest of the message as it arrives.
+func (in *messageReader) skipCurrentMessage() {
 	in.skipping = true
 	in.skipScanned()
 	in.replaceBuffer()
@@ -227,9 +227,9 @@ func (in *messageReader) resize(size int) error {
 // minBufferSize bytes are free.
 func bytesCountedInBudget(size int) int { return max(0, size-minBufferSize) }
 
-// detachBytes returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite. A
-// small part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
-func (in *messageReader) detachBytes(part []byte) []byte {
+// copyOrTakeBuffer returns the bytes of part, a slice of the last message, in memory that later reads do not overwrite.
+// A small part is copied. For a large one, the caller keeps the present buffer, and the reader allocates a new one.
+func (in *messageReader) copyOrTakeBuffer(part []byte) []byte {
 	if len(part) <= largeBufferSize && (!in.bufPreallocated || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
 	}

@@ -31,10 +31,10 @@ type Pool struct {
 	opt  PoolOptions
 	stop chan struct{}
 
-	// connAdded wakes expireIdle when there is a new connection.
+	// connAdded wakes expireIdleConns when there is a new connection.
 	connAdded chan struct{}
 
-	// wg counts the goroutine that runs expireIdle, and every client that has not ended.
+	// wg counts the goroutine that runs expireIdleConns, and every client that has not ended.
 	wg sync.WaitGroup
 
 	mu sync.Mutex
@@ -60,7 +60,7 @@ func NewPool(opt PoolOptions) *Pool {
 		hosts:     make(map[string][]*Client),
 		all:       make(map[*Client]struct{}),
 	}
-	p.wg.Go(p.expireIdle)
+	p.wg.Go(p.expireIdleConns)
 	return p
 }
 
@@ -75,7 +75,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	}
 	conns := p.hosts[addr]
 	i := int(conn % uint64(p.opt.Conns))
-	if conns != nil && conns[i] != nil && conns[i].markInUse(p.opt.Expire) {
+	if conns != nil && conns[i] != nil && conns[i].tryMarkInUse(p.opt.Expire) {
 		return conns[i], nil
 	}
 	if conns == nil {
@@ -155,8 +155,8 @@ func (p *Pool) dropAndCloseWhenIdle(c *Client) {
 	c.closeWhenIdle()
 }
 
-// removeEnded removes a connection that has ended.
-func (p *Pool) removeEnded(c *Client) {
+// removeEndedClient removes a connection that has ended.
+func (p *Pool) removeEndedClient(c *Client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.excludeFromNewCalls(c)
@@ -179,8 +179,8 @@ func (p *Pool) excludeFromNewCalls(c *Client) {
 	}
 }
 
-// expireIdle drops, once per second, the connections that were idle too long. It sleeps while the pool is empty.
-func (p *Pool) expireIdle() {
+// expireIdleConns drops, once per second, the connections that were idle too long. It sleeps while the pool is empty.
+func (p *Pool) expireIdleConns() {
 	for {
 		if p.Len() == 0 {
 			select {

@@ -49,7 +49,7 @@ func (c *conn) read() (more bool, err error) {
 			return true, nil
 		case errors.Is(err, os.ErrDeadlineExceeded):
 			if c.s.draining.Load() {
-				return c.drain(), nil
+				return c.readRemainingRequests(), nil
 			}
 			now := c.s.now()
 			if incomplete && now >= c.messageDeadline() {
@@ -61,7 +61,7 @@ func (c *conn) read() (more bool, err error) {
 			c.setReadDeadline()
 		case errors.Is(err, budget.ErrFull):
 			return false, err
-		case connectionError(err) == ErrClosed && c.ctx.Err() == nil:
+		case errorKindForConnection(err) == ErrClosed && c.ctx.Err() == nil:
 			return false, nil
 		default:
 			return false, err
@@ -114,18 +114,18 @@ func (c *conn) extendIdleTimeoutForProxy() {
 	}
 }
 
-// resetIdle restarts the idle timeout.
-func (c *conn) resetIdle(now time.Duration) {
+// restartIdleTimeout restarts the idle timeout.
+func (c *conn) restartIdleTimeout(now time.Duration) {
 	if t := c.idleTimeout; t > 0 {
 		c.idleAt.Store(int64(now + t))
 	}
 }
 
-// drain reads what has already been received when the server stops, and
+// readRemainingRequests reads what has already been received when the server stops, and
 // reports whether there was anything. Those requests must be answered: if the
 // connection were closed, the client would not know whether they were
 // executed. A client that continues to send is cut off after drainTimeout.
-func (c *conn) drain() (more bool) {
+func (c *conn) readRemainingRequests() (more bool) {
 	now := c.s.now()
 	if c.drainUntil == 0 {
 		c.drainUntil = now + drainTimeout

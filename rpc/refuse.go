@@ -21,17 +21,17 @@ func (s *Server) maxFrame() uint64 {
 // ErrTooLarge is the error for a request above the size limit. The messages of all such refusals begin with its text.
 var ErrTooLarge error = outcome.TooLarge
 
-// handleTooLarge handles a partly received message that exceeds the connection's size limit. It normally refuses the
-// message. If another node of the cluster is calling a method reserved for nodes, it raises the limit to
+// refuseOrRaiseSizeLimit handles a partly received message that exceeds the connection's size limit. It normally
+// refuses the message. If another node of the cluster is calling a method reserved for nodes, it raises the limit to
 // Server.maxFrame instead.
-func (c *conn) handleTooLarge() error {
+func (c *conn) refuseOrRaiseSizeLimit() error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errBadMessage
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.currentLimit < c.s.maxFrame() {
 		if !c.mayCall(m) {
-			m = c.admitMemberOrDeny(m)
+			m = c.grantNodeRoleOrDeny(m)
 		}
 		if c.role == role.Node {
 			c.in.currentLimit = c.s.maxFrame()
@@ -50,7 +50,7 @@ func (c *conn) refuseMessage(reason error) error {
 	if !c.in.s.parsePartialRequest(c.in.buf[c.in.r:c.in.w], &c.req) {
 		return errBadMessage
 	}
-	c.in.skip()
+	c.in.skipCurrentMessage()
 	// Copy the name, because the original slice would keep the large buffer alive.
 	c.req.Method = bytes.Clone(c.req.Method)
 	if c.async != nil {
@@ -61,7 +61,7 @@ func (c *conn) refuseMessage(reason error) error {
 	c.reportFailure(&c.req, reason)
 	if !c.req.Notify {
 		c.out = appendError(appendResponseHeader(c.out, c.req.ID), reason)
-		c.resetIdle(c.cachedNow)
+		c.restartIdleTimeout(c.cachedNow)
 	}
 	return nil
 }

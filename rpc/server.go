@@ -351,7 +351,7 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 // connections by force and returns ctx's error without waiting for handlers
 // that ignore their context.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.drain()
+	s.beginShutdown()
 	done := make(chan struct{})
 	go func() {
 		if s.http != nil {
@@ -365,7 +365,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.cancel()
 		return nil
 	case <-ctx.Done():
-		s.abort()
+		s.closeConnsByForce()
 		return ctx.Err()
 	}
 }
@@ -373,13 +373,13 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Close closes everything by force and waits for the handlers to return. Their
 // results are dropped.
 func (s *Server) Close() {
-	s.drain()
-	s.abort()
+	s.beginShutdown()
+	s.closeConnsByForce()
 	s.wg.Wait()
 }
 
-// drain stops accepting connections, and ends those that are waiting for requests.
-func (s *Server) drain() {
+// beginShutdown stops accepting connections, and ends those that are waiting for requests.
+func (s *Server) beginShutdown() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.draining.Swap(true) {
@@ -397,7 +397,7 @@ func (s *Server) drain() {
 	}
 }
 
-func (s *Server) abort() {
+func (s *Server) closeConnsByForce() {
 	s.cancel()
 	if s.http != nil {
 		s.http.server.Close() //nolint:errcheck // its listener never fails to close

@@ -50,8 +50,8 @@ type ThreadStats struct {
 func (s *Server) Threads() ThreadStats {
 	stats := ThreadStats{Disconnected: s.stats.disconnected.Load(), TimedOut: s.stats.timedOut.Load()}
 	if t := s.threads; t != nil {
-		_, stats.Waiting = t.short.load()
-		stats.Long, stats.LongWaiting = t.long.load()
+		_, stats.Waiting = t.short.countCalls()
+		stats.Long, stats.LongWaiting = t.long.countCalls()
 	}
 	return stats
 }
@@ -176,7 +176,7 @@ func (c *conn) acquireThread(m *method) bool {
 	t := &c.schedule
 	t.receivedAt, t.runningSince, t.lastConnected, t.abortErr = c.cachedNow, c.cachedNow, c.cachedNow, nil
 	t.cancelable = role.Read.Includes(m.role)
-	c.checkCanceled()
+	c.abortCallIfCanceled()
 	if !m.needsThread || c.s.threads == nil || t.abortErr != nil {
 		return true
 	}
@@ -245,7 +245,7 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 func (c *conn) checkCallMayContinue(now, minInterval time.Duration) error {
 	t := &c.schedule
 	if t.abortErr == nil {
-		c.checkCanceled()
+		c.abortCallIfCanceled()
 	}
 	if t.abortErr != nil {
 		return t.abortErr

@@ -358,7 +358,7 @@ func TestPause(t *testing.T) {
 			close(resume)
 		}
 	}
-	if running, waiting := s.threads.short.load(); running != 0 || waiting != 0 {
+	if running, waiting := s.threads.short.countCalls(); running != 0 || waiting != 0 {
 		t.Errorf("%d calls run and %d wait after the end", running, waiting)
 	}
 }

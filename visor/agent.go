@@ -108,12 +108,12 @@ func New(o Options) *Agent {
 	a.scheduler.pace = newRestartPacer(runtime.GOMAXPROCS(0))
 	a.state.path = filepath.Join(o.StateDir, a.identity().String()+".json")
 	a.watchCtx, a.stopWatching = context.WithCancel(context.Background())
-	a.server = a.newServer()
+	a.server = a.newRPCServer()
 	a.overview = a.newActivityOverview()
 	web.Attach(a.server, web.Options{
 		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
 		Overview: a.overview, Ready: a.checkReady, Log: o.Log,
-		Collectors: append(slices.Clone(o.Collectors), a.newMetricsCollector()), Processes: a.processes,
+		Collectors: append(slices.Clone(o.Collectors), a.newMetricsCollector()), Processes: a.listClusterProcesses,
 	})
 	return a
 }
@@ -180,7 +180,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.stopWatching()
 	a.watchers.Wait()
 	for _, p := range a.processByChild {
-		p.release()
+		p.closeHandles()
 	}
 	// Wait until the agent has unregistered before the RPC server stops, so that others see a clean stop and not a
 	// failure.
@@ -276,7 +276,7 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				a.Log.Error(err.Error())
 				failures++
 				a.executeActions(a.scheduler.recordStartFailure(c, err.Error(), time.Now()))
-				a.deferWakingWaiters(c)
+				a.queueWaitersForWaking(c)
 			}
 		case terminate, retire:
 			if err := a.processByChild[c].signal(stopSignals[next.kind]); err != nil {
@@ -296,16 +296,16 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				os.Remove(a.outputPath(c))
 			}
 			a.releaseStateDirectory(c)
-			a.deferWakingWaiters(c)
+			a.queueWaitersForWaking(c)
 		}
 	}
 	return failures
 }
 
-// deferWakingWaiters records that the process of c has ended or was restarted, and queues the RPC calls that wait for
-// this event. They are only woken after the state file is saved. Otherwise, a call could report a server as stopped
+// queueWaitersForWaking records that the process of c has ended or was restarted, and queues the RPC calls that wait
+// for this event. They are only woken after the state file is saved. Otherwise, a call could report a server as stopped
 // while the file still lists it, and the next agent would start the server again.
-func (a *Agent) deferWakingWaiters(c *child) {
+func (a *Agent) queueWaitersForWaking(c *child) {
 	a.waitersToWake = append(a.waitersToWake, a.waiters[c]...)
 	delete(a.waiters, c)
 }
@@ -342,7 +342,7 @@ func (a *Agent) spawn(c *child) error {
 	// Save first, so that the next agent can find the process by its command line if this agent is killed before it has
 	// recorded the process id.
 	a.saveState()
-	out, err := openAppend(a.outputPath(c), a.outputMode())
+	out, err := openAppend(a.outputPath(c), a.outputFileMode())
 	if err != nil {
 		return err
 	}
@@ -359,7 +359,7 @@ func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forked - pid: %d", p.pid))
 	a.scheduler.recordSpawn(c, p.pid, p.startTime, time.Now())
 	a.watchProcess(c, p)
-	a.deferWakingWaiters(c)
+	a.queueWaitersForWaking(c)
 	return nil
 }
 
@@ -371,7 +371,7 @@ func (a *Agent) outputPath(c *child) string {
 	return filepath.Join(a.StateDir, fmt.Sprintf("%s.%d.out", a.identity(), c.Port))
 }
 
-func (a *Agent) outputMode() os.FileMode {
+func (a *Agent) outputFileMode() os.FileMode {
 	if a.LogDir != "" {
 		return a.FileMode
 	}
@@ -432,7 +432,7 @@ func (a *Agent) watchProcess(c *child, p *childProcess) {
 
 // handleExit logs that p, the process of c, has ended, and then restarts or drops c as its state requires.
 func (a *Agent) handleExit(c *child, p *childProcess, how exitInfo) {
-	p.release()
+	p.closeHandles()
 	delete(a.processByChild, c)
 	asked := c.State == Stopping
 	if !asked && !how.exitedZero {
@@ -552,7 +552,7 @@ func (a *Agent) adoptChildren() error {
 			a.scheduler.ports.rememberLastUser(releasedPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
-			a.scheduler.resume(c, time.Now())
+			a.scheduler.resumeChild(c, time.Now())
 		default:
 			a.executeActions(a.scheduler.adopt(c, false, time.Now()))
 		}

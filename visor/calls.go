@@ -49,9 +49,9 @@ func (a *Agent) roleOf(method string) role.Role {
 	return role.Node
 }
 
-// newServer returns the RPC server. Its handlers use Run's goroutine for everything
+// newRPCServer returns the RPC server. Its handlers use Run's goroutine for everything
 // about the children.
-func (a *Agent) newServer() *rpc.Server {
+func (a *Agent) newRPCServer() *rpc.Server {
 	s := rpc.NewServer(rpc.Options{
 		IdleTimeout: idleTimeout, MaxFrame: maxRequestBytes, Limits: a.Limits, Logger: a.Log,
 		Access: &access.Policy{Settings: a.Access, Role: a.roleOf, Log: a.Log},

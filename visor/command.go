@@ -57,7 +57,7 @@ func (o *Options) commandLine(s *serverSpec) []string {
 	start := s.Options.startOptions()
 	if o.Wanted != nil {
 		more = append(more, o.Wanted.Options...)
-		if i := slices.Index(more, "--sync"); i >= 0 && !s.hasJournal() {
+		if i := slices.Index(more, "--sync"); i >= 0 && !s.canKeepJournal() {
 			o.Log.Warn("--sync does not apply to " + s.logName() + ", because servers with " + start.Mixer + " keep nothing on disk")
 			more = slices.Delete(more, i, i+2)
 		}
@@ -75,13 +75,14 @@ func (o *Options) commandLine(s *serverSpec) []string {
 	return start.serverArgs(s.Program, s.Name, s.Port, o.Where, more)
 }
 
-// hasJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state directory.
-func (s *serverSpec) hasJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
+// canKeepJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state
+// directory.
+func (s *serverSpec) canKeepJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
 // hasOutdatedOptions reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with
 // other options than it would get now, and can be restarted without losing data.
 func (o *Options) hasOutdatedOptions(s *serverSpec) bool {
-	if o.Wanted == nil || !s.hasJournal() || !o.usesCoordinationService(s.Cluster) {
+	if o.Wanted == nil || !s.canKeepJournal() || !o.usesCoordinationService(s.Cluster) {
 		return false
 	}
 	value := func(args []string, option string) string {

@@ -30,7 +30,7 @@ func (a *Agent) stateDirsFolder() string { return filepath.Join(a.StateDir, "ser
 
 // assignStateDirectory gives a state directory to a child that needs one, before its process is started.
 func (a *Agent) assignStateDirectory(c *child, now time.Time) {
-	if c.Directory != nil || c.Cluster.Embedded || !c.hasJournal() {
+	if c.Directory != nil || c.Cluster.Embedded || !c.canKeepJournal() {
 		return
 	}
 
@@ -100,14 +100,14 @@ func (a *Agent) deleteInBackground(remove func() error) {
 // state directories, or is empty. Any goroutine may call it.
 func (a *Agent) handleCheckDirectories(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
-	if err := a.checkDirectories(); err != nil {
+	if err := a.checkStateDirectories(); err != nil {
 		problem = err.Error()
 	}
 	return mpack.AppendRaw(out, problem), nil
 }
 
-// checkDirectories returns an error if servers need state directories from the agent, and could not use them.
-func (a *Agent) checkDirectories() error {
+// checkStateDirectories returns an error if servers need state directories from the agent, and could not use them.
+func (a *Agent) checkStateDirectories() error {
 	if parseCoordinationAddress(a.Where).Embedded {
 		return nil
 	}

@@ -52,8 +52,8 @@ func (a *Agent) currentCoordinator() coord.Coordinator {
 	return nil
 }
 
-// processes returns the processes of all clusters.
-func (a *Agent) processes(ctx context.Context) ([]activity.Process, error) {
+// listClusterProcesses returns the processes of all clusters.
+func (a *Agent) listClusterProcesses(ctx context.Context) ([]activity.Process, error) {
 	if c := a.currentCoordinator(); c != nil {
 		return wanted.Processes(ctx, c)
 	}

@@ -11,7 +11,7 @@ func resumeMany(n, processors int) *testPlan {
 	p.ports = newPortPool(9198, n)
 	p.pace = newRestartPacer(processors)
 	for i := range n {
-		p.resume(&child{serverSpec: serverSpec{Program: "jubastat", Port: 9199 + i}}, noon)
+		p.resumeChild(&child{serverSpec: serverSpec{Program: "jubastat", Port: 9199 + i}}, noon)
 	}
 	return p
 }

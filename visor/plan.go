@@ -231,7 +231,7 @@ func (p *childScheduler) start(program, name string, n int, usable func(port int
 func inheritStateDirectories(fresh, replaced []*child) {
 	for _, c := range fresh {
 		for _, failed := range replaced {
-			if failed.Port == c.Port && c.hasJournal() {
+			if failed.Port == c.Port && c.canKeepJournal() {
 				c.Directory, failed.Directory = failed.Directory, nil
 			}
 		}
@@ -486,9 +486,9 @@ func (c *child) makeTimesMonotonic(now time.Time) {
 	}
 }
 
-// resume adds c to p.children, and schedules its immediate start. c is a child of the previous agent whose process
+// resumeChild adds c to p.children, and schedules its immediate start. c is a child of the previous agent whose process
 // ended when that agent did.
-func (p *childScheduler) resume(c *child, now time.Time) {
+func (p *childScheduler) resumeChild(c *child, now time.Time) {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.PID, c.StartTime = 0, 0
@@ -498,7 +498,7 @@ func (p *childScheduler) resume(c *child, now time.Time) {
 // dropChild removes c from p.children, and frees its port. It returns the action that disposes of the child's files.
 func (p *childScheduler) dropChild(c *child) []childAction {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
-	p.ports.put(c.Port)
+	p.ports.returnPort(c.Port)
 	p.ports.rememberLastUser(releasedPort{c.Program, c.Name, c.Port, c.Leaves})
 	return []childAction{{releaseFiles, c}}
 }

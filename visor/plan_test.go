@@ -186,7 +186,7 @@ func TestPorts(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 	for _, port := range got {
-		p.put(port)
+		p.returnPort(port)
 	}
 	clear(taken)
 	if port, _ := p.takeNext(free); port > 9214 {

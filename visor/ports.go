@@ -28,7 +28,7 @@ type portPool struct {
 func newPortPool(agent, capacity int) portPool {
 	p := portPool{capacity: capacity, lastRegularPort: agent + capacity}
 	for port := agent + 1; port <= min(p.lastRegularPort+sparePorts, maxPort); port++ {
-		p.put(port)
+		p.returnPort(port)
 	}
 	return p
 }
@@ -52,8 +52,8 @@ func (p *portPool) takeNext(usable func(port int) bool) (int, bool) {
 	return 0, false
 }
 
-// put returns port to the pool.
-func (p *portPool) put(port int) {
+// returnPort returns port to the pool.
+func (p *portPool) returnPort(port int) {
 	if port <= p.lastRegularPort {
 		p.free = append(p.free, port)
 	} else {
@@ -63,12 +63,12 @@ func (p *portPool) put(port int) {
 
 // markUsed records that a child has a port.
 func (p *portPool) markUsed(port int) {
-	p.remove(port)
+	p.removeFromQueues(port)
 	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f releasedPort) bool { return f.Port == port })
 }
 
-// remove removes a port from the free ones.
-func (p *portPool) remove(port int) {
+// removeFromQueues removes a port from the free ones.
+func (p *portPool) removeFromQueues(port int) {
 	is := func(other int) bool { return other == port }
 	p.free = slices.DeleteFunc(p.free, is)
 	p.spare = slices.DeleteFunc(p.spare, is)
@@ -102,7 +102,7 @@ func (p *portPool) takeForCluster(program, name string, usable func(port int) bo
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {
 			if f == (releasedPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
-				p.remove(f.Port)
+				p.removeFromQueues(f.Port)
 				return f.Port, true
 			}
 		}

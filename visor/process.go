@@ -69,7 +69,7 @@ func findProcess(c *child) *childProcess {
 	p := &childProcess{pid: pid, pidfd: openPidfd(pid)}
 	startTime, err := startTime(pid)
 	if err != nil || c.PID != 0 && startTime != c.StartTime || !runsCommand(pid, c.Args) {
-		p.release()
+		p.closeHandles()
 		return nil
 	}
 	p.startTime = startTime
@@ -153,8 +153,8 @@ func (p *childProcess) signal(s syscall.Signal) error {
 	return err
 }
 
-// release frees the agent's handles of the process, which may continue to run.
-func (p *childProcess) release() {
+// closeHandles frees the agent's handles of the process, which may continue to run.
+func (p *childProcess) closeHandles() {
 	if p.pidfd != nil {
 		p.pidfd.close()
 	}

@@ -24,7 +24,7 @@ func runScript(t *testing.T, script string, polled bool) *childProcess {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.release)
+	t.Cleanup(p.closeHandles)
 
 	if polled && p.pidfd != nil {
 		p.pidfd.close()

@@ -99,19 +99,19 @@ func (r *configTool) execute(ctx context.Context, c coord.Coordinator) error {
 	}
 	switch *r.command {
 	case "write":
-		return r.write(ctx, c)
+		return r.writeConfig(ctx, c)
 	case "read":
-		return r.read(ctx, c)
+		return r.printConfig(ctx, c)
 	case "delete":
-		return r.delete(ctx, c)
+		return r.deleteConfig(ctx, c)
 	default:
-		return r.list(ctx, c)
+		return r.listConfigs(ctx, c)
 	}
 }
 
-// write stores a configuration after checking only its JSON syntax. Its keys and values are checked by the servers when
-// they start.
-func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
+// writeConfig stores a configuration after checking only its JSON syntax. Its keys and values are checked by the
+// servers when they start.
+func (r *configTool) writeConfig(ctx context.Context, c coord.Coordinator) error {
 	if err := coord.Prepare(ctx, c, *r.typ, *r.name); err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
 	return nil
 }
 
-func (r *configTool) read(ctx context.Context, c coord.Coordinator) error {
+func (r *configTool) printConfig(ctx context.Context, c coord.Coordinator) error {
 	cluster, err := wanted.Resolve(ctx, c, *r.typ, *r.name)
 	if err != nil {
 		return err
@@ -152,7 +152,7 @@ func (r *configTool) read(ctx context.Context, c coord.Coordinator) error {
 	return r.print(string(text))
 }
 
-func (r *configTool) delete(ctx context.Context, c coord.Coordinator) error {
+func (r *configTool) deleteConfig(ctx context.Context, c coord.Coordinator) error {
 	if err := coord.DeleteConfig(ctx, c, *r.typ, *r.name); err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (r *configTool) delete(ctx context.Context, c coord.Coordinator) error {
 	return nil
 }
 
-func (r *configTool) list(ctx context.Context, c coord.Coordinator) error {
+func (r *configTool) listConfigs(ctx context.Context, c coord.Coordinator) error {
 	all, err := coord.ListConfigs(ctx, c)
 	if err != nil {
 		return err

@@ -124,10 +124,10 @@ func TestJubaconfigLocked(t *testing.T) {
 		r := &configTool{typ: ptr("classifier"), name: ptr("c"), file: &path}
 		tool := x.fake.Open()
 		defer tool.Close()
-		if err := r.write(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
+		if err := r.writeConfig(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
 			t.Errorf("write: %v", err)
 		}
-		if err := r.delete(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
+		if err := r.deleteConfig(t.Context(), tool); err == nil || err.Error() != "any user is using config?" {
 			t.Errorf("delete: %v", err)
 		}
 	})

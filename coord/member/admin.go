@@ -65,7 +65,7 @@ func (s *Survey) fetchStatesOfAllKnownSlots(ctx context.Context, client *http.Cl
 		answers, failures := fetchSlotStatesAndErrors(ctx, client, asking)
 		maps.Copy(s.Answers, answers)
 		maps.Copy(s.failures, failures)
-		s.Asked = slices.Compact(sortAddresses(slices.Concat(s.Asked, asking)))
+		s.Asked = slices.Compact(parseAndSortAddresses(slices.Concat(s.Asked, asking)))
 		asking = nil
 		for _, a := range s.Answers {
 			for _, address := range a.mentionedSlots() {
@@ -90,7 +90,7 @@ func (a *Answer) mentionedSlots() (addresses []string) {
 		addresses = append(addresses, a.Record.Wanted...)
 	}
 	if a.Member != nil {
-		addresses = append(addresses, a.Member.Ensemble.memberSlots()...)
+		addresses = append(addresses, a.Member.Ensemble.desiredMemberSlots()...)
 	}
 	return addresses
 }
@@ -208,7 +208,7 @@ func (s *Survey) planChange(add, remove []string) ([]string, error) {
 	if len(gone) > 0 && len(stay) > 0 && 2*len(up) <= len(stay) {
 		return nil, fmt.Errorf("without %s there would be no majority: of %s only %d answer", joinAddresses(gone), joinAddresses(stay), len(up))
 	}
-	return sortAddresses(wanted), nil
+	return parseAndSortAddresses(wanted), nil
 }
 
 // encryptTimeout is the timeout for switching one member to TLS. The others may have

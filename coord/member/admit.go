@@ -112,8 +112,8 @@ func (h *slotHost) handleJoinConfirmation(w http.ResponseWriter, r *http.Request
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// verify calls slot back, and returns an error unless it confirms that it has sent the join request a.
-func (a *joinRequest) verify(ctx context.Context, slot Slot, client *http.Client) error {
+// confirmWithSender calls slot back, and returns an error unless it confirms that it has sent the join request a.
+func (a *joinRequest) confirmWithSender(ctx context.Context, slot Slot, client *http.Client) error {
 	defer client.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(ctx, joinConfirmTimeout)
 	defer cancel()
@@ -166,7 +166,7 @@ func (f *clientPortServer) admitSlot(ctx context.Context, a joinRequest) (*joinR
 
 	// Adding a member removes any earlier member at the same address, so a forged or stale request must be refused
 	// first.
-	if err := a.verify(ctx, slot, newSlotHTTPClient(f.certs, !e.Encrypted)); err != nil {
+	if err := a.confirmWithSender(ctx, slot, newSlotHTTPClient(f.certs, !e.Encrypted)); err != nil {
 		return nil, fmt.Errorf("%s does not confirm the request: %w", slot, err)
 	}
 	f.addMemberMu.Lock() // etcd may ignore a change of membership while another is in progress

@@ -122,7 +122,7 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress strin
 		}
 		var e Ensemble
 		for _, kv := range resp.Kvs {
-			e.parseKeys(map[string]string{etcd.MembersKey: string(kv.Value)})
+			e.fillFromEtcdKeys(map[string]string{etcd.MembersKey: string(kv.Value)})
 		}
 		wanted := slices.Clone(e.Wanted)
 		i := slices.Index(wanted, oldAddress)
@@ -131,7 +131,7 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress strin
 			return err
 		}
 		wanted[i] = newSlot.String()
-		if err := c.setDesiredVoters(ctx, e.Wanted, sortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
+		if err := c.setDesiredVoters(ctx, e.Wanted, parseAndSortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
 			return err
 		}
 	}

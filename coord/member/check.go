@@ -44,7 +44,7 @@ func (s *Survey) Check() []Problem {
 			up++
 		}
 	}
-	for _, w := range e.memberSlots() {
+	for _, w := range e.desiredMemberSlots() {
 		if p := s.diagnoseSlot(w); p != (Problem{}) {
 			problems = append(problems, p)
 		}

@@ -40,7 +40,7 @@ func (s *Survey) Chosen() (slots []Slot) {
 	if s.Ensemble == nil || s.Ensemble.Voters == 0 {
 		return nil
 	}
-	for _, address := range s.Ensemble.memberSlots() {
+	for _, address := range s.Ensemble.desiredMemberSlots() {
 		if slot, err := parseSlot(address); err == nil {
 			slots = append(slots, slot)
 		}

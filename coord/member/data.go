@@ -202,7 +202,7 @@ func rewritePeerAddresses(dir string, peers map[ID]string) (err error) {
 			state.Voters = append(state.Voters, uint64(id))
 		}
 		if peer := peers[ID(id)]; peer != "" {
-			m.PeerURLs = []string{peerURL(peer, isEncrypted([]*membership.Member{m}))}
+			m.PeerURLs = []string{peerURL(peer, allMembersUseTLS([]*membership.Member{m}))}
 			members.MustSaveMemberToBackend(m)
 		}
 	}

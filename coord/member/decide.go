@@ -80,9 +80,9 @@ type memberDecision struct {
 	onlyIfSoleVoter bool
 }
 
-// decideStep returns what to do next with the local etcd member, given the observed state s. The first case that
-// applies wins. Unusable data are first moved aside, and a later step then joins the ensemble as a new member.
-func decideStep(s observedState) memberDecision {
+// decideMemberAction returns what to do next with the local etcd member, given the observed state s. The first case
+// that applies wins. Unusable data are first moved aside, and a later step then joins the ensemble as a new member.
+func decideMemberAction(s observedState) memberDecision {
 	r := s.record
 	if r != nil {
 		if e := s.successorEnsemble(); e != nil {
@@ -100,7 +100,7 @@ func decideStep(s observedState) memberDecision {
 			return memberDecision{slotAction: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
 		case e != nil && e.member(r.Member) == nil:
 			return memberDecision{slotAction: actionSetAside, reason: "this slot's member was removed from the ensemble"}
-		case forming && s.isMajorityLost():
+		case forming && s.isMajorityLostWhileForming():
 			return memberDecision{slotAction: actionDiscardMembership, reason: "most members of the ensemble were lost before it opened"}
 		case forming && s.shouldAbandonEnsemble():
 			return memberDecision{slotAction: actionDiscardMembership, onlyIfSoleVoter: true, reason: "the list of slots has changed, or another slot has founded an ensemble"}
@@ -193,10 +193,10 @@ func (s observedState) hasQuorumWithoutLocalMember() bool {
 	return 2*others > len(voters)
 }
 
-// isMajorityLost reports whether this slot's ensemble, which is still forming, can never get a majority again. That is
-// certain if all its intended voters that are in s.initialSlots answer, none of the intended voters has joined it
-// permanently, and no member of theirs, nor the local member, could be elected leader.
-func (s observedState) isMajorityLost() bool {
+// isMajorityLostWhileForming reports whether this slot's ensemble, which is still forming, can never get a majority
+// again. That is certain if all its intended voters that are in s.initialSlots answer, none of the intended voters has
+// joined it permanently, and no member of theirs, nor the local member, could be elected leader.
+func (s observedState) isMajorityLostWhileForming() bool {
 	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canBeElectedLeader(own) {
 		return false
 	}

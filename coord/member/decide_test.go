@@ -335,7 +335,7 @@ func TestDecide(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := decideStep(c.observedState)
+			got := decideMemberAction(c.observedState)
 			if got.slotAction != c.want || got.onlyIfSoleVoter != c.alone || !strings.Contains(got.reason, c.reason) || c.reason == "" && got.reason != "" {
 				t.Errorf("%s (alone: %v) because %q, want %s (alone: %v) because %q", got.slotAction, got.onlyIfSoleVoter, got.reason, c.want, c.alone, c.reason)
 			}
@@ -351,7 +351,7 @@ func TestJoinChoosesEnsemble(t *testing.T) {
 	foreign := Ensemble{ID: other, Serves: true, Open: true, Wanted: []string{slotA}, Members: []Member{voter(1, slotA)}}
 	s := observedState{self: slotB, initialSlots: abc, answers: answers{
 		slotA: running(permanent(1).of(other, slotA), foreign), slotC: running(permanent(3), serves(all3()...))}}
-	if got := decideStep(s); got.slotAction != actionJoin || got.ensemble.ID != old {
+	if got := decideMemberAction(s); got.slotAction != actionJoin || got.ensemble.ID != old {
 		t.Errorf("%s %+v, want to join the ensemble that wants the slot", got.slotAction, got.ensemble)
 	}
 }

@@ -45,9 +45,9 @@ type maintenanceTask struct {
 	desiredMembership
 }
 
-// nextTask returns the next step of maintenance on the ensemble, given the observed state s. The local member must be
-// running.
-func nextTask(s observedState) maintenanceTask {
+// nextMaintenanceTask returns the next step of maintenance on the ensemble, given the observed state s. The local
+// member must be running.
+func nextMaintenanceTask(s observedState) maintenanceTask {
 	m := s.answers[s.self].Member
 	e := &m.Ensemble
 	self := e.member(m.ID)

@@ -173,7 +173,7 @@ func TestNext(t *testing.T) {
 			s.record.Address = s.self
 			maps.Copy(s.answers, c.others)
 			s.answers[s.self] = c.own
-			if got := nextTask(s); got != c.want {
+			if got := nextMaintenanceTask(s); got != c.want {
 				t.Errorf("%+v, want %+v", got, c.want)
 			}
 		})
@@ -184,7 +184,7 @@ func TestNext(t *testing.T) {
 func TestNextAfterMove(t *testing.T) {
 	own := running(permanent(1, all3()...), confirmed(all3()...))
 	s := observedState{self: "10.1.0.1:2379", record: own.Record, hasData: true, answers: answers{"10.1.0.1:2379": own}}
-	if got, want := nextTask(s), (maintenanceTask{taskKind: taskUpdateLocalAddress, member: 1}); got != want {
+	if got, want := nextMaintenanceTask(s), (maintenanceTask{taskKind: taskUpdateLocalAddress, member: 1}); got != want {
 		t.Errorf("%s %s, want %s %s", got.taskKind, got.member, want.taskKind, want.member)
 	}
 }
@@ -200,11 +200,11 @@ func TestNextAfterBothMoved(t *testing.T) {
 	}}
 	s.record = s.answers[slotA].Record
 	s.record.Address = slotA
-	if got, want := nextTask(s), (maintenanceTask{taskKind: taskCorrectPeerAddress, member: 2, peerAddr: all3()[1].Peer}); got != want {
+	if got, want := nextMaintenanceTask(s), (maintenanceTask{taskKind: taskCorrectPeerAddress, member: 2, peerAddr: all3()[1].Peer}); got != want {
 		t.Errorf("%s %s %s, want %s %s %s", got.taskKind, got.member, got.peerAddr, want.taskKind, want.member, want.peerAddr)
 	}
 	s.answers[slotA].Member.Ensemble.Members[1].Peer = all3()[1].Peer
-	if got := nextTask(s); got.taskKind != taskCorrectPeerAddress || got.member != 1 {
+	if got := nextMaintenanceTask(s); got.taskKind != taskCorrectPeerAddress || got.member != 1 {
 		t.Errorf("then %s %s, want locate 1", got.taskKind, got.member)
 	}
 }

@@ -67,8 +67,8 @@ func (e *Ensemble) voters() (voters []Member) {
 
 func (e *Ensemble) wantsVoterAt(address string) bool { return slices.Contains(e.Wanted, address) }
 
-// memberSlots returns all addresses that should have a member: those in e.Wanted, and e.Learner.
-func (e *Ensemble) memberSlots() []string {
+// desiredMemberSlots returns all addresses that should have a member: those in e.Wanted, and e.Learner.
+func (e *Ensemble) desiredMemberSlots() []string {
 	if e.Learner == "" || e.wantsVoterAt(e.Learner) {
 		return e.Wanted
 	}
@@ -77,7 +77,7 @@ func (e *Ensemble) memberSlots() []string {
 
 // wantsMemberAt reports whether the ensemble should have a member at address, either a voter or the learner.
 func (e *Ensemble) wantsMemberAt(address string) bool {
-	return slices.Contains(e.memberSlots(), address)
+	return slices.Contains(e.desiredMemberSlots(), address)
 }
 
 // areAllVotersPermanent reports whether every address in e.Wanted has a voter that has confirmed that it has

@@ -84,16 +84,16 @@ type memberFolderLock struct{ file *os.File }
 // ensureLockable creates the folder if necessary, and checks that this process can open the folder's lock file. If the
 // process lacks the permission, the error wraps fs.ErrPermission.
 func (f memberFolder) ensureLockable() error {
-	l, err := f.openLock()
+	l, err := f.openLockFile()
 	if err != nil {
 		return err
 	}
 	return l.file.Close()
 }
 
-// openLock opens the file to lock, and creates the folder if necessary. The
+// openLockFile opens the file to lock, and creates the folder if necessary. The
 // error wraps fs.ErrPermission if this process lacks the permission.
-func (f memberFolder) openLock() (*memberFolderLock, error) {
+func (f memberFolder) openLockFile() (*memberFolderLock, error) {
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return nil, fmt.Errorf("create the slot's directory: %w", asPermissionError(err))
 	}
@@ -115,7 +115,7 @@ func asPermissionError(err error) error {
 // acquireLock returns the lock once no other process has it.
 func (f memberFolder) acquireLock(ctx context.Context) (*memberFolderLock, error) {
 	for {
-		l, err := f.openLock()
+		l, err := f.openLockFile()
 		if err != nil {
 			return nil, err
 		}

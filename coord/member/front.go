@@ -94,12 +94,12 @@ func newClientPortServer(server *etcdserver.EtcdServer, u *spaceReclaimer, l lau
 }
 
 func (f *clientPortServer) serve(l net.Listener) {
-	f.listener = newTLSListener(l, f.certs, func() bool { return isEncrypted(f.server.Cluster().Members()) })
+	f.listener = newAuthenticatingListener(l, f.certs, func() bool { return allMembersUseTLS(f.server.Cluster().Members()) })
 	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
 	own, web, api := m.Match(matchSecret(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
 	// Each of these goroutines ends when the listener is closed.
-	f.wg.Go(func() { _ = f.privilegedServer.Serve(secretListener{own, len(f.launch.Secret)}) })
+	f.wg.Go(func() { _ = f.privilegedServer.Serve(secretStrippingListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
 	f.wg.Go(func() { _ = f.grpc.Serve(api) })
 	f.wg.Go(func() { _ = m.Serve() })
@@ -165,7 +165,7 @@ func (f *clientPortServer) enforceWriteLimits(ctx context.Context, req any) erro
 	}
 	var host netip.Addr
 	if p, ok := peer.FromContext(ctx); ok {
-		host = hostOf(p.Addr)
+		host = ipAddressOf(p.Addr)
 	}
 	if err := f.writeLimiter.wait(ctx, host, size); err != nil {
 		return err
@@ -190,7 +190,7 @@ func (f *clientPortServer) authorize(ctx context.Context, method string, req any
 	if isPublicCall(method, req) {
 		return nil
 	}
-	if p, ok := peer.FromContext(ctx); ok && isTrusted(p.Addr) {
+	if p, ok := peer.FromContext(ctx); ok && isLocalOrAuthenticated(p.Addr) {
 		return nil
 	}
 	what := path.Base(method)
@@ -266,7 +266,7 @@ func (f *clientPortServer) readEnsemble(ctx context.Context) Ensemble {
 	ctx, cancel := context.WithTimeout(ctx, quorumReadTimeout)
 	defer cancel()
 	all := &pb.RangeRequest{Key: []byte(etcd.EnsembleKeys), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(etcd.EnsembleKeys))}
-	e := Ensemble{ID: ID(f.server.Cluster().ID()), Encrypted: f.certs != nil && isEncrypted(f.server.Cluster().Members())}
+	e := Ensemble{ID: ID(f.server.Cluster().ID()), Encrypted: f.certs != nil && allMembersUseTLS(f.server.Cluster().Members())}
 	var resp *pb.RangeResponse
 	err := f.checkReady()
 	if err == nil {
@@ -283,22 +283,22 @@ func (f *clientPortServer) readEnsemble(ctx context.Context) Ensemble {
 		for _, kv := range resp.Kvs {
 			keys[string(kv.Key)] = string(kv.Value)
 		}
-		e.parseKeys(keys)
+		e.fillFromEtcdKeys(keys)
 	}
 	for _, m := range f.server.Cluster().Members() {
 		if len(m.PeerURLs) == 0 {
 			continue
 		}
-		peer := peerAddress(m.PeerURLs[0])
+		peer := hostPortOfPeerURL(m.PeerURLs[0])
 		e.Members = append(e.Members, Member{
-			ID: ID(m.ID), Peer: peer, Learner: m.IsLearner, Address: e.addressOf(ID(m.ID), peer),
+			ID: ID(m.ID), Peer: peer, Learner: m.IsLearner, Address: e.clientAddressOfMember(ID(m.ID), peer),
 		})
 	}
 	return e
 }
 
-// parseKeys fills in the fields of e that are stored in etcd, from keys, which maps etcd keys to their values.
-func (e *Ensemble) parseKeys(keys map[string]string) {
+// fillFromEtcdKeys fills in the fields of e that are stored in etcd, from keys, which maps etcd keys to their values.
+func (e *Ensemble) fillFromEtcdKeys(keys map[string]string) {
 	_, e.Open = keys[openKey]
 	if wanted := keys[etcd.MembersKey]; wanted != "" {
 		e.Wanted = strings.Split(wanted, ",")
@@ -316,14 +316,14 @@ func (e *Ensemble) parseKeys(keys map[string]string) {
 	}
 }
 
-// addressOf returns the client address of the member id, whose peer address is peer. It prefers the address in
-// e.Confirmed, and then the slot in e.memberSlots that has this peer address. If there is neither, it assumes that the
-// client port is the peer port minus one.
-func (e *Ensemble) addressOf(id ID, peer string) string {
+// clientAddressOfMember returns the client address of the member id, whose peer address is peer. It prefers the address
+// in e.Confirmed, and then the slot in e.desiredMemberSlots that has this peer address. If there is neither, it assumes
+// that the client port is the peer port minus one.
+func (e *Ensemble) clientAddressOfMember(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address
 	}
-	slots := e.memberSlots()
+	slots := e.desiredMemberSlots()
 	i := slices.IndexFunc(slots, func(w string) bool {
 		s, err := parseSlot(w)
 		return err == nil && s.peerAddr() == peer

@@ -40,9 +40,9 @@ type authenticatingListener struct {
 	wg   sync.WaitGroup
 }
 
-// newTLSListener wraps l in an authenticatingListener, which checks the certificates of clients. If certs is nil, it
-// returns l itself.
-func newTLSListener(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
+// newAuthenticatingListener wraps l in an authenticatingListener, which checks the certificates of clients. If certs is
+// nil, it returns l itself.
+func newAuthenticatingListener(l net.Listener, certs *cert.Folder, encrypted func() bool) net.Listener {
 	if certs == nil {
 		return l
 	}
@@ -189,8 +189,9 @@ type authenticatedConn struct {
 	lastVerified atomic.Int64
 }
 
-// verify checks the certificate again, at most once a second, and closes the connection if it is no longer valid.
-func (c *authenticatedConn) verify() error {
+// recheckCertificate checks the certificate again, at most once a second, and closes the connection if it is no longer
+// valid.
+func (c *authenticatedConn) recheckCertificate() error {
 	now, last := int64(time.Since(c.openedAt)), c.lastVerified.Load()
 	if now-last < int64(time.Second) || !c.lastVerified.CompareAndSwap(last, now) {
 		return nil
@@ -204,7 +205,7 @@ func (c *authenticatedConn) verify() error {
 
 // Read implements net.Conn.
 func (c *authenticatedConn) Read(p []byte) (int, error) {
-	if err := c.verify(); err != nil {
+	if err := c.recheckCertificate(); err != nil {
 		return 0, err
 	}
 	return c.Conn.Read(p)
@@ -212,7 +213,7 @@ func (c *authenticatedConn) Read(p []byte) (int, error) {
 
 // Write implements net.Conn.
 func (c *authenticatedConn) Write(p []byte) (int, error) {
-	if err := c.verify(); err != nil {
+	if err := c.recheckCertificate(); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(p)

@@ -75,9 +75,9 @@ func rangeOverlapsPrefixes(prefixes []string, key, end []byte) bool {
 	})
 }
 
-// isTrusted reports whether a connection comes from this machine, or from a node
+// isLocalOrAuthenticated reports whether a connection comes from this machine, or from a node
 // that has shown its certificate.
-func isTrusted(from net.Addr) bool {
+func isLocalOrAuthenticated(from net.Addr) bool {
 	if _, ok := from.(authenticatedAddr); ok {
 		return true
 	}
@@ -85,7 +85,7 @@ func isTrusted(from net.Addr) bool {
 
 	// If the interfaces cannot be listed, only loopback addresses are trusted.
 	m.interfaceAddrs, _ = interfaceAddresses()
-	return m.hasAddr(hostOf(from))
+	return m.hasAddr(ipAddressOf(from))
 }
 
 // interfaceAddresses returns the addresses of this machine's interfaces.

@@ -63,12 +63,12 @@ func TestIsTrusted(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, address := range own {
-		if !isTrusted(&net.TCPAddr{IP: address.AsSlice(), Port: 1}) {
+		if !isLocalOrAuthenticated(&net.TCPAddr{IP: address.AsSlice(), Port: 1}) {
 			t.Errorf("%s is not this machine's", address)
 		}
 	}
 	for text, want := range map[string]bool{"127.0.0.1": true, "::1": true, "::ffff:127.0.0.1": true, "203.0.113.1": false, "2001:db8::1": false} {
-		if got := isTrusted(&net.TCPAddr{IP: net.ParseIP(text)}); got != want {
+		if got := isLocalOrAuthenticated(&net.TCPAddr{IP: net.ParseIP(text)}); got != want {
 			t.Errorf("%s: own %v", text, got)
 		}
 	}

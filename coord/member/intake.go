@@ -83,8 +83,8 @@ func (w *writeLimiter) limiterFor(host netip.Addr) *rate.Limiter {
 	return l
 }
 
-// hostOf returns the IP address of a connection's other end.
-func hostOf(from net.Addr) netip.Addr {
+// ipAddressOf returns the IP address of a connection's other end.
+func ipAddressOf(from net.Addr) netip.Addr {
 	if node, ok := from.(authenticatedAddr); ok {
 		from = node.Addr
 	}

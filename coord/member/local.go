@@ -122,9 +122,9 @@ func (m localAddresses) remoteHosts(slots []Slot) []string {
 	return hosts
 }
 
-// localSlots finds the slots that this machine may host: its slots in c.Slots, and slots that it has hosted for the
-// same ensemble before. It creates their folders, and sets c.Dir to DefaultDir if c.Dir is empty.
-func (c *Config) localSlots(ctx context.Context) ([]localSlot, error) {
+// prepareLocalSlots finds the slots that this machine may host: its slots in c.Slots, and slots that it has hosted for
+// the same ensemble before. It creates their folders, and sets c.Dir to DefaultDir if c.Dir is empty.
+func (c *Config) prepareLocalSlots(ctx context.Context) ([]localSlot, error) {
 	if c.SlotFlag == SlotNone {
 		return nil, nil
 	}

@@ -78,9 +78,9 @@ func (s observedState) currentPeerAddresses() map[ID]string {
 // maxFormerAddresses is the largest number of addresses in Record.Former.
 const maxFormerAddresses = 100
 
-// updateRecord returns a copy of r that is updated with the state of the ensemble in the member's status m. It returns
-// r unchanged if that state may be outdated.
-func updateRecord(r Record, m *Status) Record {
+// recordUpdatedFromStatus returns a copy of r that is updated with the state of the ensemble in the member's status m.
+// It returns r unchanged if that state may be outdated.
+func recordUpdatedFromStatus(r Record, m *Status) Record {
 	e := &m.Ensemble
 	if !e.Serves || len(e.Wanted) == 0 {
 		return r

@@ -80,7 +80,7 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()
-	h.downSince = s.updateDownTimes(e, h.downSince, now)
+	h.downSince = s.downSinceBySlot(e, h.downSince, now)
 	for slot, since := range h.downSince {
 		if now.Sub(since) >= h.replaceAfter {
 			s.lostSlots = append(s.lostSlots, slot)
@@ -109,11 +109,11 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 	maps.Copy(s.answers, fetchSlotStates(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// updateDownTimes returns a map with each address that should have a member of e but has no running one. The value is
+// downSinceBySlot returns a map with each address that should have a member of e but has no running one. The value is
 // the time at which the address was first seen in that state. The argument before is the result of the previous call.
-func (s observedState) updateDownTimes(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
+func (s observedState) downSinceBySlot(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
-	for _, slot := range e.memberSlots() {
+	for _, slot := range e.desiredMemberSlots() {
 		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {
 			continue
 		}

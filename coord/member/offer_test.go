@@ -46,7 +46,7 @@ func (m *machines) placed(learner int, voters ...int) time.Duration {
 			return false
 		}
 		settled, _ := s.Settled()
-		return settled && len(s.Ensemble.Members) == len(s.Ensemble.memberSlots())
+		return settled && len(s.Ensemble.Members) == len(s.Ensemble.desiredMemberSlots())
 	})
 	m.t.Logf("voters %s, learner %q: after %v", String(want), copied, took.Round(time.Millisecond))
 	return took

@@ -44,15 +44,15 @@ func matchSecret(secret string) cmux.Matcher {
 	}
 }
 
-// A secretListener accepts connections that are known to begin with the secret that grants privileged access to the
-// member. It discards that secret, which has secretLength bytes.
-type secretListener struct {
+// A secretStrippingListener accepts connections that are known to begin with the secret that grants privileged access
+// to the member. It discards that secret, which has secretLength bytes.
+type secretStrippingListener struct {
 	net.Listener
 	secretLength int
 }
 
 // Accept implements net.Listener.
-func (l secretListener) Accept() (net.Conn, error) {
+func (l secretStrippingListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
 		// The matcher has only peeked at the secret. Discard it, so that gRPC does not read it.

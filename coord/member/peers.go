@@ -34,14 +34,14 @@ func peerURL(address string, encrypted bool) string {
 	return "http://" + address
 }
 
-// peerAddress returns the host:port part of a peer URL.
-func peerAddress(peer string) string {
+// hostPortOfPeerURL returns the host:port part of a peer URL.
+func hostPortOfPeerURL(peer string) string {
 	_, address, _ := strings.Cut(peer, "://")
 	return address
 }
 
-// isEncrypted reports whether members use TLS among themselves.
-func isEncrypted(members []*membership.Member) bool {
+// allMembersUseTLS reports whether members use TLS among themselves.
+func allMembersUseTLS(members []*membership.Member) bool {
 	return !slices.ContainsFunc(members, func(m *membership.Member) bool {
 		return slices.ContainsFunc(m.PeerURLs, func(u string) bool { return !strings.HasPrefix(u, "https://") })
 	})
@@ -87,7 +87,7 @@ func servePeers(server *etcdserver.EtcdServer, l launchSpec, certs *cert.Folder)
 		defer close(p.done)
 
 		// Serve returns when stop closes the server.
-		_ = p.http.Serve(newTLSListener(port, certs, func() bool { return isEncrypted(server.Cluster().Members()) }))
+		_ = p.http.Serve(newAuthenticatingListener(port, certs, func() bool { return allMembersUseTLS(server.Cluster().Members()) }))
 	}()
 	return p, nil
 }

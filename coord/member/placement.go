@@ -109,7 +109,7 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 		now.learner = available[0]
 		return now
 	}
-	now.wanted = joinAddresses(sortAddresses(wanted))
+	now.wanted = joinAddresses(parseAndSortAddresses(wanted))
 	if len(wanted) > 1 {
 		now.learner = ""
 	}

@@ -194,7 +194,7 @@ func (c *cluster) follow(t *rapid.T) {
 		for _, m := range c.Members {
 			c.Confirmed[m.ID] = m.Address
 		}
-		task := nextTask(s)
+		task := nextMaintenanceTask(s)
 		switch task.taskKind {
 		case taskPromoteLearner:
 			c.member(task.member).Learner = false

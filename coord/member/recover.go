@@ -75,7 +75,7 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 	}
 	slot := local[0].Slot
 	f := folderOf(config.Dir, slot)
-	if err := rebuildEnsemble(ctx, f, slot, rebuildSource{database: file}, sortedAddresses(config.Slots), s.knownEnsembles(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, slot, rebuildSource{database: file}, sortedAddresses(config.Slots), s.knownEnsembleIDs(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return slot.String(), nil
@@ -83,7 +83,7 @@ func Restore(ctx context.Context, config Config, file string, force bool) (strin
 
 // requireLocalSlots returns the addresses at which this machine can host etcd members, or an error if there is none.
 func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
-	local, err := c.localSlots(ctx)
+	local, err := c.prepareLocalSlots(ctx)
 	if err == nil && len(local) == 0 {
 		err = fmt.Errorf("this machine has none of the slots %s; run this on one that has", String(c.Slots))
 	}
@@ -106,8 +106,8 @@ func (s *Survey) hasStoredModelConfigs(ctx context.Context) (bool, error) {
 	return resp.Count > 0, nil
 }
 
-// knownEnsembles returns the ids of all ensembles that s.Answers and the membership file in f mention.
-func (s *Survey) knownEnsembles(f memberFolder) (ids []ID) {
+// knownEnsembleIDs returns the ids of all ensembles that s.Answers and the membership file in f mention.
+func (s *Survey) knownEnsembleIDs(f memberFolder) (ids []ID) {
 	records := []*Record{}
 	if r, _ := readRecord(string(f)); r != nil {
 		records = append(records, r)
@@ -155,10 +155,10 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	// If the surviving member was only a learner, its address is not in the list of voters. Add it, because it gets the
 	// new ensemble's first voter.
 	if address := best.slot.String(); !slices.Contains(wanted, address) {
-		wanted = sortAddresses(append(wanted, address))
+		wanted = parseAndSortAddresses(append(wanted, address))
 	}
 	f := folderOf(config.Dir, best.slot)
-	if err := rebuildEnsemble(ctx, f, best.slot, rebuildSource{memberDir: f.dataDir(), member: best.record.Member}, wanted, s.knownEnsembles(f), config.TLS != nil); err != nil {
+	if err := rebuildEnsemble(ctx, f, best.slot, rebuildSource{memberDir: f.dataDir(), member: best.record.Member}, wanted, s.knownEnsembleIDs(f), config.TLS != nil); err != nil {
 		return "", err
 	}
 	return best.slot.String(), nil

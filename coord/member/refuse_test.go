@@ -38,7 +38,7 @@ func TestWaitingNamesInsecure(t *testing.T) {
 		h := &slotHost{Slot: parse(t, self)[0]}
 		h.insecure = insecure
 		h.logger = quiet()
-		if _, err := h.takeStep(t.Context(), observedState{self: self, initialSlots: []string{self, other}}); err != nil {
+		if _, err := h.decideAndApplyMemberAction(t.Context(), observedState{self: self, initialSlots: []string{self, other}}); err != nil {
 			t.Fatal(err)
 		}
 

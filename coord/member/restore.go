@@ -92,7 +92,7 @@ func rebuildEnsemble(ctx context.Context, f memberFolder, slot Slot, source rebu
 		}
 		return resetEnsembleKeys(ctx, c, r)
 	}
-	if err := editDatabase(ctx, old, slot, r, force, database, change); err != nil {
+	if err := writeEditedDatabase(ctx, old, slot, r, force, database, change); err != nil {
 		return err
 	}
 	if err := restoreDatabase(database, filepath.Join(fresh, "etcd"), slot, r); err != nil {
@@ -121,7 +121,7 @@ func WriteDatabase(ctx context.Context, path string, keys map[string]string) (er
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	slot := Slot{Host: "localhost", Port: 2379, PeerPort: 2380} // a placeholder address, at which nothing listens
-	return editDatabase(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
+	return writeEditedDatabase(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
 		for key, value := range keys {
 			if _, err := c.Put(ctx, key, value); err != nil {
 				return err
@@ -166,10 +166,10 @@ func restoreDatabase(database, dir string, slot Slot, r Record) error {
 	})
 }
 
-// editDatabase starts a member from the data in dir without opening any port, calls change with a client of that
+// writeEditedDatabase starts a member from the data in dir without opening any port, calls change with a client of that
 // member, and saves the member's database to the file outPath. If force is set, the member becomes the only member of
 // its ensemble (etcd's force-new-cluster).
-func editDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, outPath string, change func(*clientv3.Client) error) (err error) {
+func writeEditedDatabase(ctx context.Context, dir string, slot Slot, r Record, force bool, outPath string, change func(*clientv3.Client) error) (err error) {
 	config := embed.NewConfig()
 	config.Name, config.Dir, config.ForceNewCluster = slot.String(), dir, force
 	config.ListenPeerUrls, config.ListenClientUrls = nil, nil

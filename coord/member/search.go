@@ -42,7 +42,7 @@ func (o *hostingError) Error() string {
 // to h, it starts a goroutine that waits for the lock on the member's directory, and then hosts the member. The error
 // is a *hostingError if this process cannot write a member's directory.
 func (h *Host) competeForLocalSlots(ctx context.Context, config Config) (err error) {
-	local, err := config.localSlots(ctx)
+	local, err := config.prepareLocalSlots(ctx)
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}()
 	node := fmt.Sprintf("%s/%x_%d", unhostedPath, time.Now().UnixNano(), os.Getpid())
 	for pause := minSearchPause; ; pause = min(2*pause, maxSearchPause) {
-		reason := h.recordFailure(config, err)
+		reason := h.updateHostingFailure(config, err)
 		if c := h.client.Load(); c != nil && presence == nil && reason != "" {
 			presence = coord.NewPresence(c, h.logger)
 		}
@@ -128,10 +128,10 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}
 }
 
-// recordFailure stores in h.hostingFailure why an etcd member of this machine cannot be hosted, and returns that
+// updateHostingFailure stores in h.hostingFailure why an etcd member of this machine cannot be hosted, and returns that
 // reason, or "" if there is no failure. err is the result of competeForLocalSlots. A lack of permission for a member's
 // directory does not count as a failure if another user's process already hosts that member.
-func (h *Host) recordFailure(config Config, err error) (reason string) {
+func (h *Host) updateHostingFailure(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {
 	case err == nil:

@@ -33,10 +33,10 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s observedState) (progr
 		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self)
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}
-	if updated := updateRecord(*s.record, m); !equalRecords(updated, written) {
+	if updated := recordUpdatedFromStatus(*s.record, m); !equalRecords(updated, written) {
 		return true, writeRecord(string(h.folder), updated)
 	}
-	t := nextTask(s)
+	t := nextMaintenanceTask(s)
 	if t.taskKind == taskNone {
 		if m.Ensemble.Open && !m.Learner {
 			return false, h.takeSnapshotIfDue(ctx)
@@ -80,7 +80,7 @@ func (h *slotHost) performTask(ctx context.Context, s observedState, t maintenan
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)
 		}
-		err = c.setDesiredVoters(ctx, nil, sortAddresses(wanted),
+		err = c.setDesiredVoters(ctx, nil, parseAndSortAddresses(wanted),
 			clientv3.OpPut(openKey, "1"), clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
 	case taskUpdateLocalAddress:
 		if err = c.moveMember(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {

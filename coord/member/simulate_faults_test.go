@@ -188,7 +188,7 @@ func (w *world) recoverOn(s *simSlot) {
 		now.Wanted = s.record.Wanted
 	}
 	if !now.wantsVoterAt(s.address) {
-		now.Wanted = sortAddresses(append(slices.Clone(now.Wanted), s.address))
+		now.Wanted = parseAndSortAddresses(append(slices.Clone(now.Wanted), s.address))
 	}
 	for _, o := range w.slots {
 		if o.record != nil {

@@ -18,7 +18,7 @@ type rules struct {
 	recoverEarly bool // the operator recovers an ensemble whose majority is only down
 }
 
-var rightRules = rules{decide: decideStep, next: nextTask}
+var rightRules = rules{decide: decideMemberAction, next: nextMaintenanceTask}
 
 // TestSimulationFindsMistakes simulates rules that look sufficient and are not.
 func TestSimulationFindsMistakes(t *testing.T) {
@@ -38,13 +38,13 @@ func TestSimulationFindsMistakes(t *testing.T) {
 				if !e.Open && 2*len(voting) > len(e.Wanted) {
 					e.Wanted = voting
 				}
-				return nextTask(s.with(s.self, &own, &m))
+				return nextMaintenanceTask(s.with(s.self, &own, &m))
 			}
 		}},
 		"records become permanent after the opening": {false, func(r *rules) {
 			r.openFirst = true
 			r.next = func(s observedState) maintenanceTask {
-				t := nextTask(s)
+				t := nextMaintenanceTask(s)
 				if m := s.answers[s.self].Member; t.taskKind == taskMakePermanent && !m.Ensemble.Open {
 					return maintenanceTask{taskKind: taskEnableWrites, member: m.ID}
 				}
@@ -58,12 +58,12 @@ func TestSimulationFindsMistakes(t *testing.T) {
 						s = s.with(address, &Answer{Address: a.Address, List: a.List}, nil)
 					}
 				}
-				return decideStep(s)
+				return decideMemberAction(s)
 			}
 		}},
 		"an ensemble that is forming is never forgotten": {false, func(r *rules) {
 			r.decide = func(s observedState) memberDecision {
-				if t := decideStep(s); t.slotAction != actionDiscardMembership || !s.hasData {
+				if t := decideMemberAction(s); t.slotAction != actionDiscardMembership || !s.hasData {
 					return t
 				}
 				return memberDecision{slotAction: actionRun}
@@ -71,7 +71,7 @@ func TestSimulationFindsMistakes(t *testing.T) {
 		}},
 		"an ensemble is only forgotten if its founder is empty": {false, func(r *rules) {
 			r.decide = func(s observedState) memberDecision {
-				t := decideStep(s)
+				t := decideMemberAction(s)
 				if t.slotAction != actionDiscardMembership || !s.hasData || t.onlyIfSoleVoter {
 					return t
 				}
@@ -83,7 +83,7 @@ func TestSimulationFindsMistakes(t *testing.T) {
 		}},
 		"a removed slot deletes its record": {true, func(r *rules) {
 			r.decide = func(s observedState) memberDecision {
-				t := decideStep(s)
+				t := decideMemberAction(s)
 				if t.slotAction == actionSetAside && s.damageReason == "" {
 					t.slotAction = actionDiscardMembership
 				}

@@ -109,7 +109,7 @@ func (w *world) look(s *simSlot) {
 	if s.member == up {
 		own := w.answer(s)
 		now.answers[s.address] = own
-		others = append(others, own.Member.Ensemble.memberSlots()...)
+		others = append(others, own.Member.Ensemble.desiredMemberSlots()...)
 		for _, m := range own.Member.Ensemble.Members {
 			others = append(others, m.Address)
 		}
@@ -158,7 +158,7 @@ func (w *world) findLost(s *simSlot, now *observedState) {
 		return
 	}
 	now.targetVoters = w.voters
-	s.down = now.updateDownTimes(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
+	s.down = now.downSinceBySlot(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
 	for _, address := range sortedKeys(s.down) {
 		if int64(w.clock)-s.down[address].Unix() >= int64(w.patience) {
 			now.lostSlots = append(now.lostSlots, address)
@@ -324,7 +324,7 @@ func (w *world) serve(s *simSlot, now observedState) {
 	if m.Ensemble.Serves {
 		s.failures = 0
 	}
-	if updated := updateRecord(*now.record, m); !equalRecords(updated, now.record) {
+	if updated := recordUpdatedFromStatus(*now.record, m); !equalRecords(updated, now.record) {
 		s.record = &updated
 		return
 	}

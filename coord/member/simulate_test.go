@@ -207,7 +207,7 @@ func (w *world) settle() {
 func (w *world) complete() bool {
 	return slices.ContainsFunc(w.founded, func(e *simEnsemble) bool {
 		now := e.now()
-		return now.Open && w.placed(now) && len(now.Members) == len(now.memberSlots()) && !slices.ContainsFunc(now.Members, func(m Member) bool {
+		return now.Open && w.placed(now) && len(now.Members) == len(now.desiredMemberSlots()) && !slices.ContainsFunc(now.Members, func(m Member) bool {
 			s := w.at(m.Address)
 			return m.Learner == now.wantsVoterAt(m.Address) || s.member != up || s.data.member != m.ID || !s.record.Permanent
 		})

@@ -72,7 +72,8 @@ type slotHost struct {
 	// statusServer answers on clientSocket while no member runs.
 	statusServer *http.Server
 
-	// statusListener is the listener of statusServer. It checks the TLS of each connection; see newTLSListener.
+	// statusListener is the listener of statusServer. It checks the TLS of each connection; see
+	// newAuthenticatingListener.
 	statusListener net.Listener
 	statusServerWG sync.WaitGroup
 	client         *http.Client
@@ -193,10 +194,10 @@ func (h *slotHost) runReconcileLoop(ctx context.Context) error {
 		progress, err := h.installRestoredData()
 
 		// A request for this slot's state sets h.stateRequested, which overrides h.pausedUntil. Clear that flag only
-		// in an iteration that calls takeStep, or the request would have no effect.
+		// in an iteration that calls decideAndApplyMemberAction, or the request would have no effect.
 		isIdle := !progress && err == nil
 		if isIdle && (h.stateRequested.Swap(false) || time.Now().After(h.pausedUntil)) {
-			progress, err = h.takeStep(ctx, h.observeState(ctx))
+			progress, err = h.decideAndApplyMemberAction(ctx, h.observeState(ctx))
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -257,7 +258,7 @@ func (h *slotHost) startStatusServer() error {
 	mux.HandleFunc("GET "+joinConfirmPath, h.handleJoinConfirmation)
 	h.statusServer = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Only HTTP/1 is served here. The gRPC clients of etcd are disconnected at once, and use another member.
-	h.statusListener = newTLSListener(l, h.certs, h.isEncrypted)
+	h.statusListener = newAuthenticatingListener(l, h.certs, h.isEncrypted)
 	web, m := h.statusServer, cmux.New(h.statusListener)
 
 	// Without a read timeout, a connection that sends nothing would keep m.Serve from returning.
@@ -326,7 +327,7 @@ func (h *slotHost) observeState(ctx context.Context) observedState {
 	if h.child != nil {
 		own = fetchSlotStates(ctx, h.client, []string{s.self})
 		if a := own[s.self]; a != nil && a.Member != nil {
-			others = append(others, a.Member.Ensemble.memberSlots()...)
+			others = append(others, a.Member.Ensemble.desiredMemberSlots()...)
 			for _, m := range a.Member.Ensemble.Members {
 				others = append(others, m.Address)
 			}
@@ -345,10 +346,10 @@ func (h *slotHost) observeState(ctx context.Context) observedState {
 	return s
 }
 
-// takeStep carries out the step that decideStep returns for s. The result progress reports whether another step may
-// follow at once.
-func (h *slotHost) takeStep(ctx context.Context, s observedState) (progress bool, err error) {
-	next := decideStep(s)
+// decideAndApplyMemberAction carries out the step that decideMemberAction returns for s. The result progress reports
+// whether another step may follow at once.
+func (h *slotHost) decideAndApplyMemberAction(ctx context.Context, s observedState) (progress bool, err error) {
+	next := decideMemberAction(s)
 	if next.slotAction != actionRun || h.child == nil {
 		h.logger.Debug("deciding about the slot", "action", next.slotAction.String(), "reason", next.reason)
 	}
@@ -364,7 +365,7 @@ func (h *slotHost) takeStep(ctx context.Context, s observedState) (progress bool
 	}
 	h.pausedUntil = time.Time{}
 	if next.ensemble != nil {
-		h.seenSlots = next.ensemble.memberSlots()
+		h.seenSlots = next.ensemble.desiredMemberSlots()
 	}
 	switch next.slotAction {
 	case actionRun:

@@ -49,14 +49,14 @@ func (s Slot) dirName() string {
 //
 // An odd number of slots is best, see Advice.
 func ParseSlots(list string) ([]Slot, error) {
-	slots, err := parseSlots(list)
+	slots, err := parseAndCheckSlotList(list)
 	if err != nil {
 		return nil, fmt.Errorf("cluster list %.200q: %w", list, err)
 	}
 	return slots, nil
 }
 
-func parseSlots(list string) ([]Slot, error) {
+func parseAndCheckSlotList(list string) ([]Slot, error) {
 	if len(list) > maxListLength {
 		return nil, fmt.Errorf("longer than %d bytes", maxListLength)
 	}
@@ -254,9 +254,9 @@ func compareSlots(a, b Slot) int {
 	return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.PeerPort, b.PeerPort))
 }
 
-// sortAddresses parses texts as addresses of slots, and returns them in the canonical order, as sortedAddresses does.
-// It drops invalid ones.
-func sortAddresses(texts []string) []string {
+// parseAndSortAddresses parses texts as addresses of slots, and returns them in the canonical order, as sortedAddresses
+// does. It drops invalid ones.
+func parseAndSortAddresses(texts []string) []string {
 	slots := make([]Slot, 0, len(texts))
 	for _, text := range texts {
 		if s, err := parseSlot(text); err == nil {

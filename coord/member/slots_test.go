@@ -268,7 +268,7 @@ func TestFolder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := f.openLock()
+	second, err := f.openLockFile()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +285,7 @@ func TestFolder(t *testing.T) {
 	if err := os.RemoveAll(string(f)); err != nil || second.isLockFileOf(f) {
 		t.Errorf("the lock of a removed directory counts, %v", err)
 	}
-	if _, err := memberFolder("/proc/nowhere").openLock(); err == nil {
+	if _, err := memberFolder("/proc/nowhere").openLockFile(); err == nil {
 		t.Error("created a directory in /proc")
 	}
 }

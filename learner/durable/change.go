@@ -91,11 +91,11 @@ type configMismatchError struct {
 
 func (e *configMismatchError) Error() string {
 	return fmt.Sprintf("the state directory %s belongs to a server with another configuration, %s: start with that one, or with another directory%s",
-		e.dir, e.text, e.listAdjustableParameters())
+		e.dir, e.text, e.adjustableParametersHint())
 }
 
-// listAdjustableParameters returns a sentence that lists the parameters which can change, or "" if there are none.
-func (e *configMismatchError) listAdjustableParameters() string {
+// adjustableParametersHint returns a sentence that lists the parameters which can change, or "" if there are none.
+func (e *configMismatchError) adjustableParametersHint() string {
 	list := slices.Concat(adjustableParameters[e.typ], adjustableKeys[e.typ])
 	if len(list) == 0 {
 		return ""
@@ -103,10 +103,10 @@ func (e *configMismatchError) listAdjustableParameters() string {
 	return ". Only these parameters can change without a new model: " + strings.Join(list, ", ")
 }
 
-// reconfigure carries the stored model over to a changed configuration. It restores the model with the old
-// configuration, other.text, under which the journal was written. It then writes a checkpoint with the present
+// restoreAcrossConfigChange carries the stored model over to a changed configuration. It restores the model with the
+// old configuration, other.text, under which the journal was written. It then writes a checkpoint with the present
 // configuration, and returns the number of the next record.
-func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) (next uint64, err error) {
+func (r *restorer) restoreAcrossConfigChange(ctx context.Context, other *configMismatchError) (next uint64, err error) {
 	before, err := config.Parse([]byte(other.text))
 	if err != nil || r.Build == nil || !modelStaysValid(r.Service.Type, before, r.Config) {
 		return 0, other
@@ -122,7 +122,7 @@ func (r *restorer) reconfigure(ctx context.Context, other *configMismatchError) 
 		err = old.checkpoints.writeCheckpointAt(next)
 	}
 	if err == nil {
-		r.originCluster, err = r.checkpoints.load(next, old.rec.declarations.Present().Text)
+		r.originCluster, err = r.checkpoints.loadCheckpoint(next, old.rec.declarations.Present().Text)
 	}
 	if err != nil {
 		return 0, err
@@ -141,11 +141,11 @@ func (c *checkpointer) canLoadCheckpoint(f *modelfile.File) bool {
 	return f.Check(c.Service.Type, c.Text, declared.WithColumnsOf(c.Config, saved)) == nil
 }
 
-// applyColumnDeclarations gives a restored model the column declarations to use from now on. If they differ from those
-// with which the journal was written, it writes a checkpoint that covers all records before number next, so that a
-// later replay does not apply the old declarations to new records.
-func (r *restorer) applyColumnDeclarations(next uint64) error {
-	changed, err := r.useRestoredColumnDeclarations()
+// updateColumnsAndCheckpoint gives a restored model the column declarations to use from now on. If they differ from
+// those with which the journal was written, it writes a checkpoint that covers all records before number next, so that
+// a later replay does not apply the old declarations to new records.
+func (r *restorer) updateColumnsAndCheckpoint(next uint64) error {
+	changed, err := r.updateColumnDeclarations()
 	if err != nil {
 		return fmt.Errorf("the declarations of the model in %s: %w", r.Dir, err)
 	}
@@ -155,7 +155,7 @@ func (r *restorer) applyColumnDeclarations(next uint64) error {
 	return r.checkpoints.writeCheckpointAt(next)
 }
 
-func (r *restorer) useRestoredColumnDeclarations() (changed bool, err error) {
+func (r *restorer) updateColumnDeclarations() (changed bool, err error) {
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	state := r.rec.declarations

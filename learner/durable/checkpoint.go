@@ -84,13 +84,13 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 		return err
 	}
 	s.took = time.Since(s.start)
-	c.recordCheckpoint(s.checkpointInfo)
+	c.setLastCheckpointAndPrune(s.checkpointInfo)
 	return nil
 }
 
-// recordCheckpoint makes x, which is on disk, the last checkpoint. It deletes the checkpoints and the segments of the
-// journal that are no longer needed.
-func (c *checkpointer) recordCheckpoint(x checkpointInfo) {
+// setLastCheckpointAndPrune makes x, which is on disk, the last checkpoint. It deletes the checkpoints and the segments
+// of the journal that are no longer needed.
+func (c *checkpointer) setLastCheckpointAndPrune(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
 		x.computeGrowthPerJournalByte(last)
 		x.inAllCheckpoints = x.mixedChanges.Intersection(last.mixedChanges)
@@ -135,10 +135,10 @@ func (c *checkpointer) writeCheckpointAt(next uint64) error {
 	return c.writeSnapshot(s)
 }
 
-// load replaces the model by that of the checkpoint that precedes the record number next, and returns the name of the
-// cluster that has written it. It fails unless the checkpoint's configuration is compatible with the server's, or its
-// JSON text equals the argument other.
-func (c *checkpointer) load(next uint64, other string) (cluster string, err error) {
+// loadCheckpoint replaces the model by that of the checkpoint that precedes the record number next, and returns the
+// name of the cluster that has written it. It fails unless the checkpoint's configuration is compatible with the
+// server's, or its JSON text equals the argument other.
+func (c *checkpointer) loadCheckpoint(next uint64, other string) (cluster string, err error) {
 	f, state, err := checkpoint.Read(c.Dir, next)
 	if err != nil {
 		return "", fmt.Errorf("checkpoint %d in %s cannot be loaded: %w", next, c.Dir, modelfile.Detailed(err))
@@ -179,9 +179,9 @@ func (c *checkpointer) load(next uint64, other string) (cluster string, err erro
 	return o.Cluster, nil
 }
 
-// beginReplay is called after a checkpoint has been loaded, and measures how much memory the loaded model uses. After
-// replaying the journal, the caller must call done with the number of journal bytes that it has read.
-func (c *checkpointer) beginReplay() (done func(read int64)) {
+// trackReplayStats is called after a checkpoint has been loaded, and measures how much memory the loaded model uses.
+// After replaying the journal, the caller must call done with the number of journal bytes that it has read.
+func (c *checkpointer) trackReplayStats() (done func(read int64)) {
 	last := *c.last.Load()
 	if last.size > smallModelBytes {
 		last.heapBytes = measureMemory().used

@@ -118,8 +118,8 @@ func (c *checkpointer) stop() error {
 	c.worker.Wait()
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
-	err := c.checkpoint(context.Background())
-	if err != nil && !c.rec.needsCheckpoint() {
+	err := c.writeCheckpointIfChanged(context.Background())
+	if err != nil && !c.rec.isModelUnjournaled() {
 		c.Log.Warn("no checkpoint was written before the end: " + err.Error())
 		return nil
 	}
@@ -196,13 +196,13 @@ var errIncomplete = errors.New("the model lacks changes of this server")
 
 // isLastCheckpointCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isLastCheckpointCurrent() bool {
-	return !c.rec.needsCheckpoint() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixedSinceCheckpoint() && !c.hasUnreplayableChanges()
+	return !c.rec.isModelUnjournaled() && c.rec.journal.Stats().Next == c.last.Load().nextRecord && !c.hasMixedSinceCheckpoint() && !c.hasUnreplayableChanges()
 }
 
 // shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.needsCheckpoint() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
+	if c.rec.isModelUnjournaled() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
 		return true
 	}
 	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
@@ -220,30 +220,31 @@ func (c *checkpointer) hasUnreplayableChanges() bool {
 	return c.last.Load().unreplayableChanges != c.rec.unreplayableChanges.Load()
 }
 
-// checkpoint writes a checkpoint if anything has changed since the last one. The caller holds c.writeLock.
-func (c *checkpointer) checkpoint(ctx context.Context) error {
+// writeCheckpointIfChanged writes a checkpoint if anything has changed since the last one. The caller holds
+// c.writeLock.
+func (c *checkpointer) writeCheckpointIfChanged(ctx context.Context) error {
 	switch {
 	case c.rec.modelLacksChanges.Load():
 		return nil
-	case c.rec.needsCheckpoint():
+	case c.rec.isModelUnjournaled():
 		return c.rec.gate.runWhileShut(ctx, c.checkpointUnjournaledModel)
 	case c.isLastCheckpointCurrent():
 		return nil
 	}
-	m, err := c.checkMemory()
+	m, err := c.ensureMemoryForCopy()
 	if err != nil {
 		return err
 	}
 	var s snapshot
-	if err := c.quiesce(ctx, func() (err error) { s, err = c.rotateJournalAndCopyModel(m); return err }); err != nil {
+	if err := c.flushAndRunWithoutUpdates(ctx, func() (err error) { s, err = c.rotateJournalAndCopyModel(m); return err }); err != nil {
 		return err
 	}
 	return c.writeSnapshot(s)
 }
 
-// quiesce waits for the updates in progress, and calls do while further ones are blocked. It flushes the journal
-// beforehand, which shortens the time for which they are blocked.
-func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
+// flushAndRunWithoutUpdates waits for the updates in progress, and calls do while further ones are blocked. It flushes
+// the journal beforehand, which shortens the time for which they are blocked.
+func (c *checkpointer) flushAndRunWithoutUpdates(ctx context.Context, do func() error) error {
 	if err := c.rec.journal.Flush(); err != nil {
 		return err
 	}
@@ -253,7 +254,7 @@ func (c *checkpointer) quiesce(ctx context.Context, do func() error) error {
 // rotateJournal begins a new segment of the journal, and returns the description of a checkpoint that would have all
 // changes before that segment. It does not write that checkpoint.
 func (c *checkpointer) rotateJournal(ctx context.Context) (x checkpointInfo, err error) {
-	err = c.quiesce(ctx, func() (err error) { x, err = c.rec.rotateJournal(c.last.Load().nextRecord); return err })
+	err = c.flushAndRunWithoutUpdates(ctx, func() (err error) { x, err = c.rec.rotateJournal(c.last.Load().nextRecord); return err })
 	return x, err
 }
 
@@ -288,7 +289,7 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 			return err
 		}
 		var m memoryUsage
-		if m, failed = c.checkMemory(); failed == nil {
+		if m, failed = c.ensureMemoryForCopy(); failed == nil {
 			// Copying the model delays no client now, because no client calls this server yet.
 			s, failed = c.rotateJournalAndCopyModel(m)
 		}
@@ -299,14 +300,14 @@ func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() erro
 // Flush makes the present model durable. Once it has returned nil, the server would restore that model even after a
 // power failure.
 func (c *checkpointer) Flush(ctx context.Context) error {
-	needed := c.hasUnreplayableChanges() || c.rec.needsCheckpoint()
+	needed := c.hasUnreplayableChanges() || c.rec.isModelUnjournaled()
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if c.rec.modelLacksChanges.Load() {
 		return errIncomplete
 	}
 	if needed {
-		if err := c.checkpoint(ctx); err != nil {
+		if err := c.writeCheckpointIfChanged(ctx); err != nil {
 			return err
 		}
 	}

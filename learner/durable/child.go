@@ -41,7 +41,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 	// suspend the journal if it is best-effort (see journalRecorder.bestEffort), because it would otherwise fill the
 	// disk.
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
-		c.rec.suspend(err)
+		c.rec.suspendIfBestEffort(err)
 		return err
 	}
 
@@ -51,7 +51,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 
 	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
 	// Jubatus (Foreign) has no version, so this process must copy it.
-	if child && c.Checkpoint != nil && !c.rec.needsCheckpoint() && !c.rec.replica.Current().Foreign {
+	if child && c.Checkpoint != nil && !c.rec.isModelUnjournaled() && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChildProcess(ctx, last, m)
 			switch {
@@ -73,7 +73,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 	if c.last.Load() != last {
 		return nil
 	}
-	return c.checkpoint(ctx)
+	return c.writeCheckpointIfChanged(ctx)
 }
 
 // maxMixWait is how long a checkpoint waits for a MIX to end.
@@ -84,7 +84,7 @@ const maxMixWait = 30 * time.Second
 // on top of it.
 func (c *checkpointer) awaitMix(ctx context.Context) {
 	limit := time.Now().Add(maxMixWait)
-	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.needsCheckpoint() {
+	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.isModelUnjournaled() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
@@ -136,7 +136,7 @@ func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *check
 		x.took = time.Since(start)
 		x.size = info.Size
 		x.mixedChanges = origin.Shared.Changes
-		c.recordCheckpoint(x)
+		c.setLastCheckpointAndPrune(x)
 	}
 	return err
 }
@@ -179,7 +179,7 @@ func (c *checkpointer) runChildProcess(ctx context.Context, last *checkpointInfo
 			if c.rec.journal.Stats().Bytes-last.journalBytes > max(maxChildBacklog, 2*last.size) {
 				cancel(errors.New("it is too slow"))
 			}
-			if c.last.Load() != last || c.rec.needsCheckpoint() {
+			if c.last.Load() != last || c.rec.isModelUnjournaled() {
 				cancel(errModelReplaced)
 			}
 		}

@@ -190,7 +190,7 @@ func (d *stateDirectory) replaceWithEmpty(reason *configMismatchError) error {
 		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.listAdjustableParameters(), old, until, d.recoveryAdviceText()))
+		"Its files are in %s %s. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustableParametersHint(), old, until, d.recoveryAdviceText()))
 	if dir := d.findCompatibleRetiredDir(); dir != "" {
 		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recoveryAdviceText())
 	}

@@ -184,7 +184,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		err = s.restorer.importForeignModel(ctx, next)
 	}
 	if err == nil {
-		err = s.restorer.applyColumnDeclarations(next)
+		err = s.restorer.updateColumnsAndCheckpoint(next)
 	}
 	if err == nil {
 		err = s.journalRecorder.open(next, s.restorer.diffSent, s.restorer.imported)

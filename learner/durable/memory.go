@@ -35,7 +35,7 @@ type memoryUsage struct {
 
 // memoryAtLastGC returns the memory as of the last garbage collection.
 func memoryAtLastGC() memoryUsage {
-	return memoryUsage{debug.SetMemoryLimit(-1), readMetric("/gc/heap/live:bytes")}
+	return memoryUsage{debug.SetMemoryLimit(-1), readRuntimeMetric("/gc/heap/live:bytes")}
 }
 
 // measureMemory returns the present memory. If there is a limit, it collects garbage first.
@@ -46,7 +46,7 @@ func measureMemory() memoryUsage {
 	return memoryAtLastGC()
 }
 
-func readMetric(name string) int64 {
+func readRuntimeMetric(name string) int64 {
 	sample := []metrics.Sample{{Name: name}}
 	metrics.Read(sample)
 	return int64(sample[0].Value.Uint64())
@@ -117,21 +117,21 @@ func (c *checkpointInfo) nextModelCopyCapacity(written int64, m memoryUsage) int
 
 // CheckMemory returns an error if a copy of the model may not fit into the memory.
 func (c *checkpointer) CheckMemory() error {
-	_, err := c.checkMemory()
+	_, err := c.ensureMemoryForCopy()
 	return err
 }
 
-// checkMemory measures the memory usage, and returns an error that wraps errNoMemoryForCopy if a copy of the model may
-// not fit. Otherwise it releases unused memory to the operating system if necessary, so that the copy does not push the
-// process over its limit.
-func (c *checkpointer) checkMemory() (memoryUsage, error) {
+// ensureMemoryForCopy measures the memory usage, and returns an error that wraps errNoMemoryForCopy if a copy of the
+// model may not fit. Otherwise it releases unused memory to the operating system if necessary, so that the copy does
+// not push the process over its limit.
+func (c *checkpointer) ensureMemoryForCopy() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)
 	if !m.fitsCheckpoint(size) {
 		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
 			errNoMemoryForCopy, size>>20, m.used>>20, m.limit>>20)
 	}
-	if held := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes"); held+size > m.limit {
+	if held := readRuntimeMetric("/memory/classes/total:bytes") - readRuntimeMetric("/memory/classes/heap/released:bytes"); held+size > m.limit {
 		debug.FreeOSMemory()
 	}
 	return m, nil

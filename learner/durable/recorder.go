@@ -132,9 +132,9 @@ func (r *journalRecorder) ignoreErrorIfBestEffort(err error) error {
 	return err
 }
 
-// suspend stops journaling until the next checkpoint, and reports whether journaling is stopped. reason is the error
-// that makes this necessary. suspend does nothing, and returns false, if reason is nil or r.bestEffort is not set.
-func (r *journalRecorder) suspend(reason error) bool {
+// suspendIfBestEffort stops journaling until the next checkpoint, and reports whether journaling is stopped. reason is
+// the error that makes this necessary. It does nothing, and returns false, if reason is nil or r.bestEffort is not set.
+func (r *journalRecorder) suspendIfBestEffort(reason error) bool {
 	if !r.bestEffort || reason == nil {
 		return false
 	}
@@ -171,9 +171,9 @@ func (r *journalRecorder) setUnsavedModelError(reason error) error {
 	return err
 }
 
-// needsCheckpoint reports whether a checkpoint is needed because replaying the journal would not reproduce the present
-// model: another model was loaded, or records may have been lost.
-func (r *journalRecorder) needsCheckpoint() bool {
+// isModelUnjournaled reports whether a checkpoint is needed because replaying the journal would not reproduce the
+// present model: another model was loaded, or records may have been lost.
+func (r *journalRecorder) isModelUnjournaled() bool {
 	return r.unsavedModelErr.Load() != nil || r.journal.Broken()
 }
 
@@ -202,7 +202,7 @@ func (r *journalRecorder) Changed(c engine.Change) {
 // record appends c to the journal. If a replay of c needs the hash ring and would not know it yet, the ring is recorded
 // first.
 func (r *journalRecorder) record(c engine.Change) {
-	if r.suspend(r.journalError()) {
+	if r.suspendIfBestEffort(r.journalError()) {
 		return
 	}
 

@@ -38,7 +38,7 @@ func (s *server) addResult(result string) {
 func (s *server) checkpointNow() {
 	s.writeLock.Lock()
 	defer s.writeLock.Unlock()
-	succeed(s.t, s.checkpoint(s.t.Context()))
+	succeed(s.t, s.writeCheckpointIfChanged(s.t.Context()))
 }
 
 // The result of a MIX is replayed only on the model to which it belongs.

@@ -73,14 +73,14 @@ func (r *restorer) restore(ctx context.Context, why restorePurpose) (next uint64
 	if len(list) == 0 {
 		return r.writeFirstCheckpoint(ctx)
 	}
-	damaged, err := r.loadNewest(list)
+	damaged, err := r.loadNewestIntactCheckpoint(list)
 	if other := (*configMismatchError)(nil); errors.As(err, &other) {
-		return r.reconfigure(ctx, other)
+		return r.restoreAcrossConfigChange(ctx, other)
 	}
 	if err != nil {
 		return 0, err
 	}
-	next, calls, replayed := list[len(damaged)], newJournalPrescan(), r.checkpoints.beginReplay()
+	next, calls, replayed := list[len(damaged)], newJournalPrescan(), r.checkpoints.trackReplayStats()
 	// This first read also removes incomplete records at the end of the journal.
 	surveyed, err := journal.Read(r.Dir, next, calls.add)
 	if err != nil {
@@ -140,11 +140,11 @@ func (r *restorer) replayInProgressError() error {
 	return errors.New(service.Restoring)
 }
 
-// loadNewest loads the first checkpoint in list that is intact, and returns the damaged ones before it. list is sorted
-// from the newest to the oldest, and is not empty.
-func (r *restorer) loadNewest(list []uint64) (damaged []uint64, err error) {
+// loadNewestIntactCheckpoint loads the first checkpoint in list that is intact, and returns the damaged ones before it.
+// list is sorted from the newest to the oldest, and is not empty.
+func (r *restorer) loadNewestIntactCheckpoint(list []uint64) (damaged []uint64, err error) {
 	for i := 0; ; i++ {
-		r.originCluster, err = r.checkpoints.load(list[i], r.Text)
+		r.originCluster, err = r.checkpoints.loadCheckpoint(list[i], r.Text)
 		switch {
 		case err == nil || errors.As(err, new(*configMismatchError)):
 			return list[:i], err

@@ -22,7 +22,7 @@ func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) err
 // ReplaceAfter is like Replace, but first calls the function before. If that returns an error, the model is not
 // replaced. No call changes the model between before and commit.
 func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func() error, commit func()) error {
-	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
+	return c.replaceModelAndCheckpoint(ctx, replica.Switch{Size: size, Commit: commit}, before)
 }
 
 // Switch replaces the model as s describes, and writes a checkpoint. If s.Keep is set, it first preserves the old model
@@ -31,7 +31,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 	if s.Keep != 0 {
 		c.flushBeforeSettingAside(ctx)
 	}
-	err = c.replace(ctx, s, func() error {
+	err = c.replaceModelAndCheckpoint(ctx, s, func() error {
 		if s.Before != nil {
 			s.Before()
 		}
@@ -48,7 +48,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 	return aside, err
 }
 
-func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before func() error) error {
+func (c *checkpointer) replaceModelAndCheckpoint(ctx context.Context, s replica.Switch, before func() error) error {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if s.File == "" {
@@ -86,6 +86,6 @@ func (c *checkpointer) useFileAsCheckpoint(path string) error {
 	}
 	x.size = info.Size() + int64(len(state))
 	x.mixedChanges = o.Shared.Changes
-	c.recordCheckpoint(x)
+	c.setLastCheckpointAndPrune(x)
 	return c.rec.journal.Skip()
 }

@@ -24,7 +24,7 @@ func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mp
 			current.setCall(c)
 		}
 		before := c.Args.Pos() + len(c.Out)
-		err := runHandler(c, s, do, args)
+		err := readArgsAndExecute(c, s, do, args)
 		if c.Args.Pos()+len(c.Out)-before < large {
 			pool.Put(s)
 		}
@@ -32,7 +32,7 @@ func Handle[S any](do func(out []byte, s *S) ([]byte, error), args ...func(r *mp
 	}
 }
 
-func runHandler[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error), args []func(r *mpack.Reader, s *S) error) error {
+func readArgsAndExecute[S any](c *Call, s *S, do func(out []byte, s *S) ([]byte, error), args []func(r *mpack.Reader, s *S) error) error {
 	for _, read := range args {
 		if err := read(&c.Args, s); err != nil {
 			return err

@@ -75,7 +75,7 @@ func NewOthers[T any](ctx context.Context, peers Peers) (*Others[T], error) {
 func (x *Others[T]) Each(do func(o *Other[T]) error) {
 	x.List = slices.DeleteFunc(slices.Clone(x.List), func(o *Other[T]) bool {
 		err := do(o)
-		if isRealFailure(err) {
+		if isPeerCallFailure(err) {
 			x.errs = append(x.errs, fmt.Errorf("%s: %w", o.Addr, err))
 		}
 		return err != nil
@@ -99,16 +99,16 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answer, err := o.peers.Call(ctx, o.Peer, method, args...)
-	if isRealFailure(err) {
+	if isPeerCallFailure(err) {
 		answer, err = o.peers.Call(ctx, o.Peer, method, args...)
 	}
 	o.lastCallSucceeded = err == nil
 	return answer, err
 }
 
-// isRealFailure reports whether err means that a call to another node has failed. It returns false for nil, and for the
-// answer of a node that has nothing to compare or that, like the original Jubatus, lacks the method. It examines the
-// error's text, because an implementation of Peers need not preserve the error's type.
-func isRealFailure(err error) bool {
+// isPeerCallFailure reports whether err means that a call to another node has failed. It returns false for nil, and for
+// the answer of a node that has nothing to compare or that, like the original Jubatus, lacks the method. It examines
+// the error's text, because an implementation of Peers need not preserve the error's type.
+func isPeerCallFailure(err error) bool {
 	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

@@ -92,7 +92,7 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	defer recoverAsError(&err)
 	pool := m.newPool()
 	defer pool.Close()
-	model, err := m.transfers.fetch(ctx, pool, from.Addr(), "get_model", nil, parseModel)
+	model, err := m.transfers.fetchDiffOrModel(ctx, pool, from.Addr(), "get_model", nil, unwrapGetModelResult)
 	if err != nil {
 		return err
 	}
@@ -160,8 +160,8 @@ func (m *linearMixer) fetchEpochFromActiveNode(ctx context.Context) uint64 {
 	return 0
 }
 
-// parseModel returns the packed model in result, a result of the original Jubatus's get_model.
-func parseModel(result []byte) ([]byte, error) {
+// unwrapGetModelResult returns the packed model in result, a result of the original Jubatus's get_model.
+func unwrapGetModelResult(result []byte) ([]byte, error) {
 	r := mpack.NewReader(result)
 	if err := r.Tuple(2); err != nil {
 		return nil, err

@@ -47,6 +47,6 @@ func TestUnshared(t *testing.T) {
 		t.Errorf("the MIX covers %d examples", n)
 	}
 	check("after the MIX", 5)
-	c.reset()
+	c.markUpdatesShared()
 	check("after the model was replaced", 0)
 }

@@ -57,9 +57,9 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 	parts := member.Mixer{
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
 		Running: m.running.Load, Changed: m.onStateChange, FinishUpdates: n.FinishUpdates,
-		Exchange: &m.diffLock, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.reset,
+		Exchange: &m.diffLock, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.forgetUnsharedState,
 		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
-		Master:        m.master, Mix: m.mixWithBroadcasts, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
+		Master:        m.master, Mix: m.mixWithBroadcasts, CatchUp: m.catchUp, Dial: m.newPeerCaller, Limit: m.CallTimeout(),
 	}
 	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
 	if n.State != nil {
@@ -67,7 +67,7 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 	}
 	m.server.Attach(parts, floor)
 	m.server.ActiveEpoch = m.fetchEpochFromActiveNode
-	m.handleDoMix(m.mixOnce)
+	m.registerDoMix(m.mixOnRequest)
 	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
 	p.registerMethods()
 	return m
@@ -82,9 +82,9 @@ func (m *linearMixer) onStateChange(check bool) {
 	}
 }
 
-// dial returns a function that calls other nodes, transferring large payloads in chunks, and a second function that
-// closes the connections of the first.
-func (m *linearMixer) dial() (member.Caller, func()) {
+// newPeerCaller returns a function that calls other nodes, transferring large payloads in chunks, and a second function
+// that closes the connections of the first.
+func (m *linearMixer) newPeerCaller() (member.Caller, func()) {
 	pool := m.newPool()
 	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
 		return m.transfers.call(ctx, pool, addr, method, argument, nil)
@@ -107,10 +107,10 @@ func (m *linearMixer) Start(ctx context.Context) error {
 		m.backlog.noteUpdate()
 	}
 	if m.hasHeldBackChanges() {
-		m.scheduler.planRound(followUpRoundDelay)
+		m.scheduler.requestRoundAfter(followUpRoundDelay)
 	}
 	m.start(m.run)
-	m.wg.Go(func() { wait.Each(m.ctx, m.participant.stragglers.changed, m.awaitStragglers) })
+	m.wg.Go(func() { wait.Each(m.ctx, m.participant.stragglers.changed, m.pingStragglersAndRetry) })
 	m.server.Status.Report(membership.Started)
 	m.wg.Go(m.server.Protocol.Run)
 	return nil
@@ -272,9 +272,9 @@ func (m *linearMixer) needsMasterLock() bool {
 	return mustCatchUp || m.scheduler.isDue() || m.server.Protocol.CommitDue()
 }
 
-// mixOnce handles a client's call of do_mix. It waits for the master lock until ctx is done, and then calls
+// mixOnRequest handles a client's call of do_mix. It waits for the master lock until ctx is done, and then calls
 // mixUntilAllShared.
-func (m *linearMixer) mixOnce(ctx context.Context) error {
+func (m *linearMixer) mixOnRequest(ctx context.Context) error {
 	return m.master.Lead(ctx, m.mixUntilAllShared)
 }
 

@@ -16,7 +16,7 @@ import (
 // give up its lock. As in a call by another node, the timeout limit only applies until the method has locked the model.
 func (t *chunkedTransfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
 	x := &chunkedTransfer{modelLocked: make(chan struct{}), done: make(chan struct{})}
-	started := t.inBackground(func() {
+	started := t.tryRunInBackground(func() {
 		defer close(x.done)
 		defer recoverAsError(&x.panicked)
 		x.result, x.err = t.services[method].do(argument, sync.OnceFunc(func() { close(x.modelLocked) }))

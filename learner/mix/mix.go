@@ -225,7 +225,7 @@ func (m *mixer) Stop() {
 		m.running.Store(false)
 		m.cancel()
 		m.wg.Wait()
-		m.scheduler.planRound(0)
+		m.scheduler.requestRoundAfter(0)
 		m.transfers.close()
 		m.conns.close()
 		// Wait for the current round, and never unlock, so that no other round starts.
@@ -270,8 +270,8 @@ func (m *mixer) withReadLock(f func()) {
 	f()
 }
 
-// handleDoMix registers the method do_mix, which calls round and returns whether that has succeeded.
-func (m *mixer) handleDoMix(round func(ctx context.Context) error) {
+// registerDoMix registers the method do_mix, which calls round and returns whether that has succeeded.
+func (m *mixer) registerDoMix(round func(ctx context.Context) error) {
 	m.Server.HandleUnbounded("do_mix", func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		m.Log.Info("forced to mix by user RPC")
 		ctx, cancel := context.WithCancel(ctx)

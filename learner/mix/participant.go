@@ -114,8 +114,8 @@ func (p *participant) registerMethods() {
 	services["get_checkpoint"].mayRunLong.Store(true)
 
 	// Register the chunked methods (put_part and get_part) before the original Jubatus's methods.
-	// chunkedTransfers.fetch relies on that order to distinguish a starting node from one that lacks them.
-	p.transfers.serve(p.Server, services)
+	// chunkedTransfers.fetchDiffOrModel relies on that order to distinguish a starting node from one that lacks them.
+	p.transfers.registerChunkedMethods(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
 	p.Server.HandleUnbounded("get_model", p.getModel)
@@ -180,7 +180,7 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	// as they answer pings. Scheduling a round in that case would also make two nodes that cannot reach each other
 	// trigger rounds endlessly.
 	if len(p.stragglers.list()) == 0 {
-		p.scheduler.planRound(p.CallTimeout())
+		p.scheduler.requestRoundAfter(p.CallTimeout())
 	}
 	return b, nil
 }
@@ -278,8 +278,8 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		return t, nil, err
 	}
 	p.sentIDs = nil
-	p.scheduler.planRound(0)
-	p.stragglers.noteResult()
+	p.scheduler.requestRoundAfter(0)
+	p.stragglers.forgetUnlessLeadingRound()
 	examples, took := p.scheduler.noteMixed(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.noteShared()
@@ -303,7 +303,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 		p.scheduler.noteUpdate(0)
 	}
 	if incomplete && !t.After.Draining {
-		p.scheduler.planRound(followUpRoundDelay)
+		p.scheduler.requestRoundAfter(followUpRoundDelay)
 	}
 	return t, vs, err
 }

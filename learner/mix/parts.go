@@ -133,9 +133,9 @@ func newChunkedTransfers() *chunkedTransfers {
 	return &chunkedTransfers{partSize: partSize, expiry: transferExpiry, open: map[uint64]*chunkedTransfer{}}
 }
 
-// serve registers the methods put_part and get_part with s. Through these two, other nodes can then call the methods in
-// services. s may already be running, so everything that those methods use must be ready.
-func (t *chunkedTransfers) serve(s *rpc.Server, services map[string]*chunkedMethod) {
+// registerChunkedMethods registers the methods put_part and get_part with s. Through these two, other nodes can then
+// call the methods in services. s may already be running, so everything that those methods use must be ready.
+func (t *chunkedTransfers) registerChunkedMethods(s *rpc.Server, services map[string]*chunkedMethod) {
 	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
@@ -190,7 +190,7 @@ func (t *chunkedTransfers) putPart(_ context.Context, req *rpc.Request, out []by
 	if !x.argument.isComplete() {
 		return mpack.AppendNil(out), t.storeOpenTransfer(id, x)
 	}
-	t.start(x, s)
+	t.startMethod(x, s)
 	return t.appendNextPart(req, id, x, uint64(t.partSize), out)
 }
 
@@ -216,8 +216,8 @@ func (t *chunkedTransfers) getPart(_ context.Context, req *rpc.Request, out []by
 	return t.appendNextPart(req, id, x, size, out)
 }
 
-// start runs the method s for x, whose argument is complete. A method that may take long runs in the background.
-func (t *chunkedTransfers) start(x *chunkedTransfer, s *chunkedMethod) {
+// startMethod runs the method s for x, whose argument is complete. A method that may take long runs in the background.
+func (t *chunkedTransfers) startMethod(x *chunkedTransfer, s *chunkedMethod) {
 	x.modelLocked, x.done = make(chan struct{}), make(chan struct{})
 	long := s.mayRunLong.Load() || len(x.argument.bytes) > t.partSize
 	run := func() {
@@ -230,13 +230,13 @@ func (t *chunkedTransfers) start(x *chunkedTransfer, s *chunkedMethod) {
 			s.mayRunLong.Store(true)
 		}
 	}
-	if !long || !t.inBackground(run) {
+	if !long || !t.tryRunInBackground(run) {
 		run()
 	}
 }
 
-// inBackground calls run in a goroutine for which close waits. It returns false instead if close has been called.
-func (t *chunkedTransfers) inBackground(run func()) bool {
+// tryRunInBackground calls run in a goroutine for which close waits. It returns false instead if close has been called.
+func (t *chunkedTransfers) tryRunInBackground(run func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.closed {
@@ -307,13 +307,13 @@ func (t *chunkedTransfers) storeOpenTransfer(id uint64, x *chunkedTransfer) erro
 	x.lastRequest = time.Now()
 	t.open[id] = x
 	if t.expiryTimer == nil {
-		t.expiryTimer = time.AfterFunc(t.expiry, t.expire)
+		t.expiryTimer = time.AfterFunc(t.expiry, t.removeExpiredTransfers)
 	}
 	return nil
 }
 
-// expire removes transfers that have waited for too long, unless they are still running.
-func (t *chunkedTransfers) expire() {
+// removeExpiredTransfers removes transfers that have waited for too long, unless they are still running.
+func (t *chunkedTransfers) removeExpiredTransfers() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, x := range t.open {
@@ -324,7 +324,7 @@ func (t *chunkedTransfers) expire() {
 	}
 	t.expiryTimer = nil
 	if len(t.open) > 0 {
-		t.expiryTimer = time.AfterFunc(t.expiry/4, t.expire)
+		t.expiryTimer = time.AfterFunc(t.expiry/4, t.removeExpiredTransfers)
 	}
 }
 
@@ -432,10 +432,10 @@ func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, ad
 	}
 }
 
-// fetch calls method, which is get_diff or get_model, and returns the payload together with its version. Until turn is
-// closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the original Jubatus's
-// method, and passes the reply to parse.
-func (t *chunkedTransfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
+// fetchDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its version.
+// Until turn is closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the
+// original Jubatus's method, and passes the reply to parse.
+func (t *chunkedTransfers) fetchDiffOrModel(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err

@@ -36,7 +36,7 @@ func startAnswering(t testing.TB) *answering {
 	n.partSize = 4
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
-	n.serve(n.server, map[string]*chunkedMethod{
+	n.registerChunkedMethods(n.server, map[string]*chunkedMethod{
 		"echo": {do: func(b []byte, _ func()) (payload, error) {
 			return payload{bytes: bytes.Clone(b), release: release}, nil
 		}},

@@ -44,8 +44,8 @@ func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	m.Server.HandleUnbounded("get_pull_argument", m.getPullArgument)
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
-	m.handleDoMix(m.exchangeOnce)
-	m.transfers.serve(m.Server, map[string]*chunkedMethod{
+	m.registerDoMix(m.exchangeOnce)
+	m.transfers.registerChunkedMethods(m.Server, map[string]*chunkedMethod{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
 			return payload{bytes: m.summarizeOwnRows(working)}, nil
 		}},
@@ -53,7 +53,9 @@ func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 			b, err := m.encodeRowsThatPeerLacks(argument, working)
 			return payload{bytes: b}, err
 		}},
-		"push": {do: func(rows []byte, working func()) (payload, error) { return payload{}, m.receive(rows, working) }},
+		"push": {do: func(rows []byte, working func()) (payload, error) {
+			return payload{}, m.receivePushedRows(rows, working)
+		}},
 	})
 	return m, nil
 }
@@ -128,21 +130,21 @@ func (m *pushMixer) exchangeOnce(ctx context.Context) (err error) {
 		return err
 	}
 	defer m.roundLock.Unlock()
-	return m.round(ctx)
+	return m.exchangeWithChosenPeers(ctx)
 }
 
-// round exchanges rows with every peer that the strategy chooses.
-func (m *pushMixer) round(ctx context.Context) error {
+// exchangeWithChosenPeers exchanges rows with every peer that the strategy chooses.
+func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 	start := time.Now()
 	list, err := coord.FetchNodes(ctx, m.Coordinator, coord.NodesPath(m.Type, m.Name))
 	if err != nil {
 		return err
 	}
-	m.scheduler.reset()
+	m.scheduler.markUpdatesShared()
 	if len(list) == 0 || len(list) == 1 && list[0] == m.Self {
 		m.Log.InfoContext(activity.Routine, "no server exists, skipping mix")
 		m.backlog.clear()
-		return m.activate(ctx)
+		return m.markNodeActive(ctx)
 	}
 	peers := m.peers(list, m.Self)
 	if len(peers) == 0 {
@@ -164,11 +166,11 @@ func (m *pushMixer) round(ctx context.Context) error {
 	m.Log.InfoContext(activity.Routine, fmt.Sprintf("%g time elapsed %d pulled  %d pushed", time.Since(start).Seconds(), pulled, pushed))
 	m.history.addRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
 	m.history.countLedRound(nil)
-	return m.activate(ctx)
+	return m.markNodeActive(ctx)
 }
 
-// activate lists the node as active, unless it is draining.
-func (m *pushMixer) activate(ctx context.Context) error {
+// markNodeActive lists the node as active, unless it is draining.
+func (m *pushMixer) markNodeActive(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil
 	}

@@ -44,18 +44,18 @@ func (m *pushMixer) push(_ context.Context, req *rpc.Request, out []byte) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	if err := m.receive(rows, func() {}); err != nil {
+	if err := m.receivePushedRows(rows, func() {}); err != nil {
 		return nil, err
 	}
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receive adds the rows that a peer has pushed to the model.
-func (m *pushMixer) receive(rows []byte, working func()) error {
+// receivePushedRows adds the rows that a peer has pushed to the model.
+func (m *pushMixer) receivePushedRows(rows []byte, working func()) error {
 	if err := m.addRows(rows, working); err != nil {
 		return err
 	}
-	m.scheduler.reset()
+	m.scheduler.markUpdatesShared()
 	// A peer pulls before it pushes, so it has this node's rows now.
 	m.backlog.noteShared()
 	return nil

@@ -95,7 +95,7 @@ var (
 func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := r.collect(ctx, p.nodes, described, p.modelFilter)
+	mixed, from, model := r.collectAndSumDiffs(ctx, p.nodes, described, p.modelFilter)
 
 	// Collecting can take long. If the lock was lost meanwhile, another master may be distributing a result of its own.
 	if err := p.checkMaster(ctx); err != nil {
@@ -133,13 +133,13 @@ func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelFilter)
 	return cmp.Or(errors.Join(reasons...), errNoDiff)
 }
 
-// collect fetches the diffs of the nodes in list, and sums up the valid ones that are based on the newest model
-// version. It returns the sum, the nodes whose diffs are in it, and that version. mixed is nil if there is no such
-// diff.
+// collectAndSumDiffs fetches the diffs of the nodes in list, and sums up the valid ones that are based on the newest
+// model version. It returns the sum, the nodes whose diffs are in it, and that version. mixed is nil if there is no
+// such diff.
 //
 // It stores the version information of each diff in described. Only the nodes that send such information support the
 // compact format.
-func (r *roundRunner) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
+func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
 		r.history.countMissingDiff()
@@ -234,7 +234,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 
 // getDiffFrom fetches the diff of the node at addr. After the first part, it waits until turn is closed.
 func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
-	return r.transfers.fetch(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
+	return r.transfers.fetchDiffOrModel(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
 		return raw.Raw()
 	})

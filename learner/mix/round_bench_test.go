@@ -19,7 +19,7 @@ func BenchmarkRound(b *testing.B) {
 	m := nodes[0].mixer.(*linearMixer)
 	for b.Loop() {
 		nodes[1].learn(b, "label")
-		if err := m.mixOnce(context.Background()); err != nil {
+		if err := m.mixOnRequest(context.Background()); err != nil {
 			b.Fatal(err)
 		}
 	}

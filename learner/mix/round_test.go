@@ -29,7 +29,7 @@ func TestNodeStartsBetweenTwoCalls(t *testing.T) {
 			l, server, node := nettest.Listen(t, 0), rpc.NewServer(rpc.Options{}), newChunkedTransfers()
 			server.HandleUnbounded("get_diff", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 				if tt.starts {
-					node.serve(server, map[string]*chunkedMethod{
+					node.registerChunkedMethods(server, map[string]*chunkedMethod{
 						"get_diff": {do: func([]byte, func()) (payload, error) { return payload{bytes: []byte("described")}, nil }},
 					})
 				}

@@ -130,7 +130,7 @@ func BenchmarkNetwork(b *testing.B) {
 	server := rpc.NewServer(rpc.Options{Access: policy})
 	t := newChunkedTransfers()
 	defer t.close()
-	t.serve(server, map[string]*chunkedMethod{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
+	t.registerChunkedMethods(server, map[string]*chunkedMethod{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		b.Fatal(err)

@@ -38,7 +38,7 @@ type mixScheduler struct {
 	// roundRequested is set if a round is wanted even without updates.
 	roundRequested bool
 
-	// roundTimer is the timer of planRound. It may be nil.
+	// roundTimer is the timer of requestRoundAfter. It may be nil.
 	roundTimer *time.Timer
 }
 
@@ -127,8 +127,8 @@ func (c *mixScheduler) lastRoundStart() time.Time {
 	return c.pace.began
 }
 
-// reset marks all updates so far as shared.
-func (c *mixScheduler) reset() {
+// markUpdatesShared marks all updates so far as shared.
+func (c *mixScheduler) markUpdatesShared() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sharedUpdates, c.sentUpdates, c.lastMixEnd = c.updates, c.updates, time.Now()
@@ -158,8 +158,8 @@ func (c *mixScheduler) requestRound() {
 	c.wake()
 }
 
-// planRound schedules requestRound after delay, and cancels the previous such timer. A delay of 0 only cancels.
-func (c *mixScheduler) planRound(delay time.Duration) {
+// requestRoundAfter schedules requestRound after delay, and cancels the previous such timer. A delay of 0 only cancels.
+func (c *mixScheduler) requestRoundAfter(delay time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.roundTimer != nil {

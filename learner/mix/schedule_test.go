@@ -111,7 +111,7 @@ func TestYoungModelsMixSooner(t *testing.T) {
 			return n
 		}
 		young, old := rounds(), rounds()
-		c.reset()
+		c.markUpdatesShared()
 		if young < 20 || young > 30 || old != 10 || rounds() < 20 {
 			t.Errorf("%d rounds at first and %d later, or a new model is not young", young, old)
 		}
@@ -147,7 +147,7 @@ func TestCounter(t *testing.T) {
 	expect("a MIX with two", 1)
 	c.noteMixed(true)
 	expect("it has come again", 1)
-	c.reset()
+	c.markUpdatesShared()
 	expect("a transfer", 0)
 	c.noteMixed(true)
 	expect("a MIX after that", 0)

@@ -56,9 +56,9 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	}
 }
 
-// noteResult is called when this node receives a result. If another node has led that round, it is now responsible for
-// the stragglers, so this node forgets them.
-func (s *stragglers) noteResult() {
+// forgetUnlessLeadingRound is called when this node receives a result. If another node has led that round, it is now
+// responsible for the stragglers, so this node forgets them.
+func (s *stragglers) forgetUnlessLeadingRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.leadingRound {
@@ -90,9 +90,9 @@ const pingInterval = time.Second
 // exponentially, and end after about two minutes.
 func isRetryDueAfterPings(n uint) bool { return bits.OnesCount(n) == 1 && n <= 128 }
 
-// awaitStragglers pings the nodes that missed the latest round, and requests rounds while they answer. It returns when
-// there are no such nodes, or the mixer stops.
-func (m *linearMixer) awaitStragglers() {
+// pingStragglersAndRetry pings the nodes that missed the latest round, and requests rounds while they answer. It
+// returns when there are no such nodes, or the mixer stops.
+func (m *linearMixer) pingStragglersAndRetry() {
 	for answers := uint(0); wait.Sleep(m.ctx, pingInterval); {
 		registered, err := m.View.Nodes(m.ctx, coord.NodesPath(m.Type, m.Name))
 		if err != nil {

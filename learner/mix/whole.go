@@ -147,7 +147,7 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 		})
 	}
 	p.sentIDs = nil
-	p.scheduler.reset()
+	p.scheduler.markUpdatesShared()
 	// Until the replay is complete, the model equals no other in the cluster, so the node must not count as current.
 	p.server.Status.Report(membership.Copying)
 	replayed, err := p.journal.Take(ctx, replace)
@@ -168,10 +168,11 @@ func (p *participant) adoptModel(ctx context.Context, described *changes.Model, 
 	return nil
 }
 
-// reset forgets the unshared updates and sent diffs of a model that has been replaced. The caller holds p.diffLock.
-func (p *participant) reset() {
+// forgetUnsharedState forgets the unshared updates and sent diffs of a model that has been replaced. The caller holds
+// p.diffLock.
+func (p *participant) forgetUnsharedState() {
 	p.sentIDs = nil
-	p.scheduler.reset()
+	p.scheduler.markUpdatesShared()
 	p.backlog.clear()
 	p.modelChanges.Add(1)
 }

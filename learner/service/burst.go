@@ -22,7 +22,7 @@ var burstService = &Service{
 			nil, windowsResult)),
 		allowForQueryOnlyCallers(broadcastRead("get_all_bursted_results_at", "Returns the windows of all keywords that were bursting at a position.",
 			argSpecs{positionArg}, windowsResult)),
-		allowForQueryOnlyCallers(readMethod("get_all_keywords", "Returns all keywords and their parameters.", nil,
+		allowForQueryOnlyCallers(anyServerRead("get_all_keywords", "Returns all keywords and their parameters.", nil,
 			resultSpec{"keywords", "[keyword_with_params]", "The keywords."})),
 		reliableBroadcastWrite("add_keyword", "Adds a keyword to watch.",
 			argSpecs{{"keyword", "keyword_with_params", "The keyword and its parameters."}},

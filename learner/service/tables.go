@@ -42,20 +42,20 @@ type (
 	resultSpec = fieldSpec
 )
 
-// readMethod returns a method that only reads, and that proxies send to any one server.
-func readMethod(name, doc string, a argSpecs, r resultSpec) Method {
+// anyServerRead returns a method that only reads, and that proxies send to any one server.
+func anyServerRead(name, doc string, a argSpecs, r resultSpec) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Read, Routing: Random, Lock: Analysis}
 }
 
-// writeMethod returns a method that updates the model, and that proxies send to any one server.
-func writeMethod(name, doc string, a argSpecs, r resultSpec) Method {
+// anyServerWrite returns a method that updates the model, and that proxies send to any one server.
+func anyServerWrite(name, doc string, a argSpecs, r resultSpec) Method {
 	return Method{Name: name, Doc: doc, Args: toFields(a), Result: r.field(), Role: Write, Routing: Random,
 		Lock: Update, Counts: true}
 }
 
 // broadcastWrite returns a method that updates the model on all servers. merge combines their results.
 func broadcastWrite(name, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
-	m := writeMethod(name, doc, a, r)
+	m := anyServerWrite(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, merge
 	return m
 }
@@ -71,7 +71,7 @@ func reliableBroadcastWrite(name, doc string, a argSpecs, r resultSpec, merge Ag
 // keyedRead returns a method that reads the data of the key in its first argument. Proxies send it to the key's owners
 // on the ring. copies is the number of owners.
 func keyedRead(name string, copies int, doc string, a argSpecs, r resultSpec) Method {
-	m := readMethod(name, doc, a, r)
+	m := anyServerRead(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
 }
@@ -79,7 +79,7 @@ func keyedRead(name string, copies int, doc string, a argSpecs, r resultSpec) Me
 // keyedWrite returns a method that updates the data of the key in its first argument. Proxies send it to the key's
 // owners on the ring, and combine their results with merge. copies is the number of owners.
 func keyedWrite(name string, copies int, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
-	m := writeMethod(name, doc, a, r)
+	m := anyServerWrite(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
 	return m
 }
@@ -87,35 +87,35 @@ func keyedWrite(name string, copies int, doc string, a argSpecs, r resultSpec, m
 // broadcastRead returns a method that only reads, and that proxies send to all servers. The proxy merges the maps that
 // the servers return.
 func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {
-	m := readMethod(name, doc, a, r)
+	m := anyServerRead(name, doc, a, r)
 	m.Routing, m.Aggregation = Broadcast, Merge
 	return m
 }
 
 // evaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
 func evaluationMethod(doc, typ string) Method {
-	m := allowForQueryOnlyCallers(readMethod("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
+	m := allowForQueryOnlyCallers(anyServerRead("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
 
 // writeRoutedByID returns a method that updates the model on the server that issued the id in its first argument.
 func writeRoutedByID(name, doc string, a argSpecs, r resultSpec) Method {
-	m := writeMethod(name, doc, a, r)
+	m := anyServerWrite(name, doc, a, r)
 	m.Routing = Issuer
 	return m
 }
 
 // internalWrite returns a method that updates the model, and that only servers call on each other.
 func internalWrite(name, doc string, a argSpecs, r resultSpec) Method {
-	m := writeMethod(name, doc, a, r)
+	m := anyServerWrite(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
 // internalRead returns a method that only reads the model, and that only servers call on each other.
 func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
-	m := readMethod(name, doc, a, r)
+	m := anyServerRead(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
@@ -163,7 +163,7 @@ func clearMethod(doc string) Method {
 }
 
 var commonMethods = []Method{
-	allowForQueryOnlyCallers(readMethod("get_config", "Returns the configuration.", nil,
+	allowForQueryOnlyCallers(anyServerRead("get_config", "Returns the configuration.", nil,
 		resultSpec{"config", "string", "The configuration's JSON text, as it was given."})),
 	requireAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
 		argSpecs{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},

@@ -7,9 +7,9 @@ var weightService = &Service{
 	Doc:   "Returns the features that the converter extracts from data, and their weights.",
 	Usage: "extract features from data and weight them",
 	Methods: []Method{
-		notCountedAsUpdate(writeMethod("update", "Counts a datum as a document and returns its features.",
+		notCountedAsUpdate(anyServerWrite("update", "Counts a datum as a document and returns its features.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
-		allowForQueryOnlyCallers(readMethod("calc_weight", "Returns the features of a datum without counting it.",
+		allowForQueryOnlyCallers(anyServerRead("calc_weight", "Returns the features of a datum without counting it.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
 		getColumns,
 		notCountedAsUpdate(clearMethod("Deletes all counts of documents.")),

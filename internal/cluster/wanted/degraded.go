@@ -15,12 +15,12 @@ import (
 // MachinesByHealth is like Machines, but sets Degraded and Stalled, and lists the degraded machines last. The order
 // matters because the first machine plans all changes and archives versions, which it could not do with a hung disk.
 func MachinesByHealth(ctx context.Context, c coord.Coordinator) ([]Machine, error) {
-	machines, _, err := readHealth(ctx, c)
+	machines, _, err := readMachinesAndReports(ctx, c)
 	return machines, err
 }
 
-// readHealth is like MachinesByHealth, but also returns the health reports that it has read.
-func readHealth(ctx context.Context, c coord.Coordinator) ([]Machine, health.Reports, error) {
+// readMachinesAndReports is like MachinesByHealth, but also returns the health reports that it has read.
+func readMachinesAndReports(ctx context.Context, c coord.Coordinator) ([]Machine, health.Reports, error) {
 	all, err := Machines(ctx, c)
 	if err != nil {
 		return nil, nil, err

@@ -89,7 +89,7 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 // rows to the faulty servers. Otherwise, the faulty servers stay until the fault has ended, because only their health
 // reports keep new servers off the machine.
 func machineToEvict(m Model, f machineOverview, c serverCounts, h Holdings) (_ Machine, found bool) {
-	if !f.hasEnoughServers(m, c) {
+	if !f.canSpareSurplusServers(m, c) {
 		return Machine{}, false
 	}
 
@@ -114,7 +114,7 @@ func shouldRemoveAbsentMembers(m Model, f machineOverview, c serverCounts, h Hol
 		}
 	}
 	onlyAbsent := len(c.awayFor) > 0 && len(c.awayFor) <= absent
-	return onlyAbsent && f.hasEnoughServers(m, c) && f.mustMoveRows(m) && h.Manifest.Covered(h.Registered.Has)
+	return onlyAbsent && f.canSpareSurplusServers(m, c) && f.mustMoveRows(m) && h.Manifest.Covered(h.Registered.Has)
 }
 
 // mustMoveRows reports whether m has a surplus server that must hand its rows to the others.

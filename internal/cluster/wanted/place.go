@@ -93,9 +93,9 @@ func (f machineOverview) countWorkingServers(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// hasEnoughServers reports whether m could do without its surplus servers: all servers that no fault keeps from
+// canSpareSurplusServers reports whether m could do without its surplus servers: all servers that no fault keeps from
 // registering are active, and at least m.Servers of them are on machines that are not leaving.
-func (f machineOverview) hasEnoughServers(m Model, c serverCounts) bool {
+func (f machineOverview) canSpareSurplusServers(m Model, c serverCounts) bool {
 	working, staying := f.countWorkingServers(m)
 	movable := !m.Fixed() && m.Source == nil
 	return movable && staying >= m.Servers && c.registered == working && c.active == working
@@ -109,7 +109,7 @@ func (f machineOverview) canRemoveServer(m Model, c serverCounts, expected int) 
 	if f.modelOwnsRows {
 		tolerated = 0
 	}
-	return f.hasEnoughServers(m, c) && len(c.awayFor) <= tolerated
+	return f.canSpareSurplusServers(m, c) && len(c.awayFor) <= tolerated
 }
 
 // machineToRemoveServerFrom returns the machine that should stop a server of m next. It prefers one that is leaving,

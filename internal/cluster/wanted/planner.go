@@ -62,7 +62,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	began := time.Now()
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
-		next, failed := p.nextModelState(ctx, r, name, f, now)
+		next, failed := p.advanceModel(ctx, r, name, f, now)
 		if failed == nil && (next == nil || !next.equal(m)) {
 			changes[name] = next
 			f.reserveCapacity(m, next)
@@ -153,9 +153,9 @@ func (p *planner) observeMachines(r Record, machines []Machine, now time.Time) m
 	return f
 }
 
-// nextModelState takes the next step toward the desired state of the model name, and returns its new entry for
+// advanceModel takes the next step toward the desired state of the model name, and returns its new entry for
 // r.Models. It returns nil once the model's deletion is complete.
-func (p *planner) nextModelState(ctx context.Context, r Record, name string, f machineOverview, now time.Time) (*Model, error) {
+func (p *planner) advanceModel(ctx context.Context, r Record, name string, f machineOverview, now time.Time) (*Model, error) {
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 	if m.Paused() {

@@ -275,7 +275,7 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		machines, reports, err := readHealth(ctx, r.c)
+		machines, reports, err := readMachinesAndReports(ctx, r.c)
 		if err != nil {
 			return err
 		}
@@ -344,7 +344,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	}
 	unfinishedHandovers, err := r.findModelsWithUnfinishedHandover(ctx, record, localServers)
 	for i, s := range localServers {
-		localServers[i].Forgotten = r.isDroppedFromRoster(s, record.Models[s.Name])
+		localServers[i].Forgotten = r.isWithdrawnAndDropped(s, record.Models[s.Name])
 	}
 	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, localServers))
 	if len(localServers) == 0 {
@@ -460,9 +460,9 @@ func (r *reconcileLoop) fillInRegistrationState(ctx context.Context, s *Server) 
 	return err
 }
 
-// isDroppedFromRoster reports whether the server s has unregistered itself because of a fault, and the cached manifest
-// of m no longer lists it as a member.
-func (r *reconcileLoop) isDroppedFromRoster(s Server, m Model) bool {
+// isWithdrawnAndDropped reports whether the server s has unregistered itself because of a fault, and the cached
+// manifest of m no longer lists it as a member.
+func (r *reconcileLoop) isWithdrawnAndDropped(s Server, m Model) bool {
 	known, counted := r.planner.rosters.byModelID[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
 		return report.Server.String() == s.ID && !known.manifest.Has(report.ID)

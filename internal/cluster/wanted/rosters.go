@@ -54,8 +54,8 @@ func (rs *rosterCache) dropDeletedModels(r Record) {
 	maps.DeleteFunc(rs.byModelID, func(id string, _ cachedRoster) bool { return !exists[id] })
 }
 
-// entryLifetime returns how long a model's cached list of members stays valid while one of them has no session.
-func (rs *rosterCache) entryLifetime() time.Duration {
+// rosterPollInterval returns how long a model's cached list of members stays valid while one of them has no session.
+func (rs *rosterCache) rosterPollInterval() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
@@ -72,7 +72,7 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	}
 	r, known := rs.byModelID[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
-	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.entryLifetime()
+	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.rosterPollInterval()
 	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {

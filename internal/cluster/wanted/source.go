@@ -160,7 +160,7 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 		return rec.archiveFileToLoad(ctx, s, m)
 	}
 	if m.Source.Broken {
-		return restartFromSourceFile(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
+		return requestRestartWithSourceFile(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAsideHint})
 	}
 	now, err := s.Read(ctx)
 	if err != nil {
@@ -178,7 +178,7 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 	var failed error
 	switch {
 	case now.Hold == m.Source.File && m.Source.Config != "":
-		return restartFromSourceFile(ctx, s, m, rec.archiveReplacedModel(ctx, s, m, versions.Request{Hold: now.Hold}))
+		return requestRestartWithSourceFile(ctx, s, m, rec.archiveReplacedModel(ctx, s, m, versions.Request{Hold: now.Hold}))
 	case now.Hold == m.Source.File:
 		var pending bool
 		if pending, failed = rec.loadSourceFile(ctx, s, m); pending {
@@ -224,7 +224,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 			return rec.handleStagingFailure(ctx, s, m, failed)
 		}
 	}
-	if err := swapCallSuspension(ctx, s, "", file, true); err != nil {
+	if err := compareAndSwapHold(ctx, s, "", file, true); err != nil {
 		return err
 	}
 	now, err := s.Read(ctx)
@@ -250,7 +250,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 	// The update has changed nothing, because the restore of a backup has replaced the model's entry meanwhile. So the
 	// file is no longer to be loaded. Clear the manifest's Hold here, or client calls would stay suspended.
 	if begun.Source == nil {
-		return swapCallSuspension(ctx, s, file, "", false)
+		return compareAndSwapHold(ctx, s, file, "", false)
 	}
 	return rec.advanceFileLoad(ctx, s, begun)
 }
@@ -279,7 +279,7 @@ func (rec *Reconciler) loadSourceFile(ctx context.Context, s manifest.Store, m M
 		failed = rec.Transfer.Load(ctx, s, file, rec.Files.Path(file))
 	}
 	if failed == nil {
-		failed = swapCallSuspension(ctx, s, file, "", false)
+		failed = compareAndSwapHold(ctx, s, file, "", false)
 		return failed != nil, failed
 	}
 	if !m.Source.Replace || ctx.Err() != nil {
@@ -310,9 +310,9 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 	})
 }
 
-// restartFromSourceFile changes the stored Record so that the servers of m restart without data, with the configuration
-// in m.Source, and then load its file. undo is the archived version that contains the replaced model.
-func restartFromSourceFile(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
+// requestRestartWithSourceFile changes the stored Record so that the servers of m restart without data, with the
+// configuration in m.Source, and then load its file. undo is the archived version that contains the replaced model.
+func requestRestartWithSourceFile(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
 	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
@@ -377,7 +377,7 @@ func cancelFileLoad(ctx context.Context, s manifest.Store, source *Source) (undo
 // no more and no fewer. Servers that cannot register because of a fault are not expected. They get the new model when
 // they rejoin, like the servers of an absent machine.
 func areAllServersRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error) {
-	machines, reports, err := readHealth(ctx, s.Coordinator)
+	machines, reports, err := readMachinesAndReports(ctx, s.Coordinator)
 	if err != nil {
 		return false, err
 	}
@@ -400,7 +400,7 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	file := m.Source.File
 	err := rec.Files.createDir()
 	if err == nil {
-		err = swapCallSuspension(ctx, s, "", file, false)
+		err = compareAndSwapHold(ctx, s, "", file, false)
 	}
 	if err == nil {
 		err = rec.awaitCallSuspension(ctx, s, file)
@@ -411,7 +411,7 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 
 	// Clear the manifest's Hold, so that the model answers until the next attempt.
 	if err != nil {
-		return errors.Join(err, swapCallSuspension(ctx, s, file, "", false))
+		return errors.Join(err, compareAndSwapHold(ctx, s, file, "", false))
 	}
 	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
@@ -419,9 +419,9 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	})
 }
 
-// swapCallSuspension changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does
+// compareAndSwapHold changes the manifest's Hold from oldHold to newHold, and sets its Replacing to replacing. It does
 // nothing if Hold does not equal oldHold. Hold names the file for whose load or save the servers suspend client calls.
-func swapCallSuspension(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
+func compareAndSwapHold(ctx context.Context, s manifest.Store, oldHold, newHold string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == oldHold {
 			m.Hold, m.Replacing = newHold, replacing

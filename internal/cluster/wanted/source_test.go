@@ -172,7 +172,7 @@ func runOneServer(t *testing.T, m Model) manifest.Store {
 	succeed(t, Update(ctx, c, setModel(store.Name, m)))
 	succeed(t, storeNextConfig(ctx, store, m))
 	if m.Source.Replace || m.Source.Export {
-		succeed(t, swapCallSuspension(ctx, store, m.Source.File, "", false))
+		succeed(t, compareAndSwapHold(ctx, store, m.Source.File, "", false))
 	}
 
 	server := coord.NodePath(store.Type, store.Name, coord.Identity{Host: "10.0.0.1", Port: 9199})
@@ -188,7 +188,7 @@ func TestEarlierSourceChangesNothing(t *testing.T) {
 	m := Model{ID: "id", Type: "stat", Source: &Source{File: "F"}}
 	store := runOneServer(t, m)
 
-	succeed(t, swapCallSuspension(ctx, store, "earlier", "", false))
+	succeed(t, compareAndSwapHold(ctx, store, "earlier", "", false))
 	_, err := cancelFileLoad(ctx, store, &Source{File: "earlier", Export: true})
 	succeed(t, err)
 	if now, err := store.Read(ctx); err != nil || now.Hold != "F" {
