@@ -25,7 +25,7 @@ type State struct {
 	// in is nil when writing.
 	in *mpack.Decoder
 
-	// reader is the reader that in decodes.
+	// reader holds the encoded state, from which the decoder in the field "in" reads. It is nil when writing.
 	reader *mpack.Reader
 }
 
