@@ -100,20 +100,20 @@ func ListConfigs(ctx context.Context, c Coordinator) ([]StoredConfig, error) {
 	return all, nil
 }
 
-// fixedTextError is an error with a fixed text, on which users' scripts depend. It wraps its cause without adding that
-// cause's text.
-type fixedTextError struct {
+// errorWithFixedText is an error with a fixed text, on which users' scripts depend. It wraps its cause without adding
+// that cause's text.
+type errorWithFixedText struct {
 	text  string
 	cause error
 }
 
-func (e *fixedTextError) Error() string { return e.text }
-func (e *fixedTextError) Unwrap() error { return e.cause }
+func (e *errorWithFixedText) Error() string { return e.text }
+func (e *errorWithFixedText) Unwrap() error { return e.cause }
 
 func configReadError(err error, typ, name string) error {
 	path := ConfigPath(typ, name)
 	if errors.Is(err, ErrNoNode) {
-		return &fixedTextError{"config does not exist: " + path, err}
+		return &errorWithFixedText{"config does not exist: " + path, err}
 	}
 	return fmt.Errorf("reading %s: %w", path, err)
 }
@@ -126,7 +126,7 @@ func withConfigLock(ctx context.Context, c Coordinator, typ, name string, f func
 	locked, err := lock.Lock(ctx, ConfigLockLimit)
 	switch {
 	case errors.Is(err, ErrNoNode):
-		return &fixedTextError{"ZooKeeper node does not exist: " + dir, err}
+		return &errorWithFixedText{"ZooKeeper node does not exist: " + dir, err}
 	case err != nil:
 		return err
 	case !locked:

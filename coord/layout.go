@@ -74,7 +74,7 @@ func MasterLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 func FloorPath(typ, name string) string { return ClusterPath(typ, name) + "/floor" }
 
 // IsFloor reports whether a path is the FloorPath of any cluster.
-func IsFloor(path string) bool { return isClusterChildPath(path, "/floor") }
+func IsFloor(path string) bool { return isClusterPathWithSuffix(path, "/floor") }
 
 // IDPath returns the path of the node with the random id that distinguishes a cluster from others with the same name.
 func IDPath(typ, name string) string { return ClusterPath(typ, name) + "/id" }
@@ -88,10 +88,10 @@ func ConfigLockPath(typ, name string) string { return ClusterPath(typ, name) + "
 func IDGeneratorPath(typ, name string) string { return ClusterPath(typ, name) + "/id_generator" }
 
 // IsIDGenerator reports whether a path is the IDGeneratorPath of any cluster.
-func IsIDGenerator(path string) bool { return isClusterChildPath(path, "/id_generator") }
+func IsIDGenerator(path string) bool { return isClusterPathWithSuffix(path, "/id_generator") }
 
-// isClusterChildPath reports whether path is the ClusterPath of any cluster, followed by suffix.
-func isClusterChildPath(path, suffix string) bool {
+// isClusterPathWithSuffix reports whether path is the ClusterPath of any cluster, followed by suffix.
+func isClusterPathWithSuffix(path, suffix string) bool {
 	return strings.HasPrefix(path, Actors+"/") && strings.HasSuffix(path, suffix) && strings.Count(path, "/") == 5
 }
 
@@ -159,8 +159,8 @@ func parentPath(path string) string {
 	return cmp.Or(path[:max(0, strings.LastIndexByte(path, '/'))], "/")
 }
 
-// ancestorPaths returns all directories above a path, from the root down.
-func ancestorPaths(path string) []string {
+// ancestorDirsFromRoot returns all directories above a path, from the root down.
+func ancestorDirsFromRoot(path string) []string {
 	var dirs []string
 	for i := 1; i < len(path); i++ {
 		if path[i] == '/' {

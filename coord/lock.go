@@ -101,10 +101,10 @@ func (l *Lock) Held() bool {
 // deletes it, or until the session ends. If ctx ends before Unlock has had its turn among the calls of l, Unlock
 // returns an error and changes nothing.
 func (l *Lock) Unlock(ctx context.Context) error {
-	if err := l.beginCall(ctx); err != nil {
+	if err := l.beginExclusiveOperation(ctx); err != nil {
 		return err
 	}
-	defer l.endCall()
+	defer l.endExclusiveOperation()
 	l.mu.Lock()
 	node, session := l.node, l.session
 	l.node = ""
@@ -124,21 +124,22 @@ func (l *Lock) Unlock(ctx context.Context) error {
 // session ends. If no call has failed, it sends no request. The methods that get the lock begin with the same cleanup,
 // so only a process that no longer needs the lock has to call Clean.
 func (l *Lock) Clean(ctx context.Context) error {
-	if err := l.beginCall(ctx); err != nil {
+	if err := l.beginExclusiveOperation(ctx); err != nil {
 		return err
 	}
-	defer l.endCall()
+	defer l.endExclusiveOperation()
 	if l.Held() {
 		return nil
 	}
-	if err := l.deleteOrphans(ctx, l.c.Session().ID); err != nil {
+	if err := l.deleteLeftoverLockNodes(ctx, l.c.Session().ID); err != nil {
 		return fmt.Errorf("cleaning the lock %s: %w", l.dir, err)
 	}
 	return nil
 }
 
-// beginCall waits until no other method of l is in progress. After success, the caller must call endCall.
-func (l *Lock) beginCall(ctx context.Context) error {
+// beginExclusiveOperation waits until no other method of l is in progress. After success, the caller must call
+// endExclusiveOperation.
+func (l *Lock) beginExclusiveOperation(ctx context.Context) error {
 	select {
 	case l.sem <- struct{}{}:
 		return nil
@@ -147,14 +148,14 @@ func (l *Lock) beginCall(ctx context.Context) error {
 	}
 }
 
-func (l *Lock) endCall() { <-l.sem }
+func (l *Lock) endExclusiveOperation() { <-l.sem }
 
 // acquireWithRetries gets the lock with a node whose name begins with prefix, and waits for at most limit.
 func (l *Lock) acquireWithRetries(ctx context.Context, prefix string, limit time.Duration) (bool, error) {
-	if err := l.beginCall(ctx); err != nil {
+	if err := l.beginExclusiveOperation(ctx); err != nil {
 		return false, err
 	}
-	defer l.endCall()
+	defer l.endExclusiveOperation()
 	for {
 		got, err := l.acquireInCurrentSession(ctx, prefix, limit)
 		if err == nil {
@@ -187,7 +188,7 @@ func (l *Lock) acquireInCurrentSession(ctx context.Context, prefix string, limit
 	if held {
 		return true, nil
 	}
-	if err := l.deleteOrphans(ctx, session.ID); err != nil {
+	if err := l.deleteLeftoverLockNodes(ctx, session.ID); err != nil {
 		return false, err
 	}
 
@@ -290,13 +291,13 @@ func (l *Lock) abandonNode(ctx context.Context, node, session string) {
 		// The session has changed. If that happened before the node was created, the node belongs to the new session
 		// and still exists, so look for it among that session's nodes.
 		l.mayHaveOrphans = true
-		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // the next call tries again
+		l.deleteLeftoverLockNodes(ctx, now.ID) //nolint:errcheck // the next call tries again
 	}
 }
 
-// deleteOrphans deletes the nodes that failed calls may have left in this
+// deleteLeftoverLockNodes deletes the nodes that failed calls may have left in this
 // session.
-func (l *Lock) deleteOrphans(ctx context.Context, session string) error {
+func (l *Lock) deleteLeftoverLockNodes(ctx context.Context, session string) error {
 	if !l.mayHaveOrphans {
 		return nil
 	}

@@ -14,8 +14,8 @@ type missingDirCache struct {
 	// watchedParents has the parent directories that are being watched.
 	watchedParents map[string]bool
 
-	// clearCount counts how often the cache has been cleared. The method add uses it to detect that a directory may
-	// have been created since the caller read it.
+	// clearCount counts how often the cache has been cleared. addUnlessInvalidated uses it to detect that a directory
+	// may have been created since the caller read it.
 	clearCount int
 }
 
@@ -27,10 +27,10 @@ func (m *missingDirCache) has(dir string) (known bool, changes int) {
 	return m.dirs[dir], m.clearCount
 }
 
-// add records that dir is missing. changes is the count that missingDirCache.has returned before dir was read. If the
-// cache has been cleared since, dir may exist now, and nothing is recorded. If add returns true, the caller must begin
-// to watch the parent of dir, and call invalidate at every change.
-func (m *missingDirCache) add(dir string, changes int) (watch bool) {
+// addUnlessInvalidated records that dir is missing. changes is the count that missingDirCache.has returned before dir
+// was read. If the cache has been cleared since, dir may exist now, and nothing is recorded. If the result is true, the
+// caller must begin to watch the parent of dir, and call invalidate at every change.
+func (m *missingDirCache) addUnlessInvalidated(dir string, changes int) (watch bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if above := parentPath(dir); !m.watchedParents[above] {
@@ -52,8 +52,8 @@ func (m *missingDirCache) add(dir string, changes int) (watch bool) {
 	return false
 }
 
-// invalidate clears the cache after a change.
-func (m *missingDirCache) invalidate() {
+// forgetAllDirs clears the cache after a change.
+func (m *missingDirCache) forgetAllDirs() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.dirs)

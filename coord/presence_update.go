@@ -25,15 +25,15 @@ func (p *Presence) runUpdater() {
 		case <-retry:
 		}
 		retry = nil
-		if !p.updateTree() {
+		if !p.reconcileNodesAndLocks() {
 			retry = time.After(retryPause)
 		}
 	}
 }
 
-// updateTree deletes and creates nodes in order, and then gets lost locks again. It stops at the first failure, so that
-// no node appears before an earlier one. It reports false if it must be retried.
-func (p *Presence) updateTree() bool {
+// reconcileNodesAndLocks deletes and creates nodes in order, and then gets lost locks again. It stops at the first
+// failure, so that no node appears before an earlier one. It reports false if it must be retried.
+func (p *Presence) reconcileNodesAndLocks() bool {
 	session := p.c.Session()
 	if session.ID == "" || !session.Valid {
 		// Nothing can be done without a valid session. No retry is needed, because runUpdater wakes when the session
@@ -144,7 +144,7 @@ func (p *Presence) createNode(ctx context.Context, n *managedNode, data []byte, 
 			}
 			created = true
 		case errors.Is(err, ErrNoNode):
-			err = CreateDirs(ctx, p.c, ancestorPaths(n.path)...)
+			err = CreateDirs(ctx, p.c, ancestorDirsFromRoot(n.path)...)
 		case errors.Is(err, ErrExists):
 			created, err = p.adoptOrDeleteExistingNode(ctx, n, session)
 		}

@@ -198,8 +198,8 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSna
 	}
 	if s.isEmpty() {
 		_, err := v.c.Get(ctx, dir)
-		if errors.Is(err, ErrNoNode) && v.missing.add(dir, changes) {
-			v.watchParentOfMissing(parentPath(dir))
+		if errors.Is(err, ErrNoNode) && v.missing.addUnlessInvalidated(dir, changes) {
+			v.watchToInvalidateMissingDirs(parentPath(dir))
 		}
 		if err != nil {
 			// Do not cache or watch a directory whose parent is missing or unreadable. The path may contain a cluster
@@ -218,20 +218,20 @@ func (v *View) getSnapshot(ctx context.Context, path string, ring bool) (*dirSna
 	e = &cachedDir{path: path, isRing: ring}
 	e.state.Store(s)
 	v.dirs[path] = e
-	v.wg.Go(func() { v.followDir(e) })
+	v.wg.Go(func() { v.keepCachedDirCurrent(e) })
 	return s, nil
 }
 
-// watchParentOfMissing watches dir, the parent of directories that are cached as missing, and clears that cache
+// watchToInvalidateMissingDirs watches dir, the parent of directories that are cached as missing, and clears that cache
 // whenever dir changes.
-func (v *View) watchParentOfMissing(dir string) {
+func (v *View) watchToInvalidateMissingDirs(dir string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.closed {
 		return
 	}
 	changes := v.c.Watch(v.ctx, dir)
-	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.invalidate) })
+	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forgetAllDirs) })
 }
 
 // fetchSnapshot reads the directory at path. If the flag ring is set, the directory is a hash ring, and entries that
@@ -253,9 +253,9 @@ func (v *View) fetchSnapshot(ctx context.Context, path string, ring bool, old *d
 	return s, nil
 }
 
-// followDir watches the directory of e and keeps e up to date. It drops e from the cache once the directory is empty,
-// its parent is gone, and callers no longer read it.
-func (v *View) followDir(e *cachedDir) {
+// keepCachedDirCurrent watches the directory of e and keeps e up to date. It drops e from the cache once the directory
+// is empty, its parent is gone, and callers no longer read it.
+func (v *View) keepCachedDirCurrent(e *cachedDir) {
 	ctx, cancel := context.WithCancel(v.ctx)
 	defer cancel()
 	changes := v.c.Watch(ctx, e.path)
@@ -319,7 +319,7 @@ func (v *View) refreshDir(e *cachedDir) time.Duration {
 	// Check the session after the read, since an outage may have begun during it.
 	grace := v.updateOutageGracePeriod(v.c.Session())
 	if grace > 0 {
-		s = s.merge(old)
+		s = s.unionWith(old)
 	}
 	e.state.Store(s)
 	if s.hasDepartedNodes {
@@ -328,8 +328,8 @@ func (v *View) refreshDir(e *cachedDir) time.Duration {
 	return 0
 }
 
-// merge returns a snapshot with the nodes of both s and old.
-func (s *dirSnapshot) merge(old *dirSnapshot) *dirSnapshot {
+// unionWith returns a snapshot with the nodes of both s and old.
+func (s *dirSnapshot) unionWith(old *dirSnapshot) *dirSnapshot {
 	if s.ring != nil {
 		hashes := maps.Clone(old.ringEntries)
 		maps.Copy(hashes, s.ringEntries)

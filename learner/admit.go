@@ -63,7 +63,7 @@ func (n *Node) withAdmission(m *service.Method, to *rpc.Handler) rpc.Handler {
 		// Check the model name in the call only after waiting for admission, because a starting node does not know the
 		// names of the other models yet.
 		if named {
-			if err := n.names.checkCallName(req, kind); err != nil {
+			if err := n.names.rejectCallForOtherModel(req, kind); err != nil {
 				return nil, err
 			}
 		}

@@ -51,7 +51,7 @@ type cluster struct {
 	view     *coord.View
 	pool     *rpc.Pool
 
-	// storedConfig is the cluster's configuration, as lockAndReadConfig has read it.
+	// storedConfig is the cluster's configuration, as readLockAndFetchConfig has read it.
 	storedConfig string
 
 	// mixer and membership are nil until createMixer.
@@ -105,9 +105,9 @@ func (c *cluster) createPresenceViewAndPool() {
 	}})
 }
 
-// connect connects to the coordination service. If persist is set, it tries again after an attempt that has timed out.
-// An attempt that fails at once has wrong settings, and is not repeated.
-func (c *cluster) connect(ctx context.Context, persist bool) error {
+// connectToCoordinator connects to the coordination service. If persist is set, it tries again after an attempt that
+// has timed out. An attempt that fails at once has wrong settings, and is not repeated.
+func (c *cluster) connectToCoordinator(ctx context.Context, persist bool) error {
 	for {
 		began := time.Now()
 		client, err := c.Connect(ctx)
@@ -135,12 +135,12 @@ func (c *cluster) createSharedCoordNodes(ctx context.Context) error {
 // errNoConfig is the error for a cluster without a configuration.
 var errNoConfig = errors.New("config does not exist")
 
-// lockAndReadConfig returns the cluster's configuration and its path. If the cluster has none, it stores own, the
+// readLockAndFetchConfig returns the cluster's configuration and its path. If the cluster has none, it stores own, the
 // node's configuration, unless that is empty. The path is also valid if the error is errNoConfig.
 //
 // The configuration is locked for reading as long as the node is in the cluster:
 // it cannot be changed while nodes use it.
-func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path string, err error) {
+func (c *cluster) readLockAndFetchConfig(ctx context.Context, own string) (text, path string, err error) {
 	path = coord.ConfigPath(c.Type, c.Name)
 	lock := coord.NewLock(c.coordinator, coord.ConfigLockPath(c.Type, c.Name))
 	lock.AwaitSession = true
@@ -171,8 +171,8 @@ func (c *cluster) lockAndReadConfig(ctx context.Context, own string) (text, path
 func (c *cluster) createMixer(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.isCompatibleConfig, Divided: c.service.Divided,
-		Find: n.files.findPath, Unpack: n.prepareModelFromFile, ConfigFor: n.configAfterLoading, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.readModelFile, Preserve: n.clearKeepingPendingPredictions,
+		Find: n.files.findPath, Unpack: n.prepareModelFromFile, ConfigFor: n.configForLoadedModel, Scratch: n.loadIntoScratchEngine, Protocol: member.Unmanaged{},
+		Keep: c.archiveVersion, Retired: n.rememberReplacedModel, Previous: n.previous.readModelFile, Preserve: n.clearModelKeepPredictions,
 		Watched: c.watchdog.Call,
 	}
 	if c.joinsRingOnlyWhenServing() {

@@ -10,10 +10,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// pinnedKey is a key in the coordination tree, such as the configuration, that must not change while a server is
+// editProtectedKey is a key in the coordination tree, such as the configuration, that must not change while a server is
 // registered. An external etcd does not refuse manual edits of the key, so the server undoes them. If an edit remained,
 // the next server to start would begin with an empty model.
-type pinnedKey struct {
+type editProtectedKey struct {
 	c           coord.Coordinator
 	log         *slog.Logger
 	path, value string
@@ -37,7 +37,7 @@ func (c *cluster) undoEditsOfPinnedKeys(own string) {
 		coord.ConfigPath(c.Type, c.Name): c.storedConfig,
 		coord.IDPath(c.Type, c.Name):     c.member.Service(),
 	} {
-		key := &pinnedKey{c: c.coordinator, log: c.Log, path: path, value: value, serverEntryPath: own}
+		key := &editProtectedKey{c: c.coordinator, log: c.Log, path: path, value: value, serverEntryPath: own}
 		c.watchers.Go(func() {
 			stop := wait.Go(context.Background(), key.run)
 			<-c.stopped
@@ -54,7 +54,7 @@ func (c *cluster) undoEditsOfPinnedKeys(own string) {
 }
 
 // run checks the key after each change, until ctx is done.
-func (k *pinnedKey) run(ctx context.Context) {
+func (k *editProtectedKey) run(ctx context.Context) {
 	changed, registered := k.c.Watch(ctx, k.path), k.c.Watch(ctx, k.serverEntryPath)
 	var retry <-chan time.Time
 	for {
@@ -74,7 +74,7 @@ func (k *pinnedKey) run(ctx context.Context) {
 }
 
 // restoreIfEdited restores the key if it has been edited.
-func (k *pinnedKey) restoreIfEdited(ctx context.Context) error {
+func (k *editProtectedKey) restoreIfEdited(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pinCheckTimeout)
 	defer cancel()
 	server, err := k.c.Get(ctx, k.serverEntryPath)

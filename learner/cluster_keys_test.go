@@ -25,7 +25,7 @@ func TestPinnedKey(t *testing.T) {
 		if err = errors.Join(err, presence.Add(ctx, "/server", nil)); err != nil {
 			t.Fatal(err)
 		}
-		key := &pinnedKey{c: c, log: log, path: "/config", value: "used", serverEntryPath: "/server"}
+		key := &editProtectedKey{c: c, log: log, path: "/config", value: "used", serverEntryPath: "/server"}
 		defer wait.Go(ctx, key.run)()
 		settles := func(edit error, want string) {
 			t.Helper()

@@ -111,7 +111,7 @@ func TestRing(t *testing.T) {
 			Log:     slog.New(slog.DiscardHandler),
 		}, declared)
 		c.createPresenceViewAndPool()
-		if err := errors.Join(c.connect(t.Context(), false), c.createSharedCoordNodes(t.Context()), c.register(t.Context())); err != nil {
+		if err := errors.Join(c.connectToCoordinator(t.Context(), false), c.createSharedCoordNodes(t.Context()), c.register(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		look := service.Open()

@@ -11,9 +11,9 @@ import (
 // modelConfig returns the text of the configuration with the column declarations of the present model.
 func (n *Node) modelConfig() string { return n.storedEngine.Declarations.Present().Text }
 
-// configAfterLoading returns the configuration that the node has after loading a model. The parameter learned is the
+// configForLoadedModel returns the configuration that the node has after loading a model. The parameter learned is the
 // configuration with which that model was trained. It implements member.Server.ConfigFor.
-func (n *Node) configAfterLoading(learned string) string {
+func (n *Node) configForLoadedModel(learned string) string {
 	c, err := n.storedEngine.Declarations.For(learned)
 	if err != nil {
 		// The error can be ignored, because loading the model later fails on the same configuration (see

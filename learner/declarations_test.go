@@ -252,7 +252,7 @@ func TestRollbackBringsDeclarations(t *testing.T) {
 
 		r.place(t, file)
 		path, _ := r.files.pathFor("nightly")
-		undo, err := r.history.replace(t.Context(), modelReplacement{path: path, cause: versions.Load})
+		undo, err := r.history.replace(t.Context(), incomingModelFile{path: path, cause: versions.Load})
 		for _, want := range []string{first, loaded} {
 			if err == nil {
 				undo, err = r.history.rollback(t.Context(), versions.Request{Number: undo.Number})
@@ -299,7 +299,7 @@ func TestSaveDuringLoad(t *testing.T) {
 		}
 
 		state.Use(state.Given())
-		head, model, err := r.packModelFile(t.Context(), "m")
+		head, model, err := r.packModelWithFileHeader(t.Context(), "m")
 		if err != nil || !strings.Contains(string(head), loaded.Text) {
 			t.Fatalf("an export begins with %q: %v", head, err)
 		}
@@ -324,7 +324,7 @@ func TestDeclarationsInCluster(t *testing.T) {
 		a.loadContent(t, file)
 		a = f.start(a.kill(t))
 		a.expectReading(t, "after a load and a crash", want)
-		if report, _ := a.versionReport(); report.Config != declaring(learned) {
+		if report, _ := a.modelVersionMetadata(); report.Config != declaring(learned) {
 			t.Errorf("its versions get %s", report.Config)
 		}
 

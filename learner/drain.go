@@ -30,7 +30,7 @@ const (
 // answers all calls until none has arrived for a moment. Then it rejects
 // updates and still answers calls that only read.
 func (n *Node) finishUpdates(ctx context.Context) {
-	n.callTracker.awaitQuiet(ctx)
+	n.callTracker.awaitPauseInCalls(ctx)
 	n.life.End(lifecycle.Leaving)
 	n.callTracker.awaitUpdates(ctx)
 }
@@ -48,12 +48,13 @@ type callTracker struct {
 	// extraQuietWait extends maxQuietWait. It is set before the node begins to leave.
 	extraQuietWait time.Duration
 
-	// countsAllCalls is set once awaitQuiet has begun. From then on, the field calls counts all calls of clients.
+	// countsAllCalls is set once awaitPauseInCalls has begun. From then on, the field calls counts all calls of
+	// clients.
 	countsAllCalls atomic.Bool
 	calls          atomic.Int64
 }
 
-// countCall counts a call, whether it changes the model or not, once awaitQuiet has begun.
+// countCall counts a call, whether it changes the model or not, once awaitPauseInCalls has begun.
 func (d *callTracker) countCall() {
 	if d.countsAllCalls.Load() {
 		d.calls.Add(1)
@@ -69,8 +70,9 @@ func (d *callTracker) countAsUpdate(h rpc.Handler) rpc.Handler {
 	}
 }
 
-// awaitQuiet waits until no call has arrived for quietPeriod, but no longer than maxQuietWait plus d.extraQuietWait.
-func (d *callTracker) awaitQuiet(ctx context.Context) {
+// awaitPauseInCalls waits until no call has arrived for quietPeriod, but no longer than maxQuietWait plus
+// d.extraQuietWait.
+func (d *callTracker) awaitPauseInCalls(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, maxQuietWait+d.extraQuietWait)
 	defer cancel()
 	tick := time.NewTicker(quietPollInterval)

@@ -41,7 +41,7 @@ func (h *versionHistory) copyModel(ctx context.Context, _ versions.Request) (ver
 			return versions.Copy{}, err
 		}
 	}
-	head, model, err := n.packModelFile(ctx, "export")
+	head, model, err := n.packModelWithFileHeader(ctx, "export")
 	if err != nil {
 		return versions.Copy{}, err
 	}

@@ -120,8 +120,8 @@ func (n *Node) save(c *engine.Call) error {
 	return nil
 }
 
-// mixBeforeSave handles optional.MethodShare, by which a proxy asks for a MIX before it saves all servers.
-func (n *Node) mixBeforeSave(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// handlePreSaveMixRequest handles optional.MethodShare, by which a proxy asks for a MIX before it saves all servers.
+func (n *Node) handlePreSaveMixRequest(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := n.checkReady(); err != nil {
 		return nil, err
 	}
@@ -163,7 +163,7 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 
 // exportTo passes the contents of a model file with the given id to receive, without writing it.
 func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
-	head, model, err := n.packModelFile(ctx, id)
+	head, model, err := n.packModelWithFileHeader(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -173,9 +173,9 @@ func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver)
 	return nil
 }
 
-// packModelFile packs the model in memory, and returns the header and the contents of a model file with the given id. The
-// caller must release model.
-func (n *Node) packModelFile(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
+// packModelWithFileHeader packs the model in memory, and returns the header and the contents of a model file with the
+// given id. The caller must release model.
+func (n *Node) packModelWithFileHeader(ctx context.Context, id string) (head []byte, model *packed.Copy, err error) {
 	for {
 		system := n.newFileMetadata(id)
 		if model, err = n.files.Copies.Get(ctx); err != nil {
@@ -202,20 +202,21 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if err = n.membershipProtocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(c.Context, id) }); err == nil {
+	if err = n.membershipProtocol().LoadSaved(c.Context, id, func() error { return n.loadSavedModelLocally(c.Context, id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err
 }
 
-// loadSaved replaces the model of this node alone by that of its file for id. It is used if there is no manifest.
-func (n *Node) loadSaved(ctx context.Context, id string) error {
+// loadSavedModelLocally replaces the model of this node alone by that of its file for id. It is used if there is no
+// manifest.
+func (n *Node) loadSavedModelLocally(ctx context.Context, id string) error {
 	path, err := n.files.findPath(id)
 	if err != nil {
 		return err
 	}
 	if n.history != nil && n.durable != nil {
-		_, err := n.history.replace(ctx, modelReplacement{path: path, cause: versions.Load})
+		_, err := n.history.replace(ctx, incomingModelFile{path: path, cause: versions.Load})
 		return err
 	}
 	n.files.loadLock.Lock()
@@ -225,7 +226,7 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	return n.replaceFromFile(f, path, changes.Model.Cleared)
+	return n.replaceModelFromFile(f, path, changes.Model.Cleared)
 }
 
 // loadBackup replaces the model by the one in file, the content of a model file from a backup. It implements
@@ -238,7 +239,7 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	defer n.files.loadLock.Unlock()
 	f, err := modelfile.Parse(file)
 	if err == nil {
-		err = n.replaceFromFile(f, "a backup", replaced)
+		err = n.replaceModelFromFile(f, "a backup", replaced)
 	}
 	if err == nil {
 		n.countUpdate(1)
@@ -247,9 +248,9 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	return err
 }
 
-// replaceFromFile replaces the model by that of f. path names f in the log. replaced returns the new model's version,
-// as in mix.Node.Load.
-func (n *Node) replaceFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
+// replaceModelFromFile replaces the model by that of f. path names f in the log. replaced returns the new model's
+// version, as in mix.Node.Load.
+func (n *Node) replaceModelFromFile(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
 	commit, err := n.prepareModelFromFile(f, path)
 	if err != nil {
 		return err
@@ -286,12 +287,12 @@ func (n *Node) prepareModelFromFile(f *modelfile.File, path string) (commit func
 		replace()
 		declarations.Use(own)
 		if notFinite != nil {
-			n.dropNonFiniteValues(path, notFinite)
+			n.dropNonFiniteModelValues(path, notFinite)
 		}
 		if e := n.capabilities.Leftovers; e != nil {
 			e.DropLeftovers()
 		}
-		n.sizeLimiter.noteReplaced()
+		n.sizeLimiter.noteModelReplaced()
 		n.secondCopies.mayBeMissing.Store(true)
 		n.files.loaded.Store(&saveOrLoadRecord{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
@@ -312,18 +313,18 @@ func (n *Node) checkedModelReader(f *modelfile.File) (mpack.Reader, error) {
 	return f.Model()
 }
 
-// canLoadWithoutChanges reports whether loading f would give the node exactly the model in f. It would not if the
+// loadsModelUnaltered reports whether loading f would give the node exactly the model in f. It would not if the
 // engine generates ids, because the engine keeps its own id counter, or if f has NaNs or infinities, which are dropped.
-func (n *Node) canLoadWithoutChanges(f *modelfile.File) bool {
+func (n *Node) loadsModelUnaltered(f *modelfile.File) bool {
 	model, err := f.Model()
 	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
 }
 
-// scratchEngine returns a second engine with the model in f, without changing the node's own. It returns nil if loading
-// f would not give the node exactly that model. It implements member.Server.Scratch.
-func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
+// loadIntoScratchEngine returns a second engine with the model in f, without changing the node's own. It returns nil if
+// loading f would not give the node exactly that model. It implements member.Server.Scratch.
+func (n *Node) loadIntoScratchEngine(f *modelfile.File) (engine.Engine, error) {
 	r, err := n.checkedModelReader(f)
-	if err != nil || !n.canLoadWithoutChanges(f) {
+	if err != nil || !n.loadsModelUnaltered(f) {
 		return nil, err
 	}
 	e, err := n.newEngine(n.config, false)

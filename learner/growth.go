@@ -35,7 +35,7 @@ type sizeLimiter struct {
 
 	// isLoading reports whether a second model may be on the heap, so that the heap's size would overstate the model's.
 	isLoading func() bool
-	mixState  func() mixState
+	mixState  func() mixSummary
 
 	// engineLimitCheck is only set for an engine that keeps its model within the size limit by itself. The function
 	// returns why the model cannot grow, or nil.
@@ -56,7 +56,7 @@ type sizeLimiter struct {
 
 	// updateSignal receives a value when a call may change the model.
 	updateSignal   chan struct{}
-	lastCollection garbageCollection
+	lastCollection forcedGCRecord
 
 	// roundsAtLastCheck is the number of rounds of MIX at the last check.
 	roundsAtLastCheck uint64
@@ -66,8 +66,8 @@ type sizeLimiter struct {
 	sizeAtLastMix int64
 }
 
-// mixState is what sizeLimiter needs to know about MIX. It is zero for a standalone node.
-type mixState struct {
+// mixSummary is what sizeLimiter needs to know about MIX. It is zero for a standalone node.
+type mixSummary struct {
 	// peers counts the other nodes, and rounds the rounds of MIX so far.
 	peers  int
 	rounds uint64
@@ -76,8 +76,8 @@ type mixState struct {
 	hasUnsharedUpdates bool
 }
 
-// heapSizes has the sizes of the heap in bytes, less the temporary memory that does not belong to the model.
-type heapSizes struct {
+// heapMeasurement has the sizes of the heap in bytes, less the temporary memory that does not belong to the model.
+type heapMeasurement struct {
 	// live is the size after the last garbage collection.
 	live int64
 
@@ -85,8 +85,8 @@ type heapSizes struct {
 	withGarbage int64
 }
 
-// garbageCollection describes the last collection that sizeLimiter has forced.
-type garbageCollection struct {
+// forcedGCRecord describes the last collection that sizeLimiter has forced.
+type forcedGCRecord struct {
 	ended time.Time
 	took  time.Duration
 
@@ -127,7 +127,7 @@ func (g *sizeLimiter) watch(ctx context.Context) {
 	for pause := sizeCheckPeriod; wait.Sleep(ctx, pause); {
 		loading, rounds := g.isLoading(), g.roundsAtLastCheck
 		if !loading {
-			g.checkModelSize(g.readHeap, runtime.GC, g.mixState())
+			g.updateModelFullState(g.readHeap, runtime.GC, g.mixState())
 		}
 		all := g.readHeap().withGarbage
 		pause = g.timeUntilNextCheck(all - before)
@@ -166,12 +166,12 @@ func (g *sizeLimiter) timeUntilNextCheck(change int64) time.Duration {
 	return sizeCheckPeriod
 }
 
-// checkModelSize measures the model with read, and decides whether updates are refused. If the model may be too large,
-// it first calls collect to force a garbage collection, because much of the heap may be garbage.
-func (g *sizeLimiter) checkModelSize(read func() heapSizes, collect func(), s mixState) {
+// updateModelFullState measures the model with read, and decides whether updates are refused. If the model may be too
+// large, it first calls collect to force a garbage collection, because much of the heap may be garbage.
+func (g *sizeLimiter) updateModelFullState(read func() heapMeasurement, collect func(), s mixSummary) {
 	h := read()
 	if err := g.engineLimitError(); !errors.Is(err, bounded.ErrUnbounded) {
-		g.storeSizeAndError(h.live, err)
+		g.recordSizeCheckResult(h.live, err)
 		// Clear awaitsMix, which may still be set from a previous model that did not limit its own size.
 		g.awaitsMix.Store(false)
 		return
@@ -186,13 +186,13 @@ func (g *sizeLimiter) checkModelSize(read func() heapSizes, collect func(), s mi
 		began := time.Now()
 		collect()
 		h = read()
-		g.lastCollection = garbageCollection{ended: time.Now(), took: time.Since(began), heapBytesAfter: h.withGarbage}
+		g.lastCollection = forcedGCRecord{ended: time.Now(), took: time.Since(began), heapBytesAfter: h.withGarbage}
 	}
 	var full error
 	if h.live >= g.max {
 		full = fmt.Errorf("%w: data must be deleted before it can learn more", outcome.ModelFull.With(h.live>>20, g.max>>20))
 	}
-	g.storeSizeAndError(h.live, full)
+	g.recordSizeCheckResult(h.live, full)
 	if mixed || !s.hasUnsharedUpdates {
 		g.sizeAtLastMix = h.live
 	}
@@ -208,16 +208,16 @@ func (g *sizeLimiter) engineLimitError() error {
 	return bounded.ErrUnbounded
 }
 
-// storeSizeAndError records the result of a size check: the model's size, and the error with which updates are refused.
-// The error is nil if the model is not full.
-func (g *sizeLimiter) storeSizeAndError(size int64, full error) {
+// recordSizeCheckResult records the result of a size check: the model's size, and the error with which updates are
+// refused. The error is nil if the model is not full.
+func (g *sizeLimiter) recordSizeCheckResult(size int64, full error) {
 	g.size.Store(size)
 	g.fullErr.Store(&full)
 }
 
-// noteReplaced is called after another model was loaded. The new model does not count as full until its size has been
-// measured.
-func (g *sizeLimiter) noteReplaced() {
+// noteModelReplaced is called after another model was loaded. The new model does not count as full until its size has
+// been measured.
+func (g *sizeLimiter) noteModelReplaced() {
 	g.noteDeletion()
 	g.fullErr.Store(nil)
 }
@@ -232,26 +232,26 @@ func (g *sizeLimiter) modelFullError() error {
 
 // sizeAfterMix estimates the model's size after the next MIX from size, its present size in bytes. It assumes that each
 // peer has added as much since the last MIX as this node has.
-func (g *sizeLimiter) sizeAfterMix(size int64, s mixState) int64 {
+func (g *sizeLimiter) sizeAfterMix(size int64, s mixSummary) int64 {
 	return size + int64(s.peers)*max(size-g.sizeAtLastMix, 0)
 }
 
 // shouldForceGC reports whether to force another garbage collection to measure the model. It requires that enough time
 // has passed since the last one, and that there is reason to expect a different size. Without these conditions, a
 // server whose model is full would collect constantly.
-func (g *sizeLimiter) shouldForceGC(h heapSizes) bool {
+func (g *sizeLimiter) shouldForceGC(h heapMeasurement) bool {
 	since := time.Since(g.lastCollection.ended)
 	return since >= gcTimeDivisor*g.lastCollection.took &&
 		(h.withGarbage >= g.lastCollection.heapBytesAfter+g.max/8 || g.mayHaveShrunk.Load() || since >= maxCollectionInterval)
 }
 
 // readHeap reads the state of the process's heap.
-func (g *sizeLimiter) readHeap() heapSizes {
+func (g *sizeLimiter) readHeap() heapMeasurement {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(samples)
 	live, all := int64(samples[0].Value.Uint64()), int64(samples[1].Value.Uint64())
 	other := g.temporaryBytes()
-	return heapSizes{live: max(live-other, 0), withGarbage: max(all-other, 0)}
+	return heapMeasurement{live: max(live-other, 0), withGarbage: max(all-other, 0)}
 }
 
 // checkMayGrow is called before each update, and returns an error if the model must not grow.
@@ -293,19 +293,19 @@ func (n *Node) temporaryBytes() int64 {
 	return int64(copies) + n.opts.Limits.Memory.Stats().Used
 }
 
-// mixState returns what the size limiter needs to know about MIX: the number of peers and rounds, and whether the node
-// has unshared updates.
-func (n *Node) mixState() mixState {
+// currentMixSummary returns what the size limiter needs to know about MIX: the number of peers and rounds, and whether
+// the node has unshared updates.
+func (n *Node) currentMixSummary() mixSummary {
 	c := n.cluster
 	if c == nil {
-		return mixState{}
+		return mixSummary{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sizeCheckPeriod)
 	defer cancel()
 	// The error can be ignored: without the list of nodes, there is no MIX that could enlarge the model.
 	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name))
 	stats := c.mixer.Stats()
-	return mixState{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, hasUnsharedUpdates: stats.Unshared > 0}
+	return mixSummary{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, hasUnsharedUpdates: stats.Unshared > 0}
 }
 
 // isLoadingModel reports whether another model is being loaded.

@@ -14,18 +14,18 @@ import (
 func TestGrowth(t *testing.T) {
 	for _, test := range []struct {
 		name          string
-		before, after heapSizes
+		before, after heapMeasurement
 		collections   int
 		full          bool
 	}{
-		{"small", heapSizes{live: 10, withGarbage: 90}, heapSizes{}, 0, false},
-		{"garbage", heapSizes{live: 10, withGarbage: 100}, heapSizes{live: 60, withGarbage: 61}, 1, false},
-		{"large", heapSizes{live: 10, withGarbage: 100}, heapSizes{live: 100, withGarbage: 101}, 1, true},
-		{"smaller again", heapSizes{live: 120, withGarbage: 120}, heapSizes{live: 10, withGarbage: 10}, 1, false},
+		{"small", heapMeasurement{live: 10, withGarbage: 90}, heapMeasurement{}, 0, false},
+		{"garbage", heapMeasurement{live: 10, withGarbage: 100}, heapMeasurement{live: 60, withGarbage: 61}, 1, false},
+		{"large", heapMeasurement{live: 10, withGarbage: 100}, heapMeasurement{live: 100, withGarbage: 101}, 1, true},
+		{"smaller again", heapMeasurement{live: 120, withGarbage: 120}, heapMeasurement{live: 10, withGarbage: 10}, 1, false},
 	} {
 		g := sizeLimiter{max: 100}
 		now, collections := test.before, 0
-		g.checkModelSize(func() heapSizes { return now }, func() { now = test.after; collections++ }, mixState{})
+		g.updateModelFullState(func() heapMeasurement { return now }, func() { now = test.after; collections++ }, mixSummary{})
 		if collections != test.collections || (g.checkMayGrow() != nil) != test.full {
 			t.Errorf("%s: %d collections, %v", test.name, collections, g.checkMayGrow())
 		}
@@ -39,7 +39,7 @@ func TestGrowthOfBoundedEngines(t *testing.T) {
 	g.engineLimitCheck.Store(new(func() error { return overflow }))
 
 	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
-		g.checkModelSize(func() heapSizes { return heapSizes{live: 120, withGarbage: 120} }, func() {}, mixState{})
+		g.updateModelFullState(func() heapMeasurement { return heapMeasurement{live: 120, withGarbage: 120} }, func() {}, mixSummary{})
 		if err := g.checkMayGrow(); (err == nil) != (overflow == nil) {
 			t.Errorf("with the overflow %v, an update gets %v", overflow, err)
 		}
@@ -52,24 +52,24 @@ func TestGrowthCollections(t *testing.T) {
 		g := sizeLimiter{max: 100}
 		collections := 0
 		for range 1000 {
-			g.checkModelSize(func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }, func() {
+			g.updateModelFullState(func() heapMeasurement { return heapMeasurement{live: 100, withGarbage: 100} }, func() {
 				collections++
 				time.Sleep(10 * time.Millisecond)
-			}, mixState{})
+			}, mixSummary{})
 		}
 		if collections > 2 {
 			t.Errorf("%d collections", collections)
 		}
 		// When nothing has changed, there are none at all.
 		time.Sleep(gcTimeDivisor * g.lastCollection.took)
-		read := func() heapSizes { return heapSizes{live: 100, withGarbage: 100} }
+		read := func() heapMeasurement { return heapMeasurement{live: 100, withGarbage: 100} }
 		collections = 0
-		g.checkModelSize(read, func() { collections++ }, mixState{})
+		g.updateModelFullState(read, func() { collections++ }, mixSummary{})
 		if collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
 		g.mayHaveShrunk.Store(true)
-		g.checkModelSize(read, func() { collections++ }, mixState{})
+		g.updateModelFullState(read, func() { collections++ }, mixSummary{})
 		if collections != 1 {
 			t.Error("no collection after data were deleted")
 		}
@@ -84,19 +84,19 @@ func TestGrowthInCluster(t *testing.T) {
 	g := sizeLimiter{max: 100}
 	for i, step := range []struct {
 		size int64
-		mixState
+		mixSummary
 		want string // in the error
 	}{
-		{10, mixState{peers: 2}, ""},
-		{39, mixState{peers: 2, hasUnsharedUpdates: true}, ""},
-		{40, mixState{peers: 2, hasUnsharedUpdates: true}, "after the next MIX"},
-		{40, mixState{peers: 1, hasUnsharedUpdates: true}, ""},
-		{70, mixState{peers: 2, rounds: 1, hasUnsharedUpdates: true}, ""},
-		{80, mixState{peers: 2, rounds: 1, hasUnsharedUpdates: true}, "after the next MIX"},
-		{90, mixState{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
-		{100, mixState{peers: 2, rounds: 2}, "must be deleted"},
+		{10, mixSummary{peers: 2}, ""},
+		{39, mixSummary{peers: 2, hasUnsharedUpdates: true}, ""},
+		{40, mixSummary{peers: 2, hasUnsharedUpdates: true}, "after the next MIX"},
+		{40, mixSummary{peers: 1, hasUnsharedUpdates: true}, ""},
+		{70, mixSummary{peers: 2, rounds: 1, hasUnsharedUpdates: true}, ""},
+		{80, mixSummary{peers: 2, rounds: 1, hasUnsharedUpdates: true}, "after the next MIX"},
+		{90, mixSummary{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
+		{100, mixSummary{peers: 2, rounds: 2}, "must be deleted"},
 	} {
-		g.checkModelSize(func() heapSizes { return heapSizes{live: step.size, withGarbage: step.size} }, func() {}, step.mixState)
+		g.updateModelFullState(func() heapMeasurement { return heapMeasurement{live: step.size, withGarbage: step.size} }, func() {}, step.mixSummary)
 		if err := g.checkMayGrow(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
 			t.Errorf("step %d: %v, want %q", i, err, step.want)
 		}
@@ -108,9 +108,9 @@ func TestGrowthRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checks atomic.Int32
 		g := sizeLimiter{max: 1 << 50, updateSignal: make(chan struct{}, 1), temporaryBytes: func() int64 { return 0 }, isLoading: func() bool { return false }}
-		g.mixState = func() mixState {
+		g.mixState = func() mixSummary {
 			checks.Add(1)
-			return mixState{}
+			return mixSummary{}
 		}
 		defer g.start()()
 

@@ -51,10 +51,10 @@ func (n *Node) registerMethods() {
 	}
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
-		n.addWatchdog()
+		n.setUpWatchdog()
 		n.addLoadMeters()
 		n.registerManifestMethods()
-		n.server.HandleUnbounded(optional.MethodShare, n.mixBeforeSave)
+		n.server.HandleUnbounded(optional.MethodShare, n.handlePreSaveMixRequest)
 	}
 }
 
@@ -127,7 +127,7 @@ func (n *Node) broadcastUpdateHandler(m *service.Method, alone rpc.Handler) rpc.
 		return err
 	})
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		switch c, legacy := routingInfoOf(m, req), n.cluster.member.Placement().Legacy; {
+		switch c, legacy := handoverCallOf(m, req), n.cluster.member.Placement().Legacy; {
 		case c.Relayed && c.Stamped == legacy:
 			return nil, lifecycle.Refusal(manifest.ErrOutdated.Error())
 		case legacy:

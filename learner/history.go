@@ -50,7 +50,7 @@ func (n *Node) registerVersionMethods() {
 	versions.Handle(n.server, versions.MethodKeep, h.archiveForExport)
 	versions.Handle(n.server, versions.MethodRollback, h.rollback)
 	versions.Handle(n.server, versions.MethodCopy, h.copyModel)
-	versions.HandleUpload(n.server, h.upload)
+	versions.HandleUpload(n.server, h.appendUploadPart)
 	versions.HandleRead(n.server, func(r versions.Request, part []byte) (int, error) {
 		if r.ID != "" {
 			return h.exports.read(r.ID, part, r.Offset)
@@ -72,9 +72,9 @@ func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
 	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the latest archived version that is an ancestor of the model as it was at the
-// time t, or 0 if there is none.
-func (n *Node) versionBefore(t time.Time) uint64 {
+// archivedVersionNumberAt returns the number of the latest archived version that is an ancestor of the model as it was
+// at the time t, or 0 if there is none.
+func (n *Node) archivedVersionNumberAt(t time.Time) uint64 {
 	entries, lineage := n.storedVersions()
 	e, _ := lineage.At(entries, t)
 	return e.Number
@@ -131,7 +131,7 @@ func (h *versionHistory) archiveInitialModel(ctx context.Context) {
 	h.n.model.RUnlock()
 
 	if v := h.archiveModelFile(ctx, f); v.Number != 0 {
-		h.noteReplacement(versions.Rollback, v)
+		h.recordReplacementInLineage(versions.Rollback, v)
 	}
 }
 
@@ -225,10 +225,10 @@ func (h *versionHistory) archiveForExport(ctx context.Context, _ versions.Reques
 	return v, err
 }
 
-// noteReplacement records in the lineage, the stored list of the model's replacements, that the model was replaced for
-// the given cause. from is the archived version that was loaded, or the zero Version. No other version may be archived
-// meanwhile; see withArchiverLock.
-func (h *versionHistory) noteReplacement(cause string, from versions.Version) {
+// recordReplacementInLineage records in the lineage, the stored list of the model's replacements, that the model was
+// replaced for the given cause. from is the archived version that was loaded, or the zero Version. No other version may
+// be archived meanwhile; see withArchiverLock.
+func (h *versionHistory) recordReplacementInLineage(cause string, from versions.Version) {
 	if !h.keepsVersions() {
 		return
 	}
@@ -254,7 +254,7 @@ func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 				h.n.log.Warn("no version was kept before clear: " + err.Error())
 			}
 			if result, err = clear(ctx, req, out); err == nil {
-				h.noteReplacement(versions.Clear, versions.Version{})
+				h.recordReplacementInLineage(versions.Clear, versions.Version{})
 			}
 			return err
 		})
@@ -264,7 +264,7 @@ func (h *versionHistory) archiveBeforeClear(clear rpc.Handler) rpc.Handler {
 
 // Reports implements versions.Model.
 func (h *versionHistory) Reports(context.Context) ([]versions.Report, error) {
-	r, err := h.n.versionReport()
+	r, err := h.n.modelVersionMetadata()
 	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
@@ -272,7 +272,7 @@ func (h *versionHistory) Reports(context.Context) ([]versions.Report, error) {
 // Save implements versions.Model. It links a checkpoint file to path instead of packing the model, so that clients'
 // calls hardly wait.
 func (h *versionHistory) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	r, failed := h.n.versionReport()
+	r, failed := h.n.modelVersionMetadata()
 	from, err := h.n.durable.Snapshot(ctx)
 	if err = cmp.Or(failed, err); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func (n *Node) setUpLateLabelService() {
 	if c := n.cluster; c != nil {
 		server.Cluster = &latelabel.Cluster{
 			Member: c.member, Wanted: c.Versions.Name != "", Timeout: c.CallTimeout(), Ready: n.checkReady,
-			ClockOffset: c.clockReader().Offset,
+			ClockOffset: c.peerClockReader().Offset,
 			Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 				return c.pool.Call(ctx, addr, 0, method, params)
 			},

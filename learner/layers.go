@@ -60,7 +60,7 @@ func (n *Node) layers(mode startMode) []layer {
 
 		// These two layers read optional arguments at the end of a call. They are inside trialLayer, which first
 		// removes the trial.Request that a proxy may have appended.
-		forMethod("get_columns", n.skew.addSkewWarningsToColumns),
+		forMethod("get_columns", n.skew.wrapGetColumnsWithSkew),
 		forMethod("predict", noAnswer.wrapPredictHandler),
 
 		// trialLayer queries the model to score it against a challenger, a model on trial as its replacement. It is
@@ -73,9 +73,9 @@ func (n *Node) layers(mode startMode) []layer {
 	}
 }
 
-// bindMethods builds the handlers for the methods that registerMethods has registered. The node must have its engine
-// and its journal.
-func (n *Node) bindMethods(mode startMode) error {
+// buildMethodHandlers builds the handlers for the methods that registerMethods has registered. The node must have its
+// engine and its journal.
+func (n *Node) buildMethodHandlers(mode startMode) error {
 	n.lateLabels.Attach(n.capabilities, n.journal)
 	n.consumers = n.newConsumerService()
 	n.skew = n.newSkewWatcher()
@@ -157,16 +157,16 @@ func forEngineMethods(s *service.Service, wrap layer) layer {
 	}
 }
 
-// onlyIf returns wrap if needed is set, and otherwise identityLayer.
+// onlyIf returns wrap if needed is set, and otherwise passThroughLayer.
 func onlyIf(needed bool, wrap layer) layer {
 	if !needed {
-		return identityLayer
+		return passThroughLayer
 	}
 	return wrap
 }
 
-// identityLayer is the layer that wraps no method.
-func identityLayer(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
+// passThroughLayer is the layer that wraps no method.
+func passThroughLayer(_ *service.Method, next rpc.Handler) rpc.Handler { return next }
 
 // markRelayed is the layer that notes in a call's context whether a proxy or another server has relayed it.
 func markRelayed(_ *service.Method, next rpc.Handler) rpc.Handler { return member.MarkRelayed(next) }

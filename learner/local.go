@@ -25,7 +25,7 @@ func (n *Node) Open(configuration string) error {
 		return withErrorDetails(err)
 	}
 	n.journal = replica.Memory(n.replica)
-	if err := n.bindMethods(startedInProcess); err != nil {
+	if err := n.buildMethodHandlers(startedInProcess); err != nil {
 		return err
 	}
 	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})

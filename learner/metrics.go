@@ -131,7 +131,7 @@ func (n *Node) metrics() metrics.Collector {
 			set(m, value)
 		}
 		n.journal.Metrics(set)
-		n.skew.collect(set)
+		n.skew.collectMetrics(set)
 		if n.cluster != nil {
 			collectMixMetrics(n.cluster.mixer.Stats(), set)
 			n.cluster.handover.Metrics(set)

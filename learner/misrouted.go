@@ -21,9 +21,9 @@ import (
 
 var errNamesUnknown = lifecycle.Refusal(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
 
-// modelNames knows the name of the node's model, and the names of the other models on the same coordination service, so
-// that calls meant for another model can be refused.
-type modelNames struct {
+// misroutedCallDetector knows the name of the node's model, and the names of the other models on the same coordination
+// service, so that calls meant for another model can be refused.
+type misroutedCallDetector struct {
 	// cluster has the node's type and the name of its cluster.
 	cluster activity.Cluster
 
@@ -33,22 +33,22 @@ type modelNames struct {
 }
 
 // watchOtherModels keeps the names of the other models current, until stop is called.
-func (m *modelNames) watchOtherModels(ctx context.Context, c coord.Coordinator) (stop func()) {
+func (m *misroutedCallDetector) watchOtherModels(ctx context.Context, c coord.Coordinator) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) { m.others.Follow(ctx, c, m.cluster) })
 }
 
 // userFacingName returns the name by which users know the node's model. Until that has been read, it returns the
 // cluster's name.
-func (m *modelNames) userFacingName() string {
+func (m *misroutedCallDetector) userFacingName() string {
 	if name, known := m.others.Own(); known {
 		return name
 	}
 	return m.cluster.Name
 }
 
-// checkCallName returns an error if the name in a call is that of another model. A name that belongs to no model is
-// accepted, because the original Jubatus lets clients send any name.
-func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error {
+// rejectCallForOtherModel returns an error if the name in a call is that of another model. A name that belongs to no
+// model is accepted, because the original Jubatus lets clients send any name.
+func (m *misroutedCallDetector) rejectCallForOtherModel(req *rpc.Request, kind lifecycle.Call) error {
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
 	d.Array()
@@ -57,7 +57,7 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 		return nil //nolint:nilerr // the handler reports invalid arguments
 	}
 
-	ownCluster := m.isOwnCluster(name)
+	ownCluster := m.isOwnClusterName(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
 	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
 		// Always accept the name of the node's cluster, which proxies and tools send. It may differ from the model's
@@ -78,9 +78,9 @@ func (m *modelNames) checkCallName(req *rpc.Request, kind lifecycle.Call) error 
 	return nil
 }
 
-// isOwnCluster reports whether name is the name of the node's cluster, either alone or in the form TYPE/NAME. It
+// isOwnClusterName reports whether name is the name of the node's cluster, either alone or in the form TYPE/NAME. It
 // allocates nothing, because it runs for every call.
-func (m *modelNames) isOwnCluster(name []byte) bool {
+func (m *misroutedCallDetector) isOwnClusterName(name []byte) bool {
 	if string(name) == m.cluster.Name {
 		return true
 	}

@@ -32,8 +32,8 @@ func TestMisrouted(t *testing.T) {
 		{"shop", relayed, cert.Caller{Name: "billing", Role: "write"}, false},
 	} {
 		params, _ := rpc.AppendArgs(nil, test.name)
-		mail := &modelNames{cluster: activity.Cluster{Type: "classifier", Name: "mail"}}
-		err := mail.checkCallName(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
+		mail := &misroutedCallDetector{cluster: activity.Cluster{Type: "classifier", Name: "mail"}}
+		err := mail.rejectCallForOtherModel(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
 		if got := errors.Is(err, lifecycle.ErrMisrouted); got != test.want {
 			t.Errorf("%q with the id %d from %v: %t", test.name, test.id, test.caller, got)
 		}

@@ -48,10 +48,10 @@ type Node struct {
 
 	// cluster is nil if the node is standalone.
 	cluster *cluster
-	names   modelNames
+	names   misroutedCallDetector
 	life    *lifecycle.Lifecycle
 
-	// handlers has the handler of each method, by name. Each points to a nil handler until bindMethods sets it.
+	// handlers has the handler of each method, by name. Each points to a nil handler until buildMethodHandlers sets it.
 	handlers map[string]*rpc.Handler
 
 	// These fields are set while the lifecycle is Starting, and constant afterwards.

@@ -179,16 +179,16 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.storedEngine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.nodeID()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
-	n.names = modelNames{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
-	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModel, replay: n.replayToCheckpoint}
+	n.names = misroutedCallDetector{cluster: activity.Cluster{Type: opts.Type, Name: opts.Name}, port: opts.Port}
+	n.previous = previousModels{opts: &n.opts, writeEmptyModel: n.writeEmptyModelFile, replay: n.replayToCheckpoint}
 	// Limit the scratch memory, in which calls decode and convert their data, to twice the memory budget for requests.
 	// That is a quarter of all memory.
 	n.scratchLimit = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit)
-	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isLoadingModel, mixState: n.mixState, updateSignal: make(chan struct{}, 1)}
+	n.sizeLimiter = sizeLimiter{max: opts.MaxModel, temporaryBytes: n.temporaryBytes, isLoading: n.isLoadingModel, mixState: n.currentMixSummary, updateSignal: make(chan struct{}, 1)}
 	n.secondCopies.partialCopyWritten = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
-		n.unshared = n.newUnsharedPersister()
+		n.unshared = n.newLocalOnlyDataPersister()
 	}
 	n.server = n.newServer()
 	n.registerMethods()

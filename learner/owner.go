@@ -27,19 +27,19 @@ func (n *Node) newHandover() *handover.Handover {
 		copies = max(copies, m.Copies)
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.needsOwnerWithAllData,
+		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.methodNeedsOwnerWithAllData,
 		Compare: n.fetchMissingDataFromPeers, Empty: n.isEngineKnownEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 
-// needsOwnerWithAllData reports whether method may only be executed by a server that owns its key and has all of that
-// key's data.
+// methodNeedsOwnerWithAllData reports whether method may only be executed by a server that owns its key and has all of
+// that key's data.
 //
 // That is only so for remove_node in a graph whose configuration selects edition 1 of the algorithm (see
 // docs/editions.md). That edition looks for the vertex's edges in this server's data alone. Later editions ask all
 // servers for edges, so any substitute for the owner can record the removal.
-func (n *Node) needsOwnerWithAllData(method string) bool {
+func (n *Node) methodNeedsOwnerWithAllData(method string) bool {
 	return method == "remove_node" && !n.capabilities.ReadsAllServers
 }
 
@@ -63,9 +63,9 @@ func (n *Node) isEngineKnownEmpty() bool {
 	return n.capabilities.Emptiness != nil && n.capabilities.Emptiness.Empty()
 }
 
-// routingInfoOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the
+// handoverCallOf returns the parts of req, a call of m, that the handover needs to decide whether this server is the
 // right one to execute the call.
-func routingInfoOf(m *service.Method, req *rpc.Request) handover.Call {
+func handoverCallOf(m *service.Method, req *rpc.Request) handover.Call {
 	c := handover.Call{Method: m, Relayed: req.Relayed()}
 	if c.Relayed {
 		r := mpack.NewReader(req.Params)
@@ -86,7 +86,7 @@ func (n *Node) requireOwnership(m *service.Method, h rpc.Handler) rpc.Handler {
 		return h
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
-		c := routingInfoOf(m, req)
+		c := handoverCallOf(m, req)
 		err = n.cluster.handover.Execute(ctx, &c, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err

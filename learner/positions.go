@@ -20,9 +20,9 @@ func (n *Node) newConsumerService() *consumers.Service {
 	return consumers.New(server)
 }
 
-// clearKeepingPendingPredictions implements member.Server.Preserve. It calls the function empty to clear a model that
+// clearModelKeepPredictions implements member.Server.Preserve. It calls the function empty to clear a model that
 // is being replaced. It keeps the predictions that wait for labels, but forgets the read positions in message topics.
-func (n *Node) clearKeepingPendingPredictions(empty func() error) error {
+func (n *Node) clearModelKeepPredictions(empty func() error) error {
 	n.consumers.Forget()
 	return n.lateLabels.Preserve(empty)
 }

@@ -73,19 +73,19 @@ func (n *Node) dryRun(ctx context.Context) error {
 	n.opts.State = ""
 	if n.cluster != nil {
 		n.cluster.createPresenceViewAndPool()
-		if err := n.cluster.connect(ctx, false); err != nil {
+		if err := n.cluster.connectToCoordinator(ctx, false); err != nil {
 			return err
 		}
 	}
 	if err := n.joinAndConfigure(ctx, true); err != nil {
 		return err
 	}
-	return n.attachJournalHandlersAndMixer()
+	return n.setUpJournalMethodsAndMixer()
 }
 
-// prepare builds all parts of the node. A node of a cluster must already be connected to its coordination service. If
-// the returned error has already been logged, it is a *daemon.ExitError.
-func (n *Node) prepare(ctx context.Context) error {
+// buildComponents builds all parts of the node. A node of a cluster must already be connected to its coordination
+// service. If the returned error has already been logged, it is a *daemon.ExitError.
+func (n *Node) buildComponents(ctx context.Context) error {
 	if err := n.joinAndConfigure(ctx, false); err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (n *Node) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	return cmp.Or(n.attachJournalHandlersAndMixer(), ctx.Err())
+	return cmp.Or(n.setUpJournalMethodsAndMixer(), ctx.Err())
 }
 
 func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
@@ -111,7 +111,7 @@ func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return n.configure(ctx, test)
+	return n.loadConfigAndBuildEngine(ctx, test)
 }
 
 func (n *Node) joinClusterAndLog(ctx context.Context) error {
@@ -122,15 +122,15 @@ func (n *Node) joinClusterAndLog(ctx context.Context) error {
 	return nil
 }
 
-// attachJournalHandlersAndMixer gives the engine its journal, its handlers and its mixer.
-func (n *Node) attachJournalHandlersAndMixer() error {
+// setUpJournalMethodsAndMixer gives the engine its journal, its handlers and its mixer.
+func (n *Node) setUpJournalMethodsAndMixer() error {
 	n.sizeLimiter.delegateLimitToEngine(n.capabilities.Bounded, &n.model)
 	n.journal = replica.Memory(n.replica)
 	if n.opts.State != "" {
 		n.durable = n.newStore()
 		n.journal = n.durable
 	}
-	if err := n.bindMethods(startedWithPort); err != nil {
+	if err := n.buildMethodHandlers(startedWithPort); err != nil {
 		return err
 	}
 	// Make a first report now, because get_status falls back on the last one while the model is locked.
@@ -141,8 +141,8 @@ func (n *Node) attachJournalHandlersAndMixer() error {
 	return n.cluster.createMixer(n)
 }
 
-// configure finds the configuration and builds the engine.
-func (n *Node) configure(ctx context.Context, test bool) error {
+// loadConfigAndBuildEngine finds the configuration and builds the engine.
+func (n *Node) loadConfigAndBuildEngine(ctx context.Context, test bool) error {
 	o := &n.opts
 	n.configPath = o.ConfigPath
 	switch {
@@ -200,7 +200,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 		offer = ""
 	}
 	n.log.Info("load config from zookeeper: " + o.Coordinator)
-	text, path, err := n.cluster.lockAndReadConfig(ctx, offer)
+	text, path, err := n.cluster.readLockAndFetchConfig(ctx, offer)
 	n.configPath = path
 	if errors.Is(err, errNoConfig) {
 		if own != "" {
@@ -263,7 +263,7 @@ func (n *Node) buildEngine(text, source string, remote bool) error {
 }
 
 func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) {
-	env := engine.Env{ID: n.opts.nodeID(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.versionBefore}
+	env := engine.Env{ID: n.opts.nodeID(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.archivedVersionNumberAt}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, n.cluster
 		env.Clears = func() uint64 { return n.version.Clears }

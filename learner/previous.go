@@ -26,8 +26,8 @@ import (
 // When a model is replaced, the old one is only preserved as hard links to its checkpoint and journal. This file turns
 // these into a model file afterwards, which is archived so that the replacement can be undone.
 
-// previousModel is the model that the node had before its last replacement.
-type previousModel struct {
+// setAsideModel is the model that the node had before its last replacement.
+type setAsideModel struct {
 	replica.Aside
 
 	// report describes the model at the time when it was replaced.
@@ -47,7 +47,7 @@ type previousModels struct {
 
 	// last is the most recently replaced model. It is nil until the first replacement, and always nil in a standalone
 	// node.
-	last atomic.Pointer[previousModel]
+	last atomic.Pointer[setAsideModel]
 
 	// convertLock is held while a previous model is converted to a file.
 	convertLock waitlock.Mutex
@@ -56,8 +56,8 @@ type previousModels struct {
 // convertingDir is the subdirectory of a state directory in which a replaced model is converted to a model file.
 const convertingDir = "converting"
 
-// ofEpoch returns the most recently replaced model if it belongs to epoch, and otherwise an error.
-func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
+// lastReplacedInEpoch returns the most recently replaced model if it belongs to epoch, and otherwise an error.
+func (m *previousModels) lastReplacedInEpoch(epoch uint64) (*setAsideModel, error) {
 	if p := m.last.Load(); p != nil && p.report.Epoch == epoch {
 		return p, nil
 	}
@@ -67,7 +67,7 @@ func (m *previousModels) ofEpoch(epoch uint64) (*previousModel, error) {
 // readModelFile returns the content of a model file with the replaced model of the given epoch. The caller must call
 // release when it no longer needs content. It implements member.Server.Previous.
 func (m *previousModels) readModelFile(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
-	p, err := m.ofEpoch(epoch)
+	p, err := m.lastReplacedInEpoch(epoch)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -79,7 +79,7 @@ func (m *previousModels) readModelFile(ctx context.Context, epoch uint64) (conte
 }
 
 // withTempModelFile converts p to a model file, calls use with its path, and deletes the file.
-func (m *previousModels) withTempModelFile(ctx context.Context, p *previousModel, use func(path string) error) error {
+func (m *previousModels) withTempModelFile(ctx context.Context, p *setAsideModel, use func(path string) error) error {
 	if p.Shared {
 		return errors.New("the disk was full when the model was replaced")
 	}
@@ -141,8 +141,8 @@ func (n *Node) newDetachedEngine() (engine.Engine, error) {
 	return n.factory(n.config, env)
 }
 
-// writeEmptyModel writes a model file with an empty model, and returns its path.
-func (n *Node) writeEmptyModel(path string) (string, error) {
+// writeEmptyModelFile writes a model file with an empty model, and returns its path.
+func (n *Node) writeEmptyModelFile(path string) (string, error) {
 	e, err := n.newDetachedEngine()
 	if err != nil {
 		return "", err
@@ -170,11 +170,11 @@ func (n *Node) replayToCheckpoint(ctx context.Context, dir string) error {
 // rememberReplacedModel records that the present model was preserved in aside, and is replaced at the time ended. It
 // implements member.Server.Retired.
 func (n *Node) rememberReplacedModel(aside replica.Aside, ended time.Time) {
-	if r, err := n.versionReport(); err == nil && n.durable != nil {
+	if r, err := n.modelVersionMetadata(); err == nil && n.durable != nil {
 		// Subtract a microsecond, so that looking up the model for the time r.Ended finds the old model, and not its
 		// successor.
 		r.Ended = ended.Add(-time.Microsecond)
-		n.previous.last.Store(&previousModel{aside, r})
+		n.previous.last.Store(&setAsideModel{aside, r})
 	}
 }
 
@@ -182,9 +182,9 @@ func (n *Node) rememberReplacedModel(aside replica.Aside, ended time.Time) {
 // the model that was replaced last. It handles versions.MethodReport.
 func (n *Node) handleVersionReport(_ context.Context, r versions.Request) (versions.Report, error) {
 	if !r.Previous || r.Epoch == nil {
-		return n.versionReport()
+		return n.modelVersionMetadata()
 	}
-	p, err := n.previous.ofEpoch(*r.Epoch)
+	p, err := n.previous.lastReplacedInEpoch(*r.Epoch)
 	if err != nil {
 		return versions.Report{}, err
 	}

@@ -15,8 +15,8 @@ import (
 // This file reconciles a rejoining node's rows or graph with the copies on other servers (anti-entropy). MIX does not
 // repair these data, because only their owners store them.
 
-// mustCompareOnRejoin reports whether the node must compare its data with other nodes' before it answers.
-func (n *Node) mustCompareOnRejoin() bool {
+// mustCompareDataOnRejoin reports whether the node must compare its data with other nodes' before it answers.
+func (n *Node) mustCompareDataOnRejoin() bool {
 	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.mustFetchRowsFromPeers())
 }
 
@@ -82,16 +82,16 @@ func (n *Node) startAntiEntropy(ctx context.Context) (stop func()) {
 					return
 				}
 			}
-			n.awaitDivergence(ctx, session, sessions)
+			n.awaitPossibleDataDivergence(ctx, session, sessions)
 		}
 	})
 }
 
-// awaitDivergence waits until the node's data may again differ from the copies on other servers, which has two causes.
-// One is that the id of the node's coordination session differs from the parameter session: between two sessions, the
-// node was missing from the ring. The other is that another owner may have only a part of a row. The channel named
-// changed signals changes of the session.
-func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
+// awaitPossibleDataDivergence waits until the node's data may again differ from the copies on other servers, which has
+// two causes. One is that the id of the node's coordination session differs from the parameter session: between two
+// sessions, the node was missing from the ring. The other is that another owner may have only a part of a row. The
+// channel named changed signals changes of the session.
+func (n *Node) awaitPossibleDataDivergence(ctx context.Context, session string, changed <-chan struct{}) {
 	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
 		select {
 		case <-changed:
@@ -111,11 +111,11 @@ func (n *Node) tryCompareWithOwners(ctx context.Context) error {
 	}
 	defer n.compareLock.Unlock()
 	n.correctFutureTimestamps(ctx)
-	return n.callInternally(ctx, n.replica.Rejoin.Compare.Return)
+	return n.runHandlerAsInternalCall(ctx, n.replica.Rejoin.Compare.Return)
 }
 
-// callInternally executes handler as a call that no client has made, and commits its changes to the journal.
-func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error {
+// runHandlerAsInternalCall executes handler as a call that no client has made, and commits its changes to the journal.
+func (n *Node) runHandlerAsInternalCall(ctx context.Context, handler engine.Handler) error {
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
 	if n.durable != nil {
@@ -133,8 +133,8 @@ func (n *Node) callInternally(ctx context.Context, handler engine.Handler) error
 	return errors.Join(err, n.journal.Commit())
 }
 
-// noopPauser is the durable.Pauser for the calls of callInternally. Such a call does not occupy a thread of the RPC
-// server, so it has none to give up while it waits.
+// noopPauser is the durable.Pauser for the calls of runHandlerAsInternalCall. Such a call does not occupy a thread of
+// the RPC server, so it has none to give up while it waits.
 type noopPauser struct{}
 
 func (noopPauser) Pause(wait func()) error {

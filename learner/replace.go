@@ -30,8 +30,8 @@ const (
 	uploadPrefix = "upload-"
 )
 
-// modelReplacement is a model file that is to take the place of the model.
-type modelReplacement struct {
+// incomingModelFile is a model file that is to take the place of the model.
+type incomingModelFile struct {
 	path string
 
 	// cause is versions.Load or versions.Rollback.
@@ -47,10 +47,10 @@ type modelReplacement struct {
 
 // replace replaces the model by that of the file in r. It returns the version that contains the old model, or why there
 // is none.
-func (h *versionHistory) replace(ctx context.Context, r modelReplacement) (undo versions.Undo, err error) {
+func (h *versionHistory) replace(ctx context.Context, r incomingModelFile) (undo versions.Undo, err error) {
 	err = h.withArchiverLock(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
 		old := replacedModel{versionHistory: h, base: h.settings.Base}
-		if err := h.switchToFile(ctx, &r, &old.previousModel); err != nil {
+		if err := h.switchToModelFromFile(ctx, &r, &old.setAsideModel); err != nil {
 			return err
 		}
 		undo = h.archiveReplacedModel(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.sourceVersion.Number})
@@ -59,10 +59,10 @@ func (h *versionHistory) replace(ctx context.Context, r modelReplacement) (undo 
 	return undo, err
 }
 
-// switchToFile stages the model in the file of r, switches to it, and describes the replaced model in old. It adds the
-// replacement to the stored list of replacements (versions.Lineage) as soon as the new model answers calls, even if the
-// new model is not on disk yet.
-func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, old *previousModel) error {
+// switchToModelFromFile stages the model in the file of r, switches to it, and describes the replaced model in old. It
+// adds the replacement to the stored list of replacements (versions.Lineage) as soon as the new model answers calls,
+// even if the new model is not on disk yet.
+func (h *versionHistory) switchToModelFromFile(ctx context.Context, r *incomingModelFile, old *setAsideModel) error {
 	n := h.n
 	n.files.loadLock.Lock()
 	defer n.files.loadLock.Unlock()
@@ -76,7 +76,7 @@ func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, 
 		return err
 	}
 	s := replica.Switch{Size: len(f.User), Keep: replica.Previous}
-	if n.canLoadWithoutChanges(f) {
+	if n.loadsModelUnaltered(f) {
 		s.File = filepath.Join(n.opts.State, stagedFile)
 		defer os.Remove(s.File) //nolint:errcheck // the file has usually been renamed to a checkpoint
 		if err := n.writeStagedModel(s.File, f); err != nil {
@@ -102,7 +102,7 @@ func (h *versionHistory) switchToFile(ctx context.Context, r *modelReplacement, 
 	}
 	old.Aside, err = n.durable.Switch(ctx, s)
 	if committed {
-		h.noteReplacement(r.cause, r.sourceVersion)
+		h.recordReplacementInLineage(r.cause, r.sourceVersion)
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (n *Node) writeStagedModel(path string, f *modelfile.File) error {
 	}
 
 	system := n.newFileMetadata("checkpoint")
-	system.Config = n.configAfterLoading(f.System.Config)
+	system.Config = n.configForLoadedModel(f.System.Config)
 	if err := modelfile.Write(path, files.Private, system, model.Rest()); err != nil {
 		// If the disk is full, report that, because it is clearer than the error of the write.
 		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err)
@@ -152,7 +152,7 @@ func (h *versionHistory) archiveReplacedModel(ctx context.Context, old replacedM
 // replacedModel is the model that a standalone node had before a replacement. It implements versions.Model.
 type replacedModel struct {
 	*versionHistory
-	previousModel
+	setAsideModel
 	base uint64
 }
 
@@ -161,7 +161,7 @@ func (r replacedModel) Reports(context.Context) ([]versions.Report, error) {
 }
 
 func (r replacedModel) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	return r.report.Examples, r.n.previous.withTempModelFile(ctx, &r.previousModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
+	return r.report.Examples, r.n.previous.withTempModelFile(ctx, &r.setAsideModel, func(from string) error { return linkOrCopyModelFile(from, path, room) })
 }
 
 func (r replacedModel) Base([]versions.Entry, uint64) uint64 { return r.base }
@@ -176,7 +176,7 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 			return versions.Undo{}, err
 		}
 		from, _ := versions.Find(h.archiver.Store.List(standaloneID), r.Number) // from is zero for a user's file
-		undo, err := h.replace(ctx, modelReplacement{path: path, cause: versions.Rollback, sourceVersion: from.Version, examples: r.Examples})
+		undo, err := h.replace(ctx, incomingModelFile{path: path, cause: versions.Rollback, sourceVersion: from.Version, examples: r.Examples})
 		return undo, withErrorDetails(err)
 	}
 	if err := h.checkVersionsAvailable(); err != nil {
@@ -186,7 +186,7 @@ func (h *versionHistory) rollback(ctx context.Context, r versions.Request) (vers
 	if !ok {
 		return versions.Undo{}, versions.Missing(r.Number)
 	}
-	undo, err := h.replace(ctx, modelReplacement{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, sourceVersion: target.Version})
+	undo, err := h.replace(ctx, incomingModelFile{path: h.archiver.Store.Path(standaloneID, r.Number), cause: versions.Rollback, sourceVersion: target.Version})
 	if err != nil {
 		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, withErrorDetails(err))
 	}
@@ -205,9 +205,9 @@ func (h *versionHistory) uploadPath(id string) string {
 	return filepath.Join(h.n.opts.State, uploadPrefix+id)
 }
 
-// upload appends part to the model file that a command is uploading under id, and returns the id. An empty id begins a
-// new upload. It handles versions.MethodUpload.
-func (h *versionHistory) upload(id string, part []byte) (string, error) {
+// appendUploadPart appends part to the model file that a command is uploading under id, and returns the id. An empty id
+// begins a new upload. It handles versions.MethodUpload.
+func (h *versionHistory) appendUploadPart(id string, part []byte) (string, error) {
 	if err := h.checkAcceptsModelUploads(); err != nil {
 		return "", err
 	}

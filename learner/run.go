@@ -74,7 +74,7 @@ const restoreWait = 2 * time.Second
 
 // startStandalone starts a standalone node.
 func (r *nodeRunner) startStandalone(ctx context.Context) error {
-	if err := r.prepare(ctx); err != nil {
+	if err := r.buildComponents(ctx); err != nil {
 		return err
 	}
 	if err := r.listen(); err != nil {
@@ -87,7 +87,7 @@ func (r *nodeRunner) startStandalone(ctx context.Context) error {
 	serve := sync.OnceFunc(r.serve)
 	defer serve()
 	defer time.AfterFunc(restoreWait, serve).Stop()
-	if err := r.restore(ctx); err != nil {
+	if err := r.restoreFromStateDir(ctx); err != nil {
 		return err
 	}
 	stop, err := r.history.start(ctx)
@@ -117,19 +117,19 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	r.stopFuncs = append(r.stopFuncs, r.names.watchOtherModels(ctx, c.coordinator))
 	if offline {
 		err = r.verifyOfflineStart(ctx)
-	} else if err = r.prepare(ctx); err == nil {
+	} else if err = r.buildComponents(ctx); err == nil {
 		r.startBackground()
 	}
 	if err == nil {
 		err = c.deactivateEarlierProcess(ctx, r.life)
 	}
 	if err == nil && !offline {
-		if err = r.restore(ctx); err != nil {
+		if err = r.restoreFromStateDir(ctx); err != nil {
 			r.unshared.RestoreFailed(ctx)
 		}
 	}
 	if err == nil {
-		err = r.enterCluster(ctx)
+		err = r.syncEpochAndRegister(ctx)
 	}
 	if err != nil {
 		return err
@@ -141,19 +141,19 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
-	if r.mustCompareOnRejoin() {
+	if r.mustCompareDataOnRejoin() {
 		r.stopFuncs = append(r.stopFuncs, r.startAntiEntropy(ctx))
 	}
 	return nil
 }
 
-// enterCluster brings the restored model into the cluster's epoch, and registers the node.
-func (r *nodeRunner) enterCluster(ctx context.Context) error {
+// syncEpochAndRegister brings the restored model into the cluster's epoch, and registers the node.
+func (r *nodeRunner) syncEpochAndRegister(ctx context.Context) error {
 	c := r.cluster
 	if err := c.membership.Protocol.Enter(ctx); err != nil {
 		return err
 	}
-	if r.mustCompareOnRejoin() {
+	if r.mustCompareDataOnRejoin() {
 		if err := r.adoptClusterEpoch(ctx); err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func (r *nodeRunner) enterCluster(ctx context.Context) error {
 		r.stopWatchdog = c.watchdog.Start(c.view)
 	}
 	r.unshared.Announce(ctx)
-	if r.mustCompareOnRejoin() {
+	if r.mustCompareDataOnRejoin() {
 		if err := r.compareWithOwners(ctx); err != nil {
 			return err
 		}
@@ -260,7 +260,7 @@ func (r *nodeRunner) stop(ctx context.Context) error {
 	}
 	defer r.overview.Close()
 	if r.cluster == nil {
-		return r.closeState()
+		return r.flushAndCloseStateDir()
 	}
 	return r.unshared.Close(context.WithoutCancel(ctx))
 }
@@ -299,14 +299,14 @@ func (n *Node) shutdownCluster(leave bool) {
 const offlineWait = 4 * time.Second
 
 // awaitCoordinator waits for the coordination service. If that takes longer than offlineWait and the state directory
-// belongs to a member of a cluster, it starts the node from the stored model in the meantime (see startOffline). The
-// result offline reports whether the node was started in this way.
+// belongs to a member of a cluster, it starts the node from the stored model in the meantime (see
+// startWithoutCoordinator). The result offline reports whether the node was started in this way.
 func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err error) {
 	c := r.cluster
 	text, member := c.member.Offline()
 	ctx, cancel := context.WithCancel(ctx)
 	connected := make(chan error, 1)
-	go func() { connected <- c.connect(ctx, member) }()
+	go func() { connected <- c.connectToCoordinator(ctx, member) }()
 	r.stopFuncs = append(r.stopFuncs, cancel)
 	var late <-chan time.Time
 	if member {
@@ -317,7 +317,7 @@ func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err er
 		return false, err
 	case <-late:
 	}
-	if offline, err = r.startOffline(ctx, text); err != nil {
+	if offline, err = r.startWithoutCoordinator(ctx, text); err != nil {
 		cancel()
 		<-connected
 		return offline, err
@@ -325,10 +325,10 @@ func (r *nodeRunner) awaitCoordinator(ctx context.Context) (offline bool, err er
 	return offline, <-connected
 }
 
-// startOffline starts the node without the coordination service. It restores the model with text, the cached
+// startWithoutCoordinator starts the node without the coordination service. It restores the model with text, the cached
 // configuration, and serves it if the cached manifest allows that. It does nothing if the node's own configuration file
 // differs from text.
-func (r *nodeRunner) startOffline(ctx context.Context, text string) (prepared bool, err error) {
+func (r *nodeRunner) startWithoutCoordinator(ctx context.Context, text string) (prepared bool, err error) {
 	var own *config.Value
 	if r.opts.ConfigPath != "" {
 		if err := r.configureFromFile(); err != nil {
@@ -343,11 +343,11 @@ func (r *nodeRunner) startOffline(ctx context.Context, text string) (prepared bo
 	if err := r.buildEngine(text, "<cached>", own == nil); err != nil {
 		return false, err
 	}
-	if err := r.attachJournalHandlersAndMixer(); err != nil {
+	if err := r.setUpJournalMethodsAndMixer(); err != nil {
 		return false, err
 	}
 	r.startBackground()
-	if err := r.restore(ctx); err != nil {
+	if err := r.restoreFromStateDir(ctx); err != nil {
 		return true, err
 	}
 	if !r.cachedManifestAllowsServing() {
@@ -373,7 +373,7 @@ func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	if err := r.joinClusterAndLog(ctx); err != nil {
 		return err
 	}
-	text, _, err := c.lockAndReadConfig(ctx, r.localConfigText())
+	text, _, err := c.readLockAndFetchConfig(ctx, r.configFileText())
 	if err != nil {
 		return err
 	}
@@ -383,8 +383,8 @@ func (r *nodeRunner) verifyOfflineStart(ctx context.Context) error {
 	return c.member.Connect(ctx)
 }
 
-// localConfigText returns the text of the node's configuration file, or "" if it has none.
-func (n *Node) localConfigText() string {
+// configFileText returns the text of the node's configuration file, or "" if it has none.
+func (n *Node) configFileText() string {
 	if n.opts.ConfigPath == "" {
 		return ""
 	}

@@ -62,9 +62,9 @@ func (n *Node) newSkewWatcher() *skewWatcher {
 	return &skewWatcher{model: model, watcher: skew.NewWatcher(model, n.log)}
 }
 
-// addSkewWarningsToColumns is the layer for get_columns. If the caller asks for it, the layer adds to the result how
+// wrapGetColumnsWithSkew is the layer for get_columns. If the caller asks for it, the layer adds to the result how
 // the queries differ from the training examples in each column.
-func (w *skewWatcher) addSkewWarningsToColumns(_ *service.Method, usual rpc.Handler) rpc.Handler {
+func (w *skewWatcher) wrapGetColumnsWithSkew(_ *service.Method, usual rpc.Handler) rpc.Handler {
 	if w == nil {
 		return usual
 	}
@@ -129,8 +129,8 @@ func (w *skewWatcher) start() (stop func()) {
 	return wait.Go(context.Background(), w.watcher.Run)
 }
 
-// collect reports, as metrics, the columns in which queries differ from the examples.
-func (w *skewWatcher) collect(set metrics.Set) {
+// collectMetrics reports, as metrics, the columns in which queries differ from the examples.
+func (w *skewWatcher) collectMetrics(set metrics.Set) {
 	if w == nil {
 		return
 	}

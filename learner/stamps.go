@@ -52,7 +52,7 @@ func (n *Node) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) 
 	switch m.Name {
 	case "list_rows_here", "get_rows_here", "list_removed_here", "get_nodes_here":
 	case "get_records_here":
-		copies = readsWholeGraphLog
+		copies = isFullGraphLogRead
 	default:
 		return next
 	}
@@ -64,9 +64,9 @@ func (n *Node) correctTimestampsBeforeCopy(m *service.Method, next rpc.Handler) 
 	}
 }
 
-// readsWholeGraphLog reports whether req, a call of get_records_here, has no cursor and so reads all records of a
+// isFullGraphLogRead reports whether req, a call of get_records_here, has no cursor and so reads all records of a
 // graph's log. Calls with a cursor are much more frequent, because every read of a graph makes them.
-func readsWholeGraphLog(req *rpc.Request) bool {
+func isFullGraphLogRead(req *rpc.Request) bool {
 	args := argumentsOf(req)
 	log, err := args.Uint64()
 	return err == nil && log == 0
@@ -87,11 +87,11 @@ func (n *Node) correctFutureTimestamps(ctx context.Context) {
 	n.model.RLock()
 	ahead := corrector.Ahead()
 	n.model.RUnlock()
-	if !ahead || !n.doPeersConfirmClock(ctx) {
+	if !ahead || !n.isClockConfirmedByPeers(ctx) {
 		return
 	}
 
-	err := n.callInternally(ctx, func(c *engine.Call) error {
+	err := n.runHandlerAsInternalCall(ctx, func(c *engine.Call) error {
 		if by := corrector.Correct(c); by > 0 {
 			n.log.Warn(fmt.Sprintf("a clock was ahead by %v or more: the times of the changes that were made then are corrected", by.Round(time.Second)))
 		}
@@ -102,8 +102,8 @@ func (n *Node) correctFutureTimestamps(ctx context.Context) {
 	}
 }
 
-// doPeersConfirmClock reports whether other nodes confirm that this node's clock is not behind.
-func (n *Node) doPeersConfirmClock(ctx context.Context) bool {
+// isClockConfirmedByPeers reports whether other nodes confirm that this node's clock is not behind.
+func (n *Node) isClockConfirmedByPeers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
 	defer cancel()
 	c := n.cluster
@@ -118,13 +118,13 @@ func (n *Node) doPeersConfirmClock(ctx context.Context) bool {
 			others = append(others, node.Addr())
 		}
 	}
-	return c.clockReader().Confirmed(ctx, others, c.Name)
+	return c.peerClockReader().Confirmed(ctx, others, c.Name)
 }
 
-// clockReader returns the reader of other nodes' clocks. The reader does not use the connection for the engine's calls,
-// because the calls of one connection are executed in order. If two nodes were comparing their data with each other,
-// each one's request for the clock would wait behind its own unfinished call.
-func (c *cluster) clockReader() clocks.Reader {
+// peerClockReader returns the reader of other nodes' clocks. The reader does not use the connection for the engine's
+// calls, because the calls of one connection are executed in order. If two nodes were comparing their data with each
+// other, each one's request for the clock would wait behind its own unfinished call.
+func (c *cluster) peerClockReader() clocks.Reader {
 	return clocks.Reader{Now: c.Now, Call: func(ctx context.Context, addr, method string, params []byte) ([]byte, error) {
 		return c.pool.Call(ctx, addr, probeConnection, method, params)
 	}}

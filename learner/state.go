@@ -31,7 +31,7 @@ func (n *Node) newStore() *durable.Store {
 		o.Cluster, o.Foreign, o.Shared = n.opts.Name, n.opts.Foreign, &n.version
 		o.Default, o.ID = n.opts.DefaultState, c.member.Service()
 		if n.opts.Mixer == mix.LinearMixer {
-			o.Mixing, o.Floor, o.First = mix.Repeating, c.readRequiredChanges, n.initialModelVersion
+			o.Mixing, o.Floor, o.First = mix.Repeating, c.readRequiredChanges, n.modelVersionForNewStateDir
 		}
 		// A journal normally keeps its records until other servers have received their changes. Do not do that in a
 		// directory that an agent has provided: if there is never a MIX, the journal would grow without limit.
@@ -51,8 +51,8 @@ func (n *Node) newStore() *durable.Store {
 	return durable.New(o)
 }
 
-// restore loads the model, and the predictions that wait for labels, from the state directory.
-func (n *Node) restore(ctx context.Context) error {
+// restoreFromStateDir loads the model, and the predictions that wait for labels, from the state directory.
+func (n *Node) restoreFromStateDir(ctx context.Context) error {
 	if err := n.journal.Open(ctx); err != nil || n.durable == nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func (n *Node) restore(ctx context.Context) error {
 	return n.lateLabels.Open(ctx, n.opts.State, n.opts.DefaultState)
 }
 
-// closeState writes all data that are not on disk yet to the state directory, and closes it.
-func (n *Node) closeState() error {
+// flushAndCloseStateDir writes all data that are not on disk yet to the state directory, and closes it.
+func (n *Node) flushAndCloseStateDir() error {
 	err := n.lateLabels.Close()
 	return errors.Join(n.journal.Close(), err)
 }
@@ -82,8 +82,8 @@ func (c *cluster) readRequiredChanges(ctx context.Context) (changes.Floor, error
 	return f, err
 }
 
-// initialModelVersion returns the version of the model with which the node begins in a new directory.
-func (n *Node) initialModelVersion(ctx context.Context) (version changes.Model, err error) {
+// modelVersionForNewStateDir returns the version of the model with which the node begins in a new directory.
+func (n *Node) modelVersionForNewStateDir(ctx context.Context) (version changes.Model, err error) {
 	if cached := n.cluster.member.Cached(); !cached.Legacy {
 		return changes.Model{Clears: cached.Epoch.Number}, nil
 	}
@@ -115,7 +115,7 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 	if n.durable == nil {
 		if m.Name == "clear" {
-			h = n.beginEpochAfterClear(h)
+			h = n.wrapClearToBeginEpoch(h)
 		}
 		return n.wrapEngineHandler(m, n.consumers.Advancing(m, h, h))
 	}
@@ -132,9 +132,9 @@ func (n *Node) journaledHandler(m *service.Method, h engine.Handler) rpc.Handler
 	}
 }
 
-// beginEpochAfterClear wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of
+// wrapClearToBeginEpoch wraps h, the engine's handler of clear, so that a successful clear also begins a new epoch of
 // the model. It is for nodes without a state directory.
-func (n *Node) beginEpochAfterClear(h engine.Handler) engine.Handler {
+func (n *Node) wrapClearToBeginEpoch(h engine.Handler) engine.Handler {
 	return func(c *engine.Call) error {
 		err := h(c)
 		if err == nil {

@@ -22,7 +22,7 @@ func TestRestoring(t *testing.T) {
 func restoring(t *testing.T) {
 	n, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
 	if err == nil {
-		err = errors.Join(n.buildEngine(configText, "test", false), n.attachJournalHandlersAndMixer())
+		err = errors.Join(n.buildEngine(configText, "test", false), n.setUpJournalMethodsAndMixer())
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -44,9 +44,9 @@ func (t *changeCounters) counterFor(m *service.Method) func(examples int) {
 // qualityFigures has the names of the metrics of engine.Evaluated that are recorded with a version.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
-// versionReport returns the metadata that are archived with a version of the present model: its configuration, its
-// epoch, its counts of updates and its quality.
-func (n *Node) versionReport() (r versions.Report, err error) {
+// modelVersionMetadata returns the metadata that are archived with a version of the present model: its configuration,
+// its epoch, its counts of updates and its quality.
+func (n *Node) modelVersionMetadata() (r versions.Report, err error) {
 	if !n.hasEngineAndJournal() {
 		return r, n.checkReady()
 	}

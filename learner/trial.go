@@ -39,7 +39,7 @@ type trialHandlers struct {
 // with its challenger.
 func (n *Node) trialLayer() layer {
 	if n.capabilities.Scorer == nil || n.cluster == nil {
-		return identityLayer
+		return passThroughLayer
 	}
 	c := &trialHandlers{
 		engine: n.capabilities.Scorer, model: n.replica, configText: n.configText, pendingPredictions: n.capabilities.Waiting, consumers: n.consumers, now: n.opts.Now,
@@ -59,10 +59,10 @@ func (c *trialHandlers) wrapTrialMethods(m *service.Method, usual rpc.Handler) r
 		return interceptTrialCalls(m, usual, c.scoreAndTrain)
 	case "label":
 		c.label = usual
-		return interceptTrialCalls(m, usual, c.scoreAndLabel)
+		return interceptTrialCalls(m, usual, c.handleLabelWithTrialReport)
 	case "predict":
 		c.predict = usual
-		return interceptTrialCalls(m, usual, c.repeatPredictionOfOtherModel)
+		return interceptTrialCalls(m, usual, c.handleMirroredPredict)
 	}
 	return usual
 }
@@ -123,7 +123,7 @@ func (c *trialHandlers) scoreAndTrain(ctx context.Context, req *rpc.Request, r t
 		// answers would say nothing about its quality.
 		consumed, _, err := positions.Cut(req.Params)
 		if err == nil && !c.consumers.Repeats(consumed) {
-			report.Scores = c.scoreSample(ctx, req, sample)
+			report.Scores = c.scoreExamplesWithinBudget(ctx, req, sample)
 		}
 		return c.train(ctx, req, report.Begin(out))
 	}
@@ -131,7 +131,7 @@ func (c *trialHandlers) scoreAndTrain(ctx context.Context, req *rpc.Request, r t
 	// prediction, too, it learns the example without being scored.
 	id := waiting.CopyID(string(r.ID))
 	if _, predicted := c.pendingPredictions.Peek(id); predicted && len(sample) == 1 {
-		result, err := c.scoreAndLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
+		result, err := c.handleLabelWithTrialReport(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
 		if !errors.Is(err, waiting.ErrUnknown) { // ErrUnknown means that the prediction has expired since Peek
 			return result, err
 		}
@@ -139,14 +139,15 @@ func (c *trialHandlers) scoreAndTrain(ctx context.Context, req *rpc.Request, r t
 	return c.train(ctx, req, report.Begin(out))
 }
 
-// maxScoringBatch is the largest number of examples that scoreSample passes to the model in one query.
+// maxScoringBatch is the largest number of examples that scoreExamplesWithinBudget passes to the model in one query.
 const maxScoringBatch = 32
 
-// scoreSample queries the model with the examples in sample, as far as the budget allows, and returns their scores.
-func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
+// scoreExamplesWithinBudget queries the model with the examples in sample, as far as the budget allows, and returns
+// their scores.
+func (c *trialHandlers) scoreExamplesWithinBudget(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
 	now := c.now
 	began := now()
-	limit := c.budget.available(began)
+	limit := c.budget.timeAllowedForCall(began)
 	defer func() { c.budget.charge(now().Sub(began)) }()
 	for size := 1; len(sample) > 0 && now().Sub(began) < limit; size = min(2*size, maxScoringBatch) {
 		chunk := sample[:min(size, len(sample))]
@@ -167,12 +168,12 @@ func (c *trialHandlers) scoreSample(ctx context.Context, req *rpc.Request, sampl
 	return scores
 }
 
-// scoreAndLabel executes a call of the method label, and returns its result with a trial.Report, by which a proxy
-// compares the model with its challenger.
+// handleLabelWithTrialReport executes a call of the method label, and returns its result with a trial.Report, by which
+// a proxy compares the model with its challenger.
 //
 // The report has the datum of the labeled prediction. It also has the prediction's score, unless the prediction was
 // inherited from another server or made before the model's epoch began.
-func (c *trialHandlers) scoreAndLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
+func (c *trialHandlers) handleLabelWithTrialReport(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
 	args := argumentsOf(req)
 	d := mpack.Decode(&args)
 	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
@@ -207,9 +208,9 @@ func (s *epochStartCache) startOf(epoch uint64, now time.Time) time.Time {
 	return s.began
 }
 
-// repeatPredictionOfOtherModel repeats a call of predict that the other model of the trial has answered. It stores the
+// handleMirroredPredict repeats a call of predict that the other model of the trial has answered. It stores the
 // prediction under the id of that model's prediction, so that one label can score both.
-func (c *trialHandlers) repeatPredictionOfOtherModel(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+func (c *trialHandlers) handleMirroredPredict(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
 	result, err := c.predict(ctx, req, nil)
 	if err != nil {
 		return nil, err
@@ -237,8 +238,8 @@ const (
 	maxScoringTimePerCall = 50 * time.Millisecond
 )
 
-// available returns how much time a call at the time now may spend on scoring.
-func (b *scoringBudget) available(now time.Time) time.Duration {
+// timeAllowedForCall returns how much time a call at the time now may spend on scoring.
+func (b *scoringBudget) timeAllowedForCall(now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.spent = max(b.spent-max(now.Sub(b.lastRefill), 0)/scoringTimeDivisor, 0)

@@ -9,9 +9,9 @@ import (
 
 // This file connects a node of a cluster with the unshared.Persister of the data that only this node has.
 
-// newUnsharedPersister returns the component that persists the data which only this server has. The node must not have
-// started yet.
-func (n *Node) newUnsharedPersister() *unshared.Persister {
+// newLocalOnlyDataPersister returns the component that persists the data which only this server has. The node must not
+// have started yet.
+func (n *Node) newLocalOnlyDataPersister() *unshared.Persister {
 	o := &n.opts
 	path, _ := n.files.pathFor(unshared.SaveID) // the id is valid
 	return unshared.New(unshared.Server{
@@ -21,7 +21,7 @@ func (n *Node) newUnsharedPersister() *unshared.Persister {
 			Complete: func() bool { return n.journal.Ready() == nil },
 			Fresh:    func() bool { return n.durable.Fresh() },
 			Updated:  func() bool { return n.updates.Load() > 0 },
-			Loaded:   n.files.lastLoaded, Load: n.loadInitialModel, Save: n.saveAs, Close: n.closeState,
+			Loaded:   n.files.lastLoaded, Load: n.loadInitialModel, Save: n.saveAs, Close: n.flushAndCloseStateDir,
 		},
 	})
 }

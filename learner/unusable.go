@@ -10,10 +10,10 @@ import (
 // maxDroppedNames limits how many of the values that were dropped from a model are named in the log.
 const maxDroppedNames = 100
 
-// dropNonFiniteValues removes NaNs and infinities from the model that was just loaded from path, and logs them. The
-// parameter found describes the first such number in the file. The caller must hold the model's lock, unless nothing
-// else uses the model yet.
-func (n *Node) dropNonFiniteValues(path string, found error) {
+// dropNonFiniteModelValues removes NaNs and infinities from the model that was just loaded from path, and logs them.
+// The parameter found describes the first such number in the file. The caller must hold the model's lock, unless
+// nothing else uses the model yet.
+func (n *Node) dropNonFiniteModelValues(path string, found error) {
 	var dropped []string
 	if e := n.capabilities.Dropper; e != nil {
 		dropped = e.DropUnusable()

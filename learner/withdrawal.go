@@ -13,9 +13,9 @@ import (
 
 // This file connects a node with the watchdog, which withdraws it from its cluster while it cannot work.
 
-// addWatchdog creates the watchdog, which withdraws the node from its cluster while it cannot work. Only nodes that
+// setUpWatchdog creates the watchdog, which withdraws the node from its cluster while it cannot work. Only nodes that
 // support manifests have one.
-func (n *Node) addWatchdog() {
+func (n *Node) setUpWatchdog() {
 	c := n.cluster
 	if !c.member.Epochs {
 		return

@@ -99,9 +99,9 @@ type backend struct {
 	noProbeBefore       time.Time
 }
 
-// currentCondition returns the server's condition for a call that may use it. If the server is not healthy, it also
+// conditionForUse returns the server's condition for a call that may use it. If the server is not healthy, it also
 // marks it as still needed, so that it continues to be probed.
-func (b *backend) currentCondition() serverCondition {
+func (b *backend) conditionForUse() serverCondition {
 	if b.withdrawn.Load() {
 		return unreachable
 	}
@@ -156,7 +156,7 @@ type backendSet struct {
 }
 
 func newBackendSet(methods int, probe func(ctx context.Context, addr string) error, changed func(*backend, bool)) *backendSet {
-	s := &backendSet{methodCount: methods, probe: probe, onHealthChange: changed, clock: newClock(), byID: make(map[coord.Identity]*backend)}
+	s := &backendSet{methodCount: methods, probe: probe, onHealthChange: changed, clock: newCoarseClock(), byID: make(map[coord.Identity]*backend)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
 }
@@ -179,9 +179,9 @@ func (s *backendSet) get(id coord.Identity) *backend {
 	return b
 }
 
-// dropHealthyUnless drops the healthy servers for which the function wanted returns false. Failed ones stay, so that
-// their state is not forgotten.
-func (s *backendSet) dropHealthyUnless(wanted func(coord.Identity) bool) {
+// dropUnwantedHealthyServers drops the healthy servers for which the function wanted returns false. Failed ones stay,
+// so that their state is not forgotten.
+func (s *backendSet) dropUnwantedHealthyServers(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, b := range s.byID {
@@ -203,15 +203,16 @@ func (s *backendSet) appendServersWithCallsInFlight(dst []*backend) []*backend {
 	return dst
 }
 
-// countFailedHosts returns how many hosts other than own, the proxy's host, have a server that is not healthy. It keeps
-// the probes of these servers going, so that their recovery is noticed even if no client uses this proxy meanwhile.
-func (s *backendSet) countFailedHosts(own string) int {
+// countOtherUnhealthyHosts returns how many hosts other than own, the proxy's host, have a server that is not healthy.
+// It keeps the probes of these servers going, so that their recovery is noticed even if no client uses this proxy
+// meanwhile.
+func (s *backendSet) countOtherUnhealthyHosts(own string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
 	hosts := map[string]bool{}
 	for id, b := range s.byID {
-		if id.Host != own && !b.withdrawn.Load() && b.currentCondition() != healthy {
+		if id.Host != own && !b.withdrawn.Load() && b.conditionForUse() != healthy {
 			hosts[id.Host] = true
 		}
 	}
@@ -260,9 +261,9 @@ func (s *backendSet) startProbes(b *backend) {
 	}
 }
 
-// probeIfSilent probes b if it has answered none of its calls for a while, and marks it as suspect or unreachable if it
-// does not answer the probe either.
-func (s *backendSet) probeIfSilent(b *backend, now time.Duration) {
+// probeServerIfUnresponsive probes b if it has answered none of its calls for a while, and marks it as suspect or
+// unreachable if it does not answer the probe either.
+func (s *backendSet) probeServerIfUnresponsive(b *backend, now time.Duration) {
 	calls, probe := b.flight.timeWithoutAnswer(now)
 	if max(calls, probe) < silenceBeforeProbe(0) {
 		return
@@ -305,7 +306,7 @@ func (s *backendSet) recordAttemptResult(c *call, a *attempt, err error) {
 		b.readOnlyUntil.Store(monotonic.Nanos(time.Now().Add(readOnlyDuration)))
 	}
 	if err == nil && serverCondition(b.condition.Load()) != healthy {
-		s.markHealthy(b, true)
+		s.markServerHealthy(b, true)
 	}
 	b.flight.recordAnswer(now)
 
@@ -315,9 +316,9 @@ func (s *backendSet) recordAttemptResult(c *call, a *attempt, err error) {
 	}
 }
 
-// markHealthy marks b as healthy. The flag resetTimeouts also clears its count of consecutive timeouts. Callers set it
-// if b has answered a call or registered again, but not if it has only answered a probe.
-func (s *backendSet) markHealthy(b *backend, resetTimeouts bool) {
+// markServerHealthy marks b as healthy. The flag resetTimeouts also clears its count of consecutive timeouts. Callers
+// set it if b has answered a call or registered again, but not if it has only answered a probe.
+func (s *backendSet) markServerHealthy(b *backend, resetTimeouts bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.needsProbe = false
@@ -346,7 +347,7 @@ func (s *backendSet) probeUntilHealthy(b *backend) {
 		b.flight.beginProbe(s.clock.now())
 		err := s.probe(s.ctx, b.addr)
 		if b.flight.endProbe(s.clock.now(), err == nil) {
-			s.markHealthy(b, false)
+			s.markServerHealthy(b, false)
 			n = -1
 			continue
 		}

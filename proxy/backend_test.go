@@ -30,7 +30,7 @@ func TestRetain(t *testing.T) {
 	before["withdrawn"].withdrawn.Store(true)
 	before["suspect"].condition.Store(uint32(suspect))
 
-	all.dropHealthyUnless(func(id coord.Identity) bool { return id.Host == "wanted" })
+	all.dropUnwantedHealthyServers(func(id coord.Identity) bool { return id.Host == "wanted" })
 	for name, b := range before {
 		if forgotten := get(name) != b; forgotten != (name == "gone") {
 			t.Errorf("%s is forgotten: %t", name, forgotten)

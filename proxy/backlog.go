@@ -18,7 +18,7 @@ type callBacklog struct {
 	lastProgress atomic.Int64
 
 	// totalWait is the total time that calls have spent in flight or held back in the proxy, since the last
-	// takeTotalWait.
+	// takeAccumulatedWaitTime.
 	totalWait atomic.Int64
 }
 
@@ -31,8 +31,8 @@ func (l *callBacklog) begin(now time.Duration) {
 	l.sentCalls.Add(1)
 }
 
-// end counts a call that has been answered or has failed at the time now.
-func (l *callBacklog) end(now time.Duration) {
+// recordCallEnd counts a call that has been answered or has failed at the time now.
+func (l *callBacklog) recordCallEnd(now time.Duration) {
 	l.lastProgress.Store(int64(now))
 	l.sentCalls.Add(-1)
 }
@@ -54,5 +54,7 @@ func (l *callBacklog) accumulateWaitTime(d time.Duration) {
 	l.totalWait.Add(int64(d) * int64(calls))
 }
 
-// takeTotalWait returns the time that accumulateWaitTime has accumulated, and resets it.
-func (l *callBacklog) takeTotalWait() time.Duration { return time.Duration(l.totalWait.Swap(0)) }
+// takeAccumulatedWaitTime returns the time that accumulateWaitTime has accumulated, and resets it.
+func (l *callBacklog) takeAccumulatedWaitTime() time.Duration {
+	return time.Duration(l.totalWait.Swap(0))
+}

@@ -21,9 +21,9 @@ import (
 // whose name differs from the model's. Each successful update is copied to the one of the two models that did not
 // execute it. Predictions are copied too, so that a label which arrives later scores both models on the same datum.
 
-// isCopiedToChallenger reports whether calls of m are also sent to a challenger. That includes clear, so that a
+// isMirroredToChallenger reports whether calls of m are also sent to a challenger. That includes clear, so that a
 // promotion cannot bring back what was cleared.
-func isCopiedToChallenger(m *service.Method) bool {
+func isMirroredToChallenger(m *service.Method) bool {
 	return m.Role == service.Write || m.Name == "clear" || m.Name == "predict"
 }
 
@@ -31,7 +31,7 @@ func isCopiedToChallenger(m *service.Method) bool {
 // alternate cluster, whose name is the model's name followed by "@2". key is the call's routing key.
 func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
 	r := outgoingCall{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
-	if pair.Trial == "" || !isCopiedToChallenger(m.Method) {
+	if pair.Trial == "" || !isMirroredToChallenger(m.Method) {
 		if pair.Current != pair.Name {
 			r.params = withClusterName(r.params, pair.Current)
 		}
@@ -45,7 +45,7 @@ func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request
 		// must execute the call.
 		o.executingCluster = pair.Challenger
 	}
-	o.start(ctx, req.Batch)
+	o.forwardToExecutingCluster(ctx, req.Batch)
 }
 
 // isPredictionFromCluster reports whether id comes from a prediction or choice that an active server of the cluster
@@ -83,7 +83,7 @@ func (o *mirroredClientCall) mirrorOfOtherModel() *trafficMirror {
 	return o.comparison.mirrors[1-wanted.Side(o.executingCluster)]
 }
 
-func (o *mirroredClientCall) start(ctx context.Context, b *rpc.Batch) {
+func (o *mirroredClientCall) forwardToExecutingCluster(ctx context.Context, b *rpc.Batch) {
 	r := o.outgoingCall
 	r.params = withClusterName(o.params, o.executingCluster)
 	// Ask for a trial.Report only if it is needed: scoring the examples delays the client, and is useless if the other
@@ -99,7 +99,7 @@ func (o *mirroredClientCall) start(ctx context.Context, b *rpc.Batch) {
 
 // Send implements replier. It queues a copy of the call for the other model, and passes result on to the client.
 func (o *mirroredClientCall) Send(b *rpc.Batch, result []byte) {
-	c := &copiedCall{m: o.m, params: o.params}
+	c := &mirroredCallCopy{m: o.m, params: o.params}
 	if o.m.Routing == service.Random && o.key != nil {
 		positions.Uncheck(o.params)
 		c.affinity = o.key
@@ -120,7 +120,7 @@ func (o *mirroredClientCall) Send(b *rpc.Batch, result []byte) {
 		c.params = trial.Request{ID: c.id}.AddTo(o.params)
 	case "label":
 		c.id = o.key
-		c.m, c.params = o.convertLabelToTrain(c.originalReport.Datum)
+		c.m, c.params = o.trainCallFromLabelCall(c.originalReport.Datum)
 	}
 
 	// Queue the copy before replying, so that the copies of a client's successive calls keep their order.
@@ -128,9 +128,9 @@ func (o *mirroredClientCall) Send(b *rpc.Batch, result []byte) {
 	o.client.Send(b, result)
 }
 
-// convertLabelToTrain converts the client's call of label into a call of train with datum, because the other model may
-// not have the prediction that the label refers to. params is nil if datum is nil.
-func (o *mirroredClientCall) convertLabelToTrain(datum []byte) (m forwardedMethod, params []byte) {
+// trainCallFromLabelCall converts the client's call of label into a call of train with datum, because the other model
+// may not have the prediction that the label refers to. params is nil if datum is nil.
+func (o *mirroredClientCall) trainCallFromLabelCall(datum []byte) (m forwardedMethod, params []byte) {
 	methods := o.comparison.p.methods
 	m = methods[slices.IndexFunc(methods, func(m forwardedMethod) bool { return m.table == o.m.table && m.Name == "train" })]
 	if datum == nil {
@@ -154,7 +154,7 @@ func (o *mirroredClientCall) Fail(b *rpc.Batch, err error) {
 	case o.m.Routing != service.Issuer:
 	case o.labelRefusal == nil && isUnknownIDError(err):
 		o.labelRefusal, o.executingCluster = err, o.mirrorOfOtherModel().cluster
-		if p.spawn(func() { o.start(p.ctx, nil) }) {
+		if p.spawn(func() { o.forwardToExecutingCluster(p.ctx, nil) }) {
 			return
 		}
 	case o.labelRefusal != nil && !errors.Is(o.labelRefusal, errIssuerLeft) && isLabelRefused(err):

@@ -27,7 +27,7 @@ func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
 		want := bytes.Clone(positions.Affinity(params))
 
 		c := &modelComparison{p: &Proxy{}}
-		challenger := &trafficMirror{comparison: c, queue: make(chan *copiedCall, 1)}
+		challenger := &trafficMirror{comparison: c, queue: make(chan *mirroredCallCopy, 1)}
 		c.mirrors[1] = challenger
 		call := outgoingCall{m: forwardedMethod{Method: train}, params: params, key: want}
 		o := mirroredClientCall{outgoingCall: call, client: discardedReply{}, comparison: c, executingCluster: "ads", wantsReport: true}

@@ -45,7 +45,7 @@ type modelComparison struct {
 }
 
 // recordCopyOutcome adds the outcome of the copied call c, which is result or err, to the scores and counts in t.tally.
-func (t *modelComparison) recordCopyOutcome(c *copiedCall, result []byte, err error) {
+func (t *modelComparison) recordCopyOutcome(c *mirroredCallCopy, result []byte, err error) {
 	side := wanted.Side(c.mirror.cluster)
 	var reports [2]trial.Report
 	if len(c.originalReport.Scores) > 0 && err == nil {
@@ -100,7 +100,7 @@ func (t *modelComparison) storeScores(ctx context.Context) {
 	}
 }
 
-func (t *modelComparison) countPending() int64 {
+func (t *modelComparison) countPendingMirroredCalls() int64 {
 	return t.mirrors[0].pendingCopies.Load() + t.mirrors[1].pendingCopies.Load()
 }
 
@@ -149,7 +149,7 @@ func (s *modelComparisonSet) startComparison(pair wanted.Pair) *modelComparison 
 		maxBytes = min(maxBytes, limit/8)
 	}
 	for side, cluster := range wanted.Clusters(pair.Name) {
-		m := &trafficMirror{comparison: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *copiedCall, maxQueuedCopies), inFlightSem: make(chan struct{}, maxCopiesInFlight)}
+		m := &trafficMirror{comparison: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *mirroredCallCopy, maxQueuedCopies), inFlightSem: make(chan struct{}, maxCopiesInFlight)}
 		t.mirrors[side] = m
 		p.spawn(func() { m.run(ctx) })
 	}
@@ -180,7 +180,7 @@ func (s *modelComparisonSet) pruneEnded() {
 // the lock.
 func (s *modelComparisonSet) pruneEndedLocked() {
 	maps.DeleteFunc(s.byTrial, func(trial string, t *modelComparison) bool {
-		ended := !s.isRunning(trial) && t.countPending() == 0
+		ended := !s.isRunning(trial) && t.countPendingMirroredCalls() == 0
 		if ended {
 			t.stop()
 		}
@@ -195,7 +195,7 @@ func (s *modelComparisonSet) flush(ctx context.Context) {
 	all := maps.Clone(s.byTrial)
 	s.mu.RUnlock()
 	for trial, t := range all {
-		for t.countPending() > 0 && wait.Sleep(ctx, minRetryPause) { //nolint:revive // the condition does the waiting
+		for t.countPendingMirroredCalls() > 0 && wait.Sleep(ctx, minRetryPause) { //nolint:revive // the condition does the waiting
 		}
 		if s.isRunning(trial) {
 			t.storeScores(ctx)
@@ -203,9 +203,9 @@ func (s *modelComparisonSet) flush(ctx context.Context) {
 	}
 }
 
-// handleGetScores serves the RPC method paired.Method, which returns the scores and counts that this proxy has
-// collected for a model and its challenger.
-func (s *modelComparisonSet) handleGetScores(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+// handleGetComparisonScores serves the RPC method paired.Method, which returns the scores and counts that this proxy
+// has collected for a model and its challenger.
+func (s *modelComparisonSet) handleGetComparisonScores(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	var trial string
 	r := mpack.NewReader(req.Params)
 	d := mpack.Decode(&r)
@@ -222,8 +222,8 @@ func (s *modelComparisonSet) handleGetScores(_ context.Context, req *rpc.Request
 	return mpack.AppendRaw(out, t.tally.Text()), nil
 }
 
-// countsOfMirroredUpdates returns the counts of the updates that this proxy has copied to the challenger of pair.
-func (s *modelComparisonSet) countsOfMirroredUpdates(pair wanted.Pair) routes.Copies {
+// mirroredUpdateCounts returns the counts of the updates that this proxy has copied to the challenger of pair.
+func (s *modelComparisonSet) mirroredUpdateCounts(pair wanted.Pair) routes.Copies {
 	t := s.find(pair.Trial)
 	if t == nil {
 		return routes.Copies{}
@@ -231,7 +231,7 @@ func (s *modelComparisonSet) countsOfMirroredUpdates(pair wanted.Pair) routes.Co
 
 	// Count the pending copies before reading the counts of the finished ones. In the other order, a copy that ends in
 	// between would be missing from both.
-	pending := uint64(max(t.countPending(), 0))
+	pending := uint64(max(t.countPendingMirroredCalls(), 0))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	calls := t.tally.Calls[wanted.Side(pair.Challenger)]
@@ -241,7 +241,7 @@ func (s *modelComparisonSet) countsOfMirroredUpdates(pair wanted.Pair) routes.Co
 // addStatusEntries calls set with one entry of get_proxy_status for each pair of a model and its challenger.
 func (s *modelComparisonSet) addStatusEntries(set func(key, value string)) {
 	for _, pair := range s.p.pairs.All() {
-		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.countsOfMirroredUpdates(pair)}.String())
+		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.mirroredUpdateCounts(pair)}.String())
 	}
 }
 
@@ -252,7 +252,7 @@ var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
 func (s *modelComparisonSet) collectMetrics(set metrics.Set) {
 	for _, pair := range s.p.pairs.All() {
 		if pair.Trial != "" {
-			c := s.countsOfMirroredUpdates(pair)
+			c := s.mirroredUpdateCounts(pair)
 			set(copiedCalls, float64(c.Copied), pair.Name, "executed")
 			set(copiedCalls, float64(c.Missed), pair.Name, "missed")
 		}

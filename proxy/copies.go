@@ -60,9 +60,9 @@ func (c *cluster) isSoleOwnerInOriginalProxy(first *backend, ring *coord.Ring, k
 	return n.shiftedRing.Successors(memory[:0], key, 1)[0] == first.id
 }
 
-// mayReplicasDiffer reports whether the two servers of the call's key can have different data, because a proxy of the
-// original C++ Jubatus may have written to only one of them.
-func (c *call) mayReplicasDiffer() bool {
+// mayKeyReplicasDiverge reports whether the two servers of the call's key can have different data, because a proxy of
+// the original C++ Jubatus may have written to only one of them.
+func (c *call) mayKeyReplicasDiverge() bool {
 	// A proxy of the original C++ Jubatus can only use a cluster that has no manifest and is not behind a gateway.
 	unmanaged := c.placement == nil && c.p.routes == nil
 	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
@@ -71,7 +71,7 @@ func (c *call) mayReplicasDiffer() bool {
 // decisiveAttempt returns the index of the attempt whose outcome counts for the whole call, in case the key's two
 // servers have different data. ok is false if no attempt takes precedence. The caller holds the lock.
 func (c *call) decisiveAttempt() (i int, ok bool) {
-	if !c.mayReplicasDiffer() {
+	if !c.mayKeyReplicasDiverge() {
 		return 0, false
 	}
 
@@ -104,7 +104,7 @@ func (c *call) mustAwaitOtherReplica(slowServer *backend) bool {
 	// If a server has refused the call because its routing is outdated, the cluster has a manifest. The call is then
 	// sent again, routed by that manifest, so there is no need to wait.
 	hasManifest := slices.ContainsFunc(c.failures, isOutdatedManifestError)
-	if !c.mayReplicasDiffer() || hasManifest {
+	if !c.mayKeyReplicasDiverge() || hasManifest {
 		return false
 	}
 
@@ -153,8 +153,8 @@ func hasNonEmptyResult(a *attempt) bool {
 	return false
 }
 
-// keepOnlyAttempt discards the outcomes of all attempts but the i-th. The caller holds the lock.
-func (c *call) keepOnlyAttempt(i int) {
+// discardOtherAttemptOutcomes discards the outcomes of all attempts but the i-th. The caller holds the lock.
+func (c *call) discardOtherAttemptOutcomes(i int) {
 	c.endedAttempts = append(c.endedAttempts[:0], i)
 
 	clear(c.failures)

@@ -91,9 +91,9 @@ func (d loadEstimate) withLoadSample(now time.Time, learning, querying callConcu
 	}
 }
 
-// shouldUseAllServers reports whether calls of class are currently spread over all servers, instead of going to a
+// shouldSpreadCalls reports whether calls of class are currently spread over all servers, instead of going to a
 // single one.
-func (d *loadEstimate) shouldUseAllServers(class workload.Class) bool {
+func (d *loadEstimate) shouldSpreadCalls(class workload.Class) bool {
 	share := d.learningOverloadShare
 	if class == workload.Query {
 		share = d.totalOverloadShare

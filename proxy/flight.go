@@ -40,7 +40,7 @@ func (f *inFlightCalls) begin(class workload.Class, now time.Duration) {
 // end counts the end of a call of class at the time now.
 func (f *inFlightCalls) end(class workload.Class, now time.Duration) {
 	if class != workload.Other {
-		f.backlogs[class].end(now)
+		f.backlogs[class].recordCallEnd(now)
 	}
 	f.load.Add(-1)
 }

@@ -46,8 +46,8 @@ func forwardedMethodsOf(only *service.Service) (all []forwardedMethod) {
 	return all
 }
 
-// roleOf returns the role that method requires. Methods with the same name require the same role in all services.
-func (p *Proxy) roleOf(method string) service.Role {
+// requiredRole returns the role that method requires. Methods with the same name require the same role in all services.
+func (p *Proxy) requiredRole(method string) service.Role {
 	if i := slices.IndexFunc(p.methods, func(m forwardedMethod) bool { return m.Name == method }); i >= 0 {
 		return p.methods[i].Role
 	}
@@ -62,20 +62,21 @@ func (p *Proxy) allowsQueryRole(method string) bool {
 	return slices.ContainsFunc(service.Unnamed(), func(m service.Method) bool { return m.Name == method && m.Query })
 }
 
-// redactor returns the function that removes from the result of a call what clients with the role "query" must not see.
-// It returns nil if the results of method need no redaction.
-func (p *Proxy) redactor(method string, params []byte) access.Redactor {
+// resultRedactorFor returns the function that removes from the result of a call what clients with the role "query" must
+// not see. It returns nil if the results of method need no redaction.
+func (p *Proxy) resultRedactorFor(method string, params []byte) access.Redactor {
 	if !redact.Needed(method) {
 		return nil
 	}
 
 	// If the model's type is unknown, table is nil and redacting fails, so nothing is disclosed.
-	table, _ := service.Lookup(p.modelOf(method, params).Type)
+	table, _ := service.Lookup(p.targetClusterOfCall(method, params).Type)
 	return func(result []byte) ([]byte, error) { return redact.Result(table, method, result) }
 }
 
-// modelOf returns the model that a call of method with params is for. The result is zero if the call is not forwarded.
-func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
+// targetClusterOfCall returns the model that a call of method with params is for. The result is zero if the call is not
+// forwarded.
+func (p *Proxy) targetClusterOfCall(method string, params []byte) activity.Cluster {
 	r := mpack.NewReader(params)
 	d := mpack.Decode(&r)
 	n, name := d.Array(), d.Raw()
@@ -125,8 +126,8 @@ func (p *Proxy) newGatewayHandler(methods map[*service.Service]forwardedMethod) 
 	}
 }
 
-// routingTableFor returns the routing table for a gateway with the options opt.
-func routingTableFor(opt Options) *routes.Table {
+// gatewayRoutingTable returns the routing table for a gateway with the options opt.
+func gatewayRoutingTable(opt Options) *routes.Table {
 	if t, ok := opt.View.(*routes.Table); ok {
 		return t
 	}

@@ -20,7 +20,7 @@ import (
 func TestServicesAgreeOnRoles(t *testing.T) {
 	p := &Proxy{methods: forwardedMethodsOf(nil)}
 	for _, m := range p.methods {
-		if got := p.roleOf(m.Name); got != m.Role {
+		if got := p.requiredRole(m.Name); got != m.Role {
 			t.Errorf("%s of %s needs the role %v, but a gateway demands %v", m.Name, m.table.Type, m.Role, got)
 		}
 	}
@@ -54,7 +54,7 @@ func TestModelOf(t *testing.T) {
 		{"classify", "\x90\xa1c", activity.Cluster{}},
 		{"classify", "\x92\x01\x90", activity.Cluster{}},
 	} {
-		if got := p.modelOf(test.method, []byte(test.params)); got != test.want {
+		if got := p.targetClusterOfCall(test.method, []byte(test.params)); got != test.want {
 			t.Errorf("%s with % x: got %v, want %v", test.method, test.params, got, test.want)
 		}
 	}
@@ -65,7 +65,7 @@ func TestQueryResultsAreRedacted(t *testing.T) {
 	table, _ := service.Lookup("recommender")
 	p := &Proxy{typ: table.Type, methods: forwardedMethodsOf(table)}
 	for _, m := range forwardedMethodsOf(nil) {
-		if got, want := p.redactor(m.Name, []byte("\x91\xa1c")) != nil, redact.Needed(m.Name); got != want {
+		if got, want := p.resultRedactorFor(m.Name, []byte("\x91\xa1c")) != nil, redact.Needed(m.Name); got != want {
 			t.Errorf("%s is redacted: %t, want %t", m.Name, got, want)
 		}
 	}

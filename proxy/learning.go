@@ -49,7 +49,7 @@ func rankServers(name string, servers []*backend) []*backend {
 // Therefore it waits here while an earlier update is overdue, until that server answers or another takes its place.
 // Waiting here also keeps the order of the connection's calls.
 func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class) *backend {
-	if class == workload.Other || c.currentLoadEstimate(ctx, b).shouldUseAllServers(class) {
+	if class == workload.Other || c.currentLoadEstimate(ctx, b).shouldSpreadCalls(class) {
 		return nil
 	}
 
@@ -78,7 +78,7 @@ func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class w
 // nextLearningServer returns the next server in the cluster's order of preference, for retrying a call that the servers
 // in tried have not executed. It returns nil if the call can go to any server.
 func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *backend {
-	if d := c.survey.latestEstimate.Load(); class == workload.Other || d == nil || d.shouldUseAllServers(class) {
+	if d := c.survey.latestEstimate.Load(); class == workload.Other || d == nil || d.shouldSpreadCalls(class) {
 		return nil
 	}
 	return c.learningServer(class, tried)
@@ -100,7 +100,7 @@ func (c *cluster) learningServer(class workload.Class, tried []*backend) *backen
 func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
 	// Queries also avoid a server that cannot journal updates, because they should go to the server that has the latest
 	// updates.
-	if b.currentCondition() != healthy || b.isReadOnly() {
+	if b.conditionForUse() != healthy || b.isReadOnly() {
 		return false
 	}
 

@@ -221,7 +221,7 @@ func TestAChallengerHasALearningServer(t *testing.T) {
 		for i := range cap(copies.inFlightSem) {
 			id := fmt.Appendf(nil, "prediction %d of the model", i)
 			copies.inFlightSem <- struct{}{}
-			copies.send(t.Context(), &copiedCall{m: train, params: []byte("\x92\xa1c\x90"), id: id, mirror: copies, deadline: time.Now().Add(time.Second)})
+			copies.send(t.Context(), &mirroredCallCopy{m: train, params: []byte("\x92\xa1c\x90"), id: id, mirror: copies, deadline: time.Now().Add(time.Second)})
 		}
 
 		time.Sleep(time.Second)
@@ -288,7 +288,7 @@ func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
 		// The first calls after a pause come before a new survey.
 		time.Sleep(loadEstimateLifetime)
 		d := m.proxy.cluster([]byte("c"), nil).survey.latestEstimate.Load()
-		if d.shouldUseAllServers(workload.Query) {
+		if d.shouldSpreadCalls(workload.Query) {
 			m.t.Error("an overload counts after a long pause")
 		}
 	})
@@ -396,7 +396,7 @@ func TestQueriesOfAFrozenLearningServerAreHedged(t *testing.T) {
 func TestAFrozenIdleServerDoesNotBecomeTheLearningServer(t *testing.T) {
 	withRecommended(t, func(t *testing.T, m *recommended) {
 		t.Cleanup(m.servers[1].accept.freeze())
-		m.repeat("train", 2*workloadReportTimeout+unreachableTimeout(waitLimit), 100*time.Millisecond, m.client)
+		m.repeat("train", 2*workloadReportTimeout+serverUnreachableTimeout(waitLimit), 100*time.Millisecond, m.client)
 		m.expect("train", 0)
 
 		m.servers[0].kill()

@@ -24,7 +24,7 @@ type trafficMirror struct {
 	cluster    string
 	maxBytes   int64
 
-	queue chan *copiedCall
+	queue chan *mirroredCallCopy
 
 	// inFlightSem is a semaphore with one token for each copied call that has been sent and has not ended.
 	inFlightSem chan struct{}
@@ -52,9 +52,9 @@ const (
 	scoreBytes = 96
 )
 
-// copiedCall is the copy of a client's call for the model that did not execute it, which is usually the challenger. It
-// implements replier.
-type copiedCall struct {
+// mirroredCallCopy is the copy of a client's call for the model that did not execute it, which is usually the
+// challenger. It implements replier.
+type mirroredCallCopy struct {
 	m forwardedMethod
 
 	// params is nil if the copy could not be built, as for a call of label whose server did not return the predicted
@@ -76,12 +76,12 @@ type copiedCall struct {
 	deadline time.Time
 }
 
-func (c *copiedCall) size() int64 {
+func (c *mirroredCallCopy) size() int64 {
 	return int64(len(c.params) + len(c.originalReport.Datum) + scoreBytes*len(c.originalReport.Scores))
 }
 
 // routingKey returns the bytes that choose the copy's server, or nil if any will do.
-func (c *copiedCall) routingKey() ([]byte, error) {
+func (c *mirroredCallCopy) routingKey() ([]byte, error) {
 	if c.affinity != nil {
 		return c.affinity, nil
 	}
@@ -90,7 +90,7 @@ func (c *copiedCall) routingKey() ([]byte, error) {
 }
 
 // isUpdate reports whether the copy changes the model, so that missing it makes the two models differ.
-func (c *copiedCall) isUpdate() bool { return c.m.Role != service.Read }
+func (c *mirroredCallCopy) isUpdate() bool { return c.m.Role != service.Read }
 
 // isBacklogged reports whether the queue is more than half full. The other half is reserved for copies of updates, as
 // opposed to reads.
@@ -112,7 +112,7 @@ func (m *trafficMirror) isStalled(now time.Time) bool {
 }
 
 // enqueue queues c without blocking. If there is no room, the copy counts as missed.
-func (m *trafficMirror) enqueue(c *copiedCall) {
+func (m *trafficMirror) enqueue(c *mirroredCallCopy) {
 	if !c.isUpdate() && m.isBacklogged() {
 		return
 	}
@@ -136,7 +136,7 @@ var errMissed = errors.New("the copy was not sent")
 
 // recordEnd adds the result or error of the copied call c to the counts of the comparison, and stops counting c as
 // pending.
-func (m *trafficMirror) recordEnd(c *copiedCall, result []byte, err error) {
+func (m *trafficMirror) recordEnd(c *mirroredCallCopy, result []byte, err error) {
 	if err == nil {
 		m.unansweredSince.Store(0)
 	}
@@ -148,7 +148,7 @@ func (m *trafficMirror) recordEnd(c *copiedCall, result []byte, err error) {
 // run sends the copies in their order until ctx is done.
 func (m *trafficMirror) run(ctx context.Context) {
 	for {
-		var c *copiedCall
+		var c *mirroredCallCopy
 		select {
 		case c = <-m.queue:
 		case <-ctx.Done():
@@ -165,7 +165,7 @@ func (m *trafficMirror) run(ctx context.Context) {
 
 // send sends c, for which the caller has taken a token of m.inFlightSem. It waits while the cluster has no healthy
 // server, so that no copy is dropped while servers restart.
-func (m *trafficMirror) send(ctx context.Context, c *copiedCall) {
+func (m *trafficMirror) send(ctx context.Context, c *mirroredCallCopy) {
 	p := m.comparison.p
 	key, err := c.routingKey()
 	for err == nil && time.Now().Before(c.deadline) {
@@ -194,25 +194,25 @@ func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 		h := fnv.New64a()
 		h.Write([]byte(server.addr))
 		h.Write(id)
-		if rank := h.Sum64(); server.currentCondition() == healthy && rank >= highest {
+		if rank := h.Sum64(); server.conditionForUse() == healthy && rank >= highest {
 			best, highest = server, rank
 		}
 	}
 	return best
 }
 
-func (c *copiedCall) end(result []byte, err error) {
+func (c *mirroredCallCopy) end(result []byte, err error) {
 	<-c.mirror.inFlightSem
 	c.mirror.recordEnd(c, result, err)
 }
 
 // Send implements replier. It counts the copied call as executed.
-func (c *copiedCall) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
+func (c *mirroredCallCopy) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
 // Fail implements replier. It sends the copy again if no connection could be made and any server can execute the method
 // (service.Random). In all other cases, the copy counts as failed, because a retry could change the order of the copies
 // or apply one twice.
-func (c *copiedCall) Fail(_ *rpc.Batch, err error) {
+func (c *mirroredCallCopy) Fail(_ *rpc.Batch, err error) {
 	p := c.mirror.comparison.p
 	again := func() {
 		wait.Sleep(p.ctx, replacingRetryPause)

@@ -198,22 +198,22 @@ func TestMirrorPrefersUpdates(t *testing.T) {
 	update := forwardedMethod{Method: &service.Method{Role: service.Write}}
 	prediction := forwardedMethod{Method: &service.Method{Role: service.Read}}
 	c := &modelComparison{p: &Proxy{log: slog.New(slog.DiscardHandler)}}
-	m := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
+	m := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *mirroredCallCopy, 10)}
 
 	for i, step := range []struct {
 		method         forwardedMethod
 		size           int
 		queued, missed int // in total
 	}{{prediction, 60, 1, 0}, {prediction, 10, 1, 0}, {update, 40, 2, 0}, {update, 1, 2, 1}} {
-		m.enqueue(&copiedCall{m: step.method, params: make([]byte, step.size)})
+		m.enqueue(&mirroredCallCopy{m: step.method, params: make([]byte, step.size)})
 		if missed := int(c.tally.Calls[0].Missed); len(m.queue) != step.queued || missed != step.missed {
 			t.Errorf("after copy %d, %d are queued and %d missed", i, len(m.queue), missed)
 		}
 	}
 
-	empty := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *copiedCall, 10)}
-	empty.enqueue(&copiedCall{m: update})
-	empty.enqueue(&copiedCall{m: update, params: make([]byte, 1000)})
+	empty := &trafficMirror{comparison: c, maxBytes: 100, queue: make(chan *mirroredCallCopy, 10)}
+	empty.enqueue(&mirroredCallCopy{m: update})
+	empty.enqueue(&mirroredCallCopy{m: update, params: make([]byte, 1000)})
 	if len(empty.queue) != 1 || (<-empty.queue).params == nil {
 		t.Error("an empty queue must accept a copy of any size, but none without params")
 	}

@@ -46,7 +46,7 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 		if time.Since(c.manifestPolledAt) < manifestFetchPause || len(actives) == 0 {
 			return
 		}
-		if from = chooseRandom(actives, nil); from.currentCondition() != healthy {
+		if from = chooseRandom(actives, nil); from.conditionForUse() != healthy {
 			return
 		}
 		c.manifestPolledAt = time.Now()
@@ -100,7 +100,7 @@ func (c *cluster) adoptPlacement(previous, next *manifest.Placement) {
 		if previous == nil || previous.Cluster != next.Cluster || progress.Returned > previous.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
 			b.reportedMisses.Store(b.missedUpdates.Load())
-			c.p.backends.markHealthy(b, true)
+			c.p.backends.markServerHealthy(b, true)
 		}
 	}
 	c.manifestAheadSince = time.Time{}

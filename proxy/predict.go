@@ -13,9 +13,9 @@ import (
 // A server stores each prediction until its label arrives. This file discards the duplicates that hedges and retries
 // leave on servers; see package attemptid.
 
-// predictionAttempts has the id by which servers can discard the duplicate predictions of a hedged or retried call of
+// predictionAttemptIDs has the id by which servers can discard the duplicate predictions of a hedged or retried call of
 // predict. It is zero for other calls.
-type predictionAttempts struct {
+type predictionAttemptIDs struct {
 	// id is the id in the call's params, which is that of its first attempt.
 	id       attemptid.ID
 	attempts atomic.Uint32
@@ -27,7 +27,7 @@ func (c *call) assignPredictionID() {
 	// The copy of a call for a challenger (a candidate to replace the model) needs no attempt id, which only serves to
 	// discard duplicate predictions. A challenger stores each prediction only once, and does not learn the default
 	// label from a prediction whose label never arrives.
-	_, isCopy := c.reply.(*copiedCall)
+	_, isCopy := c.reply.(*mirroredCallCopy)
 	if c.m.Name != attemptid.Predict || isCopy {
 		return
 	}
@@ -52,9 +52,9 @@ func (c *call) assignPredictionID() {
 	c.prediction.attempts.Store(0)
 }
 
-// paramsForAttempt returns the params for the attempt a. Each attempt of predict that may be executed gets an id of its
-// own, so that its prediction can be discarded while those of other attempts stay.
-func (c *call) paramsForAttempt(a *attempt) []byte {
+// paramsWithAttemptID returns the params for the attempt a. Each attempt of predict that may be executed gets an id of
+// its own, so that its prediction can be discarded while those of other attempts stay.
+func (c *call) paramsWithAttemptID(a *attempt) []byte {
 	if c.prediction.id == 0 {
 		return c.params
 	}

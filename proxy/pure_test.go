@@ -300,7 +300,7 @@ func TestPauses(t *testing.T) {
 		100 * time.Millisecond: 100 * time.Millisecond, time.Second: time.Second,
 		3 * time.Second: time.Second, 10 * time.Second: 2500 * time.Millisecond,
 	} {
-		if got := unreachableTimeout(interconnect); got != want {
+		if got := serverUnreachableTimeout(interconnect); got != want {
 			t.Errorf("%v to connect of %v, want %v", got, interconnect, want)
 		}
 	}

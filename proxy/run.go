@@ -76,7 +76,7 @@ func (p *Proxy) Run(ctx context.Context) error {
 		// Unregister first, so that others see a clean stop and not a failure.
 		leave()
 		if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
-			p.serveUntilCallsStop()
+			p.waitForIncomingCallsToStop()
 		}
 		stop()
 		return nil
@@ -109,8 +109,8 @@ func (p *Proxy) awaitModels(ctx context.Context) {
 // A stopping proxy exits once it has received no call for drainStep, or at the latest after drainSteps such periods.
 const drainStep, drainSteps = time.Second, 3
 
-// serveUntilCallsStop continues to answer while load balancers notice that the proxy is not ready.
-func (p *Proxy) serveUntilCallsStop() {
+// waitForIncomingCallsToStop continues to answer while load balancers notice that the proxy is not ready.
+func (p *Proxy) waitForIncomingCallsToStop() {
 	for range drainSteps {
 		before := p.requests.Load()
 		time.Sleep(drainStep)

@@ -10,10 +10,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// beginSave prepares r, a call of save, for the given cluster. It adds to the params a number that marks the files of
-// all servers as parts of the same save, and requests a MIX. It blocks the client's connection meanwhile, so that no
-// later call overtakes the save.
-func (p *Proxy) beginSave(ctx context.Context, b *rpc.Batch, r outgoingCall, to *cluster) outgoingCall {
+// numberSaveAndRequestMix prepares r, a call of save, for the given cluster. It adds to the params a number that marks
+// the files of all servers as parts of the same save, and requests a MIX. It blocks the client's connection meanwhile,
+// so that no later call overtakes the save.
+func (p *Proxy) numberSaveAndRequestMix(ctx context.Context, b *rpc.Batch, r outgoingCall, to *cluster) outgoingCall {
 	params := mpack.NewReader(r.params)
 	d := mpack.Decode(&params)
 	d.Array()

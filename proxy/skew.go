@@ -35,7 +35,7 @@ func (p *Proxy) gatherColumnSkew(ctx context.Context, b *rpc.Batch, r outgoingCa
 
 	var servers []*backend
 	for _, server := range to.activeBackends(ctx, b) {
-		if server.currentCondition() == healthy {
+		if server.conditionForUse() == healthy {
 			servers = append(servers, server)
 		}
 	}
@@ -93,7 +93,7 @@ func (g *columnSkewMerger) Send(b *rpc.Batch, result []byte) {
 
 	g.pendingServers--
 	if g.pendingServers == 0 {
-		g.reply(b)
+		g.sendMergedResult(b)
 	}
 }
 
@@ -108,19 +108,19 @@ func (g *columnSkewMerger) Fail(b *rpc.Batch, err error) {
 	case g.fullestResult == nil:
 		g.client.Fail(b, err)
 	default:
-		g.reply(b)
+		g.sendMergedResult(b)
 	}
 }
 
 func (g *columnSkewMerger) replyOnTimeout() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.reply(nil)
+	g.sendMergedResult(nil)
 }
 
-// reply sends the client g.fullestResult, with the skew that all servers have reported merged in. It does nothing if
-// the client already has its reply. The caller holds the lock.
-func (g *columnSkewMerger) reply(b *rpc.Batch) {
+// sendMergedResult sends the client g.fullestResult, with the skew that all servers have reported merged in. It does
+// nothing if the client already has its reply. The caller holds the lock.
+func (g *columnSkewMerger) sendMergedResult(b *rpc.Batch) {
 	if g.client == nil {
 		return
 	}

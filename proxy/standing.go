@@ -48,7 +48,7 @@ func (p *Proxy) registerPingMethod() {
 		if q != nil {
 			level = max(level, q.awaitReadiness(ctx))
 		}
-		if level == standing.Isolated && p.backends.countFailedHosts(p.opt.Addr) > 1 {
+		if level == standing.Isolated && p.backends.countOtherUnhealthyHosts(p.opt.Addr) > 1 {
 			level = standing.Alone
 		}
 		return uint64(level)

@@ -96,9 +96,9 @@ func (c *cluster) pollServerLoad() {
 
 		backlogs := &server.flight.backlogs
 		for _, class := range []workload.Class{workload.Prediction, workload.Choice, workload.Update} {
-			learning.unanswered += meanConcurrency(backlogs[class].takeTotalWait(), elapsed)
+			learning.unanswered += meanConcurrency(backlogs[class].takeAccumulatedWaitTime(), elapsed)
 		}
-		querying.unanswered += meanConcurrency(backlogs[workload.Query].takeTotalWait(), elapsed)
+		querying.unanswered += meanConcurrency(backlogs[workload.Query].takeAccumulatedWaitTime(), elapsed)
 		if before, ok := s.reports[server]; ok {
 			learning.executing += meanConcurrency(report.Learning-before.Learning, elapsed)
 			querying.executing += meanConcurrency(report.Querying-before.Querying, elapsed)
@@ -126,7 +126,7 @@ func (p *Proxy) fetchLoadReports(servers []*backend) map[*backend]workload.Repor
 	var asking sync.WaitGroup
 	reports := map[*backend]workload.Report{}
 	for _, server := range servers {
-		if server.currentCondition() != healthy {
+		if server.conditionForUse() != healthy {
 			continue
 		}
 		asking.Go(func() {

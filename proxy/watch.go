@@ -24,7 +24,7 @@ type coarseClock struct {
 	wake chan struct{}
 }
 
-func newClock() *coarseClock {
+func newCoarseClock() *coarseClock {
 	c := &coarseClock{wake: make(chan struct{}, 1)}
 	c.time.Store(int64(clockTick))
 	return c
@@ -113,7 +113,7 @@ func (w *callWatcher) checkCallsInFlight(elapsed time.Duration) (busy bool) {
 	}
 	now := w.p.backends.clock.now()
 	for _, b := range w.servers {
-		w.p.backends.probeIfSilent(b, now)
+		w.p.backends.probeServerIfUnresponsive(b, now)
 		for i := range b.flight.backlogs {
 			b.flight.backlogs[i].accumulateWaitTime(elapsed)
 		}
@@ -171,7 +171,7 @@ func (w *callWatcher) hedgeOrCancelIfNeeded(c *call, i int, now time.Duration) {
 	}
 
 	health := serverCondition(a.server.condition.Load())
-	if rival := c.findServerRunningSameQuery(i); rival != nil && health == healthy {
+	if rival := c.otherServerRunningQuery(i); rival != nil && health == healthy {
 		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
 		bothAnswer := a.server.answeredAfter(a.sentAt) && rival.answeredAfter(a.sentAt)
 		if bothAnswer && waited >= announceReplyAfter {
@@ -205,8 +205,8 @@ func (w *callWatcher) hedgeOrCancelIfNeeded(c *call, i int, now time.Duration) {
 	}
 }
 
-// findServerRunningSameQuery returns a healthy server that is working on the same query as the i-th attempt, or nil.
-func (c *call) findServerRunningSameQuery(i int) *backend {
+// otherServerRunningQuery returns a healthy server that is working on the same query as the i-th attempt, or nil.
+func (c *call) otherServerRunningQuery(i int) *backend {
 	// In a broadcast, every server must answer, so none can take the place of another.
 	if c.m.Routing == service.Broadcast {
 		return nil
@@ -314,8 +314,8 @@ func (c *call) chooseHedgeServer() *backend {
 	}
 	switch c.m.Routing {
 	case service.Random:
-		c.recordTriedServers()
-		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.currentCondition() == healthy {
+		c.initTriedServersFromAttempts()
+		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.conditionForUse() == healthy {
 			return b
 		}
 	case service.Hashed:
@@ -326,7 +326,7 @@ func (c *call) chooseHedgeServer() *backend {
 				return nil
 			}
 		}
-		c.recordTriedServers()
+		c.initTriedServersFromAttempts()
 		return c.nextUntriedRingServer()
 	}
 	return nil

@@ -95,11 +95,11 @@ func (p *Proxy) canServeAsLastResort(r health.Report) bool {
 	return known && !(table.Divided && table.Ring) && r.Server.Host == p.opt.Addr && r.Disk == ""
 }
 
-// chosenOrLastResort returns chosen, which may be nil, if that server can be reached. Otherwise, it returns a local
-// server that is not in tried and can still answer although it has unregistered itself; see canServeAsLastResort. If
-// there is none, it returns chosen.
-func (c *cluster) chosenOrLastResort(chosen *backend, tried []*backend) *backend {
-	if chosen != nil && chosen.currentCondition() != unreachable {
+// fallBackToWithdrawnServer returns chosen, which may be nil, if that server can be reached. Otherwise, it returns a
+// local server that is not in tried and can still answer although it has unregistered itself; see canServeAsLastResort.
+// If there is none, it returns chosen.
+func (c *cluster) fallBackToWithdrawnServer(chosen *backend, tried []*backend) *backend {
+	if chosen != nil && chosen.conditionForUse() != unreachable {
 		return chosen
 	}
 
@@ -120,7 +120,7 @@ func (p *Proxy) hasFaultyLocalServer() bool {
 // isMachinePartitioned reports whether this machine seems to be cut off from the others: a local server has
 // unregistered itself because of a fault, and a server on another host cannot be reached.
 func (p *Proxy) isMachinePartitioned() bool {
-	return p.hasFaultyLocalServer() && p.backends.countFailedHosts(p.opt.Addr) > 0
+	return p.hasFaultyLocalServer() && p.backends.countOtherUnhealthyHosts(p.opt.Addr) > 0
 }
 
 var errCutOff = errors.New(service.NotReady + ": its machine cannot reach all servers; see jubatus cluster check")

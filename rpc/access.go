@@ -40,8 +40,8 @@ const methodAuthenticate = "authenticate"
 // archived version of a model and for every backup.
 const methodMix = "do_mix"
 
-// callerState is what a server knows about the caller on a connection.
-type callerState struct {
+// callerAccessState is what a server knows about the caller on a connection.
+type callerAccessState struct {
 	role      role.Role
 	encrypted bool
 
@@ -83,11 +83,13 @@ func (s *Server) acceptsTLS() bool { return s.Certs() != nil }
 
 // isAccessControlled reports whether access control applies to m. It does not apply to authentication and health
 // probes.
-func (m *method) isAccessControlled() bool { return m.name != methodAuthenticate && !m.isProbe }
+func (m *registeredMethod) isAccessControlled() bool {
+	return m.name != methodAuthenticate && !m.isProbe
+}
 
 // assignRequiredRole sets the role that callers of m need, according to the server's access policy, and whether its
 // calls are audited.
-func (s *Server) assignRequiredRole(m *method) {
+func (s *Server) assignRequiredRole(m *registeredMethod) {
 	if a := s.opt.Access; a != nil && m.isAccessControlled() {
 		m.role = a.Role(m.name)
 		m.allowsQueryRole = m.role == role.Read && a.Query != nil && a.Query(m.name)
@@ -155,7 +157,7 @@ func (c *conn) acceptTLS() (more bool, err error) {
 	c.memory.Add(-bytesCountedInBudget(len(c.in.buf)))
 	c.in = c.newMessageReader()
 	c.encrypted = true
-	c.changeCaller(caller)
+	c.setCallerAfterPendingCalls(caller)
 	return c.read()
 }
 
@@ -169,8 +171,9 @@ func clientCertExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 	return state.PeerCertificates[0].NotAfter
 }
 
-// changeCaller changes the identity and role of the caller on an open connection, as after it has presented a token.
-func (c *conn) changeCaller(caller cert.Caller) {
+// setCallerAfterPendingCalls changes the identity and role of the caller on an open connection, as after it has
+// presented a token.
+func (c *conn) setCallerAfterPendingCalls(caller cert.Caller) {
 	// Wait for the calls in flight, because they read the caller on other goroutines.
 	c.async.waitUntilIdle()
 	c.setCaller(caller)
@@ -178,13 +181,13 @@ func (c *conn) changeCaller(caller cert.Caller) {
 }
 
 // mayCall reports whether the caller's role is sufficient for a method.
-func (c *conn) mayCall(m *method) bool {
+func (c *conn) mayCall(m *registeredMethod) bool {
 	return c.role.Includes(m.role) || c.role == role.Query && m.allowsQueryRole
 }
 
 // resultRedactor returns the function that must filter the result of the current call of m, or nil if the caller may
 // see all of it.
-func (c *conn) resultRedactor(m *method) access.Redactor {
+func (c *conn) resultRedactor(m *registeredMethod) access.Redactor {
 	if c.role != role.Query || !m.allowsQueryRole {
 		return nil
 	}
@@ -192,7 +195,7 @@ func (c *conn) resultRedactor(m *method) access.Redactor {
 }
 
 // invokeRedacted calls a handler, and appends its redacted result to c.out.
-func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error) {
+func (c *conn) invokeRedacted(m *registeredMethod, redact access.Redactor) ([]byte, error) {
 	result, err := m.sync(c.ctx, &c.req, nil)
 	if err != nil {
 		return nil, err
@@ -206,23 +209,24 @@ func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error)
 	return append(c.out, result...), err
 }
 
-// grantNodeRoleOrDeny handles a call of m for which the caller's role is not sufficient. If the caller's address
+// promoteClusterMemberOrDeny handles a call of m for which the caller's role is not sufficient. If the caller's address
 // belongs to a member of the cluster, it grants the caller the role node and returns m. Otherwise it returns a
 // substitute for m whose handler fails.
-func (c *conn) grantNodeRoleOrDeny(m *method) *method {
+func (c *conn) promoteClusterMemberOrDeny(m *registeredMethod) *registeredMethod {
 	a := c.s.opt.Access
 	if a.Member(c.ctx, access.Addr(c.req.Remote)) {
-		c.changeCaller(cert.Caller{Role: cert.Node})
+		c.setCallerAfterPendingCalls(cert.Caller{Role: cert.Node})
 		return m
 	}
-	return c.accessDeniedMethod(m, m.role)
+	return c.denyAccessWithStubMethod(m, m.role)
 }
 
-// accessDeniedMethod returns a substitute for m whose handler fails, because the caller lacks the required role, need.
-func (c *conn) accessDeniedMethod(m *method, need role.Role) *method {
+// denyAccessWithStubMethod returns a substitute for m whose handler fails, because the caller lacks the required role,
+// need.
+func (c *conn) denyAccessWithStubMethod(m *registeredMethod, need role.Role) *registeredMethod {
 	c.stopReading = c.role == role.None
 	err := c.s.recordAccessDenial(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.isInMemory)
-	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
+	return &registeredMethod{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
 func (s *Server) recordAccessDenial(what string, need role.Role, from net.Addr, caller cert.Caller, encrypted bool) error {
@@ -245,7 +249,7 @@ type auditAndRedaction struct {
 }
 
 // auditAndRedactionFor returns how the current call of m must be audited and redacted, or nil if it needs neither.
-func (c *conn) auditAndRedactionFor(m *method) *auditAndRedaction {
+func (c *conn) auditAndRedactionFor(m *registeredMethod) *auditAndRedaction {
 	if redact := c.resultRedactor(m); redact != nil {
 		return &auditAndRedaction{redact: redact}
 	}
@@ -262,7 +266,7 @@ func (c *conn) auditAndRedactionFor(m *method) *auditAndRedaction {
 }
 
 // auditCall writes a call of m that ended with err to the audit file, if t requires that. t may be nil.
-func (c *conn) auditCall(m *method, t *auditAndRedaction, err error) {
+func (c *conn) auditCall(m *registeredMethod, t *auditAndRedaction, err error) {
 	if t == nil || !t.audited {
 		return
 	}
@@ -295,7 +299,7 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		c.stopReading = true
 		return nil, c.s.recordAccessDenial(methodAuthenticate, role.None, req.Remote, req.Caller, false)
 	}
-	caller, t, ok := c.s.applyToken(secret, req.Remote, req.Caller)
+	caller, t, ok := c.s.upgradeCallerWithToken(secret, req.Remote, req.Caller)
 	if !ok {
 		c.wrongTokens++
 		c.stopReading = c.wrongTokens >= maxWrongTokens
@@ -308,16 +312,16 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		c.token = t
 	}
 	c.s.mu.Unlock()
-	c.changeCaller(caller)
+	c.setCallerAfterPendingCalls(caller)
 	return mpack.AppendBool(out, true), nil
 }
 
-// applyToken verifies secret, a token that caller has presented. It returns caller with the rights that the token
-// grants, the token, and whether the token is valid.
+// upgradeCallerWithToken verifies secret, a token that caller has presented. It returns caller with the rights that the
+// token grants, the token, and whether the token is valid.
 //
 // The caller gets the higher of its present role and the token's role. But if the present rights or those of the token
 // are limited to some models, the token's rights replace the present ones.
-func (s *Server) applyToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
+func (s *Server) upgradeCallerWithToken(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
 		s.stats.accessDenied.Add(1)
@@ -380,7 +384,7 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 	if secret == "" || !s.acceptsTLS() || c.role == role.None && !c.encrypted {
 		return caller, nil
 	}
-	caller, _, ok := s.applyToken(secret, c.req.Remote, caller)
+	caller, _, ok := s.upgradeCallerWithToken(secret, c.req.Remote, caller)
 	if !ok {
 		return caller, ErrToken
 	}

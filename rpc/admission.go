@@ -37,7 +37,7 @@ type queryAdmission struct {
 
 // admitQuery blocks while the model that the call in c.req queries is overloaded, and returns once a proxy may forward
 // the call.
-func (c *conn) admitQuery(m *method) queryAdmission {
+func (c *conn) admitQuery(m *registeredMethod) queryAdmission {
 	if m.role != role.Read {
 		return queryAdmission{}
 	}

@@ -25,7 +25,7 @@ func (r *Reply) Announce(b *Batch) {
 	a.mu.Lock()
 	due := r == a.head && r.bytesSentEarly == 0
 	if due {
-		a.queueReplyByteEarly()
+		a.queueNextReplyHeaderByte()
 	}
 	a.mu.Unlock()
 

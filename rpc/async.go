@@ -20,7 +20,7 @@ const (
 // exactly once, on any goroutine; after that, the Reply must not be used.
 type Reply struct {
 	a *replyQueue
-	m *method
+	m *registeredMethod
 
 	// next is the following reply in request order, or in the free list.
 	next   *Reply
@@ -96,7 +96,7 @@ func (a *replyQueue) isBusy() bool { return a != nil && a.inFlight.Load() > 0 }
 
 // startAsync starts the connection's current request, c.req, with the asynchronous method m, which sends its reply
 // later.
-func (c *conn) startAsync(m *method) {
+func (c *conn) startAsync(m *registeredMethod) {
 	a := c.async
 	if a == nil {
 		a = &replyQueue{c: c, wake: make(chan struct{}, 1)}
@@ -131,7 +131,7 @@ func (c *conn) startAsync(m *method) {
 
 // invokeAsync calls the asynchronous handler of m, unless the call has been aborted. It returns an error if the call
 // has been aborted, or if the handler panics before it has replied.
-func (c *conn) invokeAsync(m *method, r *Reply) (err error) {
+func (c *conn) invokeAsync(m *registeredMethod, r *Reply) (err error) {
 	defer func() {
 		if err != nil && !r.isUnanswered() {
 			err = nil
@@ -159,7 +159,7 @@ func (r *Reply) isUnanswered() bool {
 }
 
 // add appends a call of m to the calls in flight, and returns its Reply.
-func (a *replyQueue) add(m *method, req *Request) *Reply {
+func (a *replyQueue) add(m *registeredMethod, req *Request) *Reply {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := a.free

@@ -39,7 +39,7 @@ func (r *Request) MaxResult() int {
 
 // reserveResultMemory charges the memory budget for a result that has enlarged the output buffer, out, or that has an
 // attached body. It returns an error if the budget is exhausted, unless m is a method for other nodes.
-func (c *conn) reserveResultMemory(m *method, out []byte) error {
+func (c *conn) reserveResultMemory(m *registeredMethod, out []byte) error {
 	memory, node := c.s.opt.Memory, m.role == role.Node
 	if !node {
 		if err := memory.Reply(len(out) - len(c.out)); err != nil {
@@ -56,7 +56,7 @@ func (c *conn) reserveResultMemory(m *method, out []byte) error {
 			release()
 		}
 	}
-	c.accountForOutBuffer(max(cap(out), cap(c.out)))
+	c.chargeOutBufferToBudget(max(cap(out), cap(c.out)))
 	// If memory is scarce, flush early instead of collecting replies.
 	c.flushThreshold = busyBufferSize
 	if memory.Full() {
@@ -65,9 +65,9 @@ func (c *conn) reserveResultMemory(m *method, out []byte) error {
 	return nil
 }
 
-// accountForOutBuffer records that c.out now has a capacity of size bytes, and adjusts the amount charged to the memory
-// budget accordingly.
-func (c *conn) accountForOutBuffer(size int) {
+// chargeOutBufferToBudget records that c.out now has a capacity of size bytes, and adjusts the amount charged to the
+// memory budget accordingly.
+func (c *conn) chargeOutBufferToBudget(size int) {
 	size = max(minBufferSize, size)
 	c.memory.Add(size - c.chargedOutSize)
 	c.chargedOutSize = size

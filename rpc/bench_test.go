@@ -188,7 +188,7 @@ func BenchmarkProxy(b *testing.B) {
 // BenchmarkCount is what counting a call costs if it takes as long as the last one.
 func BenchmarkCount(b *testing.B) {
 	var l latencyBatch
-	m := &method{}
+	m := &registeredMethod{}
 	for b.Loop() {
 		l.add(m, 300*time.Nanosecond)
 	}

@@ -88,7 +88,7 @@ func (c *Client) Call(ctx context.Context, method string, params []byte) ([]byte
 // CallBody calls a method whose encoded arguments are params followed by body. body is sent without being copied, so it
 // must never be modified, not even after the call has ended.
 func (c *Client) CallBody(ctx context.Context, method string, params, body []byte) ([]byte, error) {
-	p, err := c.send(method, params, body)
+	p, err := c.sendRequest(method, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -117,10 +117,10 @@ type Pending struct {
 // Send sends a call without waiting for its result. The server executes calls
 // in the order in which they are sent. params may be changed afterwards.
 func (c *Client) Send(method string, params []byte) (*Pending, error) {
-	return c.send(method, params, nil)
+	return c.sendRequest(method, params, nil)
 }
 
-func (c *Client) send(method string, params, body []byte) (*Pending, error) {
+func (c *Client) sendRequest(method string, params, body []byte) (*Pending, error) {
 	p := c.pendingPool.Get().(*Pending)
 	c.mu.Lock()
 	if err := c.enqueue(&p.call, method, params, body); err != nil {
@@ -128,7 +128,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 		c.pendingPool.Put(p)
 		return nil, err
 	}
-	more := c.transferTimeOfQueuedRequests()
+	more := c.queuedRequestsTransferTime()
 	// If no other call is in flight, the caller writes the request itself, since it is going to wait anyway. The
 	// request must be small enough that the write does not block. In all other cases, the writer goroutine combines the
 	// requests of several callers.

@@ -37,7 +37,7 @@ type Client struct {
 	pendingPool sync.Pool
 
 	mu    sync.Mutex
-	state clientState
+	state clientConnPhase
 	nc    net.Conn // nil until connected
 
 	// err says why the Client is closed.
@@ -106,10 +106,10 @@ type Client struct {
 	cancelDial context.CancelFunc // stops connecting
 }
 
-type clientState uint8
+type clientConnPhase uint8
 
 const (
-	stateConnecting clientState = iota
+	stateConnecting clientConnPhase = iota
 	stateOpen
 	stateClosed
 )
@@ -235,15 +235,15 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 	c.updateMemoryBudget()
 	ca.endOffset = c.queuedBytes
 	if !ca.deadline.IsZero() {
-		ca.deadline = ca.deadline.Add(c.transferTimeOfQueuedRequests())
+		ca.deadline = ca.deadline.Add(c.queuedRequestsTransferTime())
 		c.scheduleExpiry(ca.deadline)
 	}
 	return nil
 }
 
-// transferTimeOfQueuedRequests returns how long it may take to send the requests that are queued or being written. The
+// queuedRequestsTransferTime returns how long it may take to send the requests that are queued or being written. The
 // caller holds c.mu.
-func (c *Client) transferTimeOfQueuedRequests() time.Duration {
+func (c *Client) queuedRequestsTransferTime() time.Duration {
 	return TransferTime(int(c.queuedBytes-c.writtenBytes) + c.currentWriteLen)
 }
 

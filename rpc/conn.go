@@ -95,7 +95,7 @@ type conn struct {
 	// async is nil until the first asynchronous call. Server.mu must be held to set it.
 	async    *replyQueue
 	batch    Batch
-	schedule callSchedule
+	schedule callSchedulingState
 	canceled canceledCallIDs
 
 	// isInMemory is set if Server.Dial or Server.Execute has made the connection.
@@ -107,7 +107,7 @@ type conn struct {
 
 	// http is nil unless the connection speaks HTTP. Server.mu guards it.
 	http *httpConn
-	callerState
+	callerAccessState
 }
 
 // newConn returns the server's state for nc. The parameter "as" is the caller of an in-memory connection, and nil for a
@@ -261,9 +261,9 @@ func (c *conn) dispatch() {
 	c.extendIdleTimeoutForProxy()
 	m := c.lookupMethod()
 	if m != nil && c.req.Caller.Models != "" && m.isAccessControlled() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
-		m = c.accessDeniedMethod(m, role.Node)
+		m = c.denyAccessWithStubMethod(m, role.Node)
 	} else if m != nil && !c.mayCall(m) {
-		m = c.grantNodeRoleOrDeny(m)
+		m = c.promoteClusterMemberOrDeny(m)
 	}
 	if m != nil && m.async != nil {
 		c.startAsync(m)
@@ -313,7 +313,7 @@ func (c *conn) dispatch() {
 
 // execute calls the handler of m, and appends the error and result fields of the reply to c.out. The caller must have
 // acquired a thread for the call, and execute releases it.
-func (c *conn) execute(m *method) {
+func (c *conn) execute(m *registeredMethod) {
 	start := c.cachedNow
 	head := len(c.out)
 	c.out = mpack.AppendNil(c.out)
@@ -354,7 +354,7 @@ func (c *conn) execute(m *method) {
 }
 
 // invoke calls the handler of m for the current request, and turns a panic into an error.
-func (c *conn) invoke(m *method) (out []byte, err error) {
+func (c *conn) invoke(m *registeredMethod) (out []byte, err error) {
 	if c.schedule.abortErr != nil {
 		return nil, c.schedule.abortErr
 	}
@@ -366,7 +366,7 @@ func (c *conn) invoke(m *method) (out []byte, err error) {
 }
 
 // recoverPanic, deferred around a handler, turns a panic into an error.
-func (c *conn) recoverPanic(m *method, err *error) {
+func (c *conn) recoverPanic(m *registeredMethod, err *error) {
 	if p := recover(); p != nil {
 		*err = errPanic
 		c.s.stats.panics.Add(1)
@@ -422,7 +422,7 @@ func (c *conn) flush() {
 		c.out = nil
 	}
 	if max(minBufferSize, cap(c.out)) != c.chargedOutSize {
-		c.accountForOutBuffer(cap(c.out))
+		c.chargeOutBufferToBudget(cap(c.out))
 	}
 }
 

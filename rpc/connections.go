@@ -55,10 +55,10 @@ func (s *Server) maxConnections() int {
 	return DefaultConnections
 }
 
-// addConnection counts a new connection from the address from. If the connection exceeds the limits, excess is the
+// countNewConnection counts a new connection from the address from. If the connection exceeds the limits, excess is the
 // error with which to refuse it. ok is false if the connection must be closed at once, without being sent that error.
 // The caller holds s.mu.
-func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
+func (s *Server) countNewConnection(from net.Addr) (excess error, ok bool) {
 	addr := access.Addr(from)
 	if excess = checkConnectionLimits(s.maxConnections(), s.connCounts.served, s.connCounts.countByAddr[addr]); excess == nil {
 		s.connCounts.served++
@@ -73,7 +73,7 @@ func (s *Server) addConnection(from net.Addr) (excess error, ok bool) {
 	return excess, true
 }
 
-// removeConnection reverses addConnection for a connection that has ended. The caller holds s.mu.
+// removeConnection reverses countNewConnection for a connection that has ended. The caller holds s.mu.
 func (s *Server) removeConnection(from net.Addr, excess error) {
 	if excess != nil {
 		s.connCounts.excess--

@@ -27,15 +27,15 @@ func (a *replyQueue) probeForDisconnect() {
 		}
 
 		a.mu.Lock()
-		a.queueReplyByteEarly()
+		a.queueNextReplyHeaderByte()
 		a.mu.Unlock()
 		a.flushNow()
 	}
 }
 
-// queueReplyByteEarly queues one more byte of the next reply, if that byte does not depend on the call's result. The
-// caller holds a.mu.
-func (a *replyQueue) queueReplyByteEarly() {
+// queueNextReplyHeaderByte queues one more byte of the next reply, if that byte does not depend on the call's result.
+// The caller holds a.mu.
+func (a *replyQueue) queueNextReplyHeaderByte() {
 	r := a.head
 	if r == nil || r.notify || a.closed {
 		return

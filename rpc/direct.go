@@ -48,7 +48,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identifyCaller(&as)
 	c.dispatch()
-	s.yieldBeforeFlush(&c.batch)
+	s.yieldToCoalesceWrites(&c.batch)
 	c.batch.Flush()
 	c.flush()
 
@@ -60,10 +60,10 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	return parseReply(nc.reply)
 }
 
-// yieldBeforeFlush yields to other goroutines before the forwarded requests in b are written. Concurrent handlers can
-// then add their requests to the same connections, and one write sends them all. It only yields the processor, and
+// yieldToCoalesceWrites yields to other goroutines before the forwarded requests in b are written. Concurrent handlers
+// can then add their requests to the same connections, and one write sends them all. It only yields the processor, and
 // waits for neither a timer nor the network. It does nothing if no other call of Execute is in progress.
-func (s *Server) yieldBeforeFlush(b *Batch) {
+func (s *Server) yieldToCoalesceWrites(b *Batch) {
 	if len(b.toFlush) > 0 && s.activeExecuteCalls.Load() > 1 {
 		runtime.Gosched()
 	}

@@ -127,7 +127,7 @@ func (s *messageScanner) scan(b []byte) (done bool, err error) {
 		// Inside the message's elements, skip small objects in a tight loop. This is the path of most objects.
 		if d > 1 {
 			for n > 0 && pos < len(b) {
-				if size := shortKeyValueLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
+				if size := shortDatumPairLength(b[pos:]); size > 0 && d < mpack.MaxDepth {
 					pos += size
 					n--
 					continue
@@ -239,11 +239,11 @@ func (s *messageScanner) dropScanned() (n int) {
 	return n
 }
 
-// shortKeyValueLength returns the encoded length of the object at the start of b if that is a key-value pair as in a
+// shortDatumPairLength returns the encoded length of the object at the start of b if that is a key-value pair as in a
 // datum: a short string, and another short string or a double. It returns 0 for other objects, and near the end of b.
 //
 // It uses no lookup table, so that finding the next object takes only two dependent loads from memory.
-func shortKeyValueLength(b []byte) int {
+func shortDatumPairLength(b []byte) int {
 	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
 		return 0
 	}
@@ -269,9 +269,9 @@ func twoElementArrayLength(b []byte) int {
 	return first + int(fixedLengths[b[first]])
 }
 
-// element returns the k-th element (k < 4) of the complete message b, and nil
+// topLevelElement returns the k-th element (k < 4) of the complete message b, and nil
 // if the message has fewer.
-func (s *messageScanner) element(b []byte, k int) []byte {
+func (s *messageScanner) topLevelElement(b []byte, k int) []byte {
 	if k >= s.elemCount {
 		return nil
 	}
@@ -286,25 +286,25 @@ func (s *messageScanner) element(b []byte, k int) []byte {
 // the original Jubatus's servers: surplus elements are ignored, a missing type or id
 // counts as 0, and missing params as nil. ok is false if b is not a request.
 func (s *messageScanner) parseRequest(b []byte, r *Request) (ok bool) {
-	typ, ok := readUint32(s.element(b, 0))
+	typ, ok := readUint32(s.topLevelElement(b, 0))
 	if !ok || typ != typeRequest && typ != typeNotify {
 		return false
 	}
 	k := 1
 	r.ID = 0
 	if r.Notify = typ == typeNotify; !r.Notify {
-		if r.ID, ok = readUint32(s.element(b, 1)); !ok {
+		if r.ID, ok = readUint32(s.topLevelElement(b, 1)); !ok {
 			return false
 		}
 		k = 2
 	}
-	name := mpack.NewReader(s.element(b, k))
+	name := mpack.NewReader(s.topLevelElement(b, k))
 	method, err := name.Raw()
 	if err != nil {
 		return false
 	}
 	r.Method = method
-	r.Params = s.element(b, k+1)
+	r.Params = s.topLevelElement(b, k+1)
 	if r.Params == nil {
 		r.Params = nilObject
 	}
@@ -314,7 +314,7 @@ func (s *messageScanner) parseRequest(b []byte, r *Request) (ok bool) {
 // parsePartialRequest is like parseRequest for a message of which only the beginning has arrived. ok is false unless
 // that beginning includes the whole name of the method.
 func (s *messageScanner) parsePartialRequest(b []byte, r *Request) (ok bool) {
-	typ, ok := readUint32(s.element(b, 0))
+	typ, ok := readUint32(s.topLevelElement(b, 0))
 	params := 3
 	if typ == typeNotify {
 		params = 2
@@ -343,11 +343,11 @@ func readUint32(b []byte) (uint32, bool) {
 // responseID returns the id in the response b, which may be incomplete. ok is false if b is not a response, or too
 // little of it has arrived.
 func (s *messageScanner) responseID(b []byte) (id uint32, ok bool) {
-	typ, ok := readUint32(s.element(b, 0))
+	typ, ok := readUint32(s.topLevelElement(b, 0))
 	if !ok || typ != typeResponse || s.elemCount < 3 {
 		return 0, false
 	}
-	return readUint32(s.element(b, 1))
+	return readUint32(s.topLevelElement(b, 1))
 }
 
 // parseResponse reads the envelope of the complete message b, which must be a
@@ -356,7 +356,7 @@ func (s *messageScanner) parseResponse(b []byte) (id uint32, errObj, result []by
 	if id, ok = s.responseID(b); !ok {
 		return 0, nil, nil, false
 	}
-	errObj, result = s.element(b, 2), s.element(b, 3)
+	errObj, result = s.topLevelElement(b, 2), s.topLevelElement(b, 3)
 	if result == nil {
 		result = nilObject
 	}

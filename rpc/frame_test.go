@@ -130,7 +130,7 @@ func TestFramesInPieces(t *testing.T) {
 				if k < len(elems[i]) {
 					want = elems[i][k]
 				}
-				if el := in.s.element(got, k); !bytes.Equal(el, want) {
+				if el := in.s.topLevelElement(got, k); !bytes.Equal(el, want) {
 					t.Fatalf("message %d, element %d: got % x, want % x", i, k, el, want)
 				}
 			}

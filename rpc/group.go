@@ -78,8 +78,9 @@ func (g *threadGroup) enqueue(client any, wake chan struct{}) {
 	g.waiting.push(client, wake)
 }
 
-// cancel withdraws a call that enqueue has queued. If the call has been admitted meanwhile, cancel frees its thread.
-func (g *threadGroup) cancel(client any, wake chan struct{}) {
+// withdrawQueuedCall withdraws a call that enqueue has queued. If the call has been admitted meanwhile, cancel frees
+// its thread.
+func (g *threadGroup) withdrawQueuedCall(client any, wake chan struct{}) {
 	g.mu.Lock()
 	waited := g.waiting.remove(client, wake)
 	g.mu.Unlock()
@@ -95,16 +96,16 @@ func (g *threadGroup) hasWaiters() bool {
 	return waiting > 0
 }
 
-// hasNoCompetingCall reports whether no other call competes with the call that has the given serial number: a thread is
+// isCallUncontended reports whether no other call competes with the call that has the given serial number: a thread is
 // free, and no later call has begun to execute.
-func (g *threadGroup) hasNoCompetingCall(callSerial uint64) bool {
+func (g *threadGroup) isCallUncontended(callSerial uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.free > 0 && g.serial == callSerial
 }
 
-// lastCallSerial returns the serial number of the last call that began to execute.
-func (g *threadGroup) lastCallSerial() uint64 {
+// lastStartedCallSerial returns the serial number of the last call that began to execute.
+func (g *threadGroup) lastStartedCallSerial() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.serial

@@ -20,7 +20,7 @@ import (
 // finish.
 func (s *Server) HandleHTTP(h *http.Server) {
 	h.BaseContext = func(net.Listener) context.Context { return s.ctx }
-	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).setState(state) }
+	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).recordHTTPState(state) }
 	h.ConnContext = func(ctx context.Context, nc net.Conn) context.Context {
 		return context.WithValue(ctx, connContextKey{}, nc.(*httpConn).conn)
 	}
@@ -131,7 +131,7 @@ func (c *httpConn) CloseWrite() error {
 	return errors.ErrUnsupported
 }
 
-func (c *httpConn) setState(state http.ConnState) {
+func (c *httpConn) recordHTTPState(state http.ConnState) {
 	c.state.Store(int32(state))
 	if state == http.StateClosed || state == http.StateHijacked {
 		close(c.ended)

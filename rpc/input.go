@@ -100,7 +100,7 @@ func (in *messageReader) next() ([]byte, error) {
 			return nil, err
 		}
 		if in.skipping {
-			in.skipScanned()
+			in.discardScannedBytes()
 			if !done {
 				return nil, nil
 			}
@@ -130,11 +130,11 @@ func (in *messageReader) next() ([]byte, error) {
 // method next discards the rest of the message as it arrives.
 func (in *messageReader) skipCurrentMessage() {
 	in.skipping = true
-	in.skipScanned()
+	in.discardScannedBytes()
 	in.replaceBuffer()
 }
 
-func (in *messageReader) skipScanned() {
+func (in *messageReader) discardScannedBytes() {
 	n := in.s.dropScanned()
 	in.r += n
 	in.skipped += n

@@ -14,11 +14,11 @@ func (s *Server) HandleProbe(name string, probe func(context.Context) uint64) {
 	handler := func(ctx context.Context, _ *Request, out []byte) ([]byte, error) {
 		return mpack.AppendUint(out, probe(ctx)), nil
 	}
-	s.register(&method{name: name, sync: handler, isProbe: true})
+	s.register(&registeredMethod{name: name, sync: handler, isProbe: true})
 }
 
 // lookupMethod returns the method of the current request, or nil.
-func (c *conn) lookupMethod() *method {
+func (c *conn) lookupMethod() *registeredMethod {
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.isProbe && c.role == role.None {
 		return nil
@@ -27,7 +27,7 @@ func (c *conn) lookupMethod() *method {
 }
 
 // answerProbe executes a method from HandleProbe, and appends error and result to c.out.
-func (c *conn) answerProbe(m *method) {
+func (c *conn) answerProbe(m *registeredMethod) {
 	if !c.isInMemory {
 		c.s.probers.add(c.nc.RemoteAddr())
 	}

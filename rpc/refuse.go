@@ -31,7 +31,7 @@ func (c *conn) refuseOrRaiseSizeLimit() error {
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.currentLimit < c.s.maxFrame() {
 		if !c.mayCall(m) {
-			m = c.grantNodeRoleOrDeny(m)
+			m = c.promoteClusterMemberOrDeny(m)
 		}
 		if c.role == role.Node {
 			c.in.currentLimit = c.s.maxFrame()
@@ -70,7 +70,7 @@ func (c *conn) refuseMessage(reason error) error {
 // the partly received message is too large for the smaller buffer, and must be refused.
 func (c *conn) releaseBuffers() error {
 	c.out = nil
-	c.accountForOutBuffer(0)
+	c.chargeOutBufferToBudget(0)
 	if c.in.w-c.in.r > minBufferSize/2 {
 		return c.memory.Refusal()
 	}

@@ -134,7 +134,7 @@ type Server struct {
 	// clockStart is the zero point of the server's monotonic clock, which Server.now reads.
 	clockStart time.Time
 
-	methods            atomic.Pointer[map[string]*method]
+	methods            atomic.Pointer[map[string]*registeredMethod]
 	draining           atomic.Bool
 	activeExecuteCalls atomic.Int32 // calls of Execute in progress
 	stats              serverCounters
@@ -161,8 +161,8 @@ type Server struct {
 	wg           sync.WaitGroup // counts the server's goroutines, and calls of Serve and Execute
 }
 
-// method is a registered handler.
-type method struct {
+// registeredMethod is a registered handler.
+type registeredMethod struct {
 	name  string
 	sync  Handler
 	async AsyncHandler
@@ -209,7 +209,7 @@ func NewServer(opt Options) *Server {
 		s.threads = newThreadLimits(opt.Threads, runtime.GOMAXPROCS(0))
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.methods.Store(&map[string]*method{})
+	s.methods.Store(&map[string]*registeredMethod{})
 	if s.acceptsTLS() {
 		s.Handle(methodAuthenticate, authenticate)
 	}
@@ -219,23 +219,23 @@ func NewServer(opt Options) *Server {
 // Handle registers a method. It panics if there is already one with this name.
 // Methods may be added while the server runs.
 func (s *Server) Handle(name string, h Handler) {
-	s.register(&method{name: name, sync: h, needsThread: true})
+	s.register(&registeredMethod{name: name, sync: h, needsThread: true})
 }
 
 // HandleUnbounded registers a method whose calls do not count against Options.Threads. It is meant for methods that
 // wait for other nodes. Those nodes may in turn be waiting for a call to this server, so occupying a thread meanwhile
 // could cause a deadlock.
 func (s *Server) HandleUnbounded(name string, h Handler) {
-	s.register(&method{name: name, sync: h})
+	s.register(&registeredMethod{name: name, sync: h})
 }
 
 // HandleAsync registers an asynchronous method: a connection may have several calls of it in flight. Such a call only
 // counts against Options.Threads until h returns, not until its reply is sent.
 func (s *Server) HandleAsync(name string, h AsyncHandler) {
-	s.register(&method{name: name, async: h, needsThread: true})
+	s.register(&registeredMethod{name: name, async: h, needsThread: true})
 }
 
-func (s *Server) register(m *method) {
+func (s *Server) register(m *registeredMethod) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := *s.methods.Load()
@@ -313,7 +313,7 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 	var excess error
 	if !local {
 		var ok bool
-		if excess, ok = s.addConnection(nc.RemoteAddr()); !ok {
+		if excess, ok = s.countNewConnection(nc.RemoteAddr()); !ok {
 			s.mu.Unlock()
 			nc.Close()
 			return false
@@ -351,7 +351,7 @@ func (s *Server) startConn(nc net.Conn, as *cert.Caller) bool {
 // connections by force and returns ctx's error without waiting for handlers
 // that ignore their context.
 func (s *Server) Shutdown(ctx context.Context) error {
-	s.beginShutdown()
+	s.stopAcceptingAndReading()
 	done := make(chan struct{})
 	go func() {
 		if s.http != nil {
@@ -373,13 +373,13 @@ func (s *Server) Shutdown(ctx context.Context) error {
 // Close closes everything by force and waits for the handlers to return. Their
 // results are dropped.
 func (s *Server) Close() {
-	s.beginShutdown()
+	s.stopAcceptingAndReading()
 	s.closeConnsByForce()
 	s.wg.Wait()
 }
 
-// beginShutdown stops accepting connections, and ends those that are waiting for requests.
-func (s *Server) beginShutdown() {
+// stopAcceptingAndReading stops accepting connections, and ends those that are waiting for requests.
+func (s *Server) stopAcceptingAndReading() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.draining.Swap(true) {

@@ -56,7 +56,7 @@ func (s *Server) Stats() Stats {
 	return Stats{
 		Connections: c.connections.Load(),
 		Accepted:    c.accepted.Load(),
-		InFlight:    s.inFlight(),
+		InFlight:    s.countCallsInFlight(),
 		Requests:    c.requests.Load(),
 		Unknown:     c.unknownMethod.Load(),
 		Failed:      c.failed.Load(),
@@ -92,8 +92,8 @@ func (s *Server) Status(set func(key, value string)) {
 	}
 }
 
-// inFlight returns the number of calls that have been received and not answered yet.
-func (s *Server) inFlight() (n int64) {
+// countCallsInFlight returns the number of calls that have been received and not answered yet.
+func (s *Server) countCallsInFlight() (n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.conns {
@@ -135,7 +135,7 @@ func (s *Server) Methods() []MethodStats {
 }
 
 // countFailure counts a failed call of the method by the kind of its error.
-func (m *method) countFailure(err error) {
+func (m *registeredMethod) countFailure(err error) {
 	if errors.Is(err, ErrArgument) || mpack.IsCast(err) {
 		m.argumentErrors.Add(1)
 	} else {
@@ -147,7 +147,7 @@ func (m *method) countFailure(err error) {
 // into one bucket cost only one atomic update.
 type latencyBatch struct {
 	// method is nil if the batch is empty.
-	method *method
+	method *registeredMethod
 	bucket int
 
 	// count is the number of batched calls, whose durations all fall into the same histogram bucket.
@@ -156,7 +156,7 @@ type latencyBatch struct {
 }
 
 // add records a call that has ended.
-func (l *latencyBatch) add(m *method, d time.Duration) {
+func (l *latencyBatch) add(m *registeredMethod, d time.Duration) {
 	b := bucketOf(d)
 	if l.method != m {
 		l.publish()

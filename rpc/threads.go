@@ -69,7 +69,7 @@ func (r *Request) Check(mayWait bool) error {
 		return nil
 	}
 	now := c.s.now()
-	if err := c.checkCallMayContinue(now, clientCheckInterval); err != nil || c.s.threads == nil {
+	if err := c.callAbortReason(now, clientCheckInterval); err != nil || c.s.threads == nil {
 		return err
 	}
 	t, threads := &c.schedule, c.s.threads
@@ -79,7 +79,7 @@ func (r *Request) Check(mayWait bool) error {
 		return nil
 	case t.group == &threads.long && (ran < longCallTimeSlice || !threads.long.hasWaiters()):
 		return nil
-	case t.group == &threads.short && threads.short.hasNoCompetingCall(t.serial):
+	case t.group == &threads.short && threads.short.isCallUncontended(t.serial):
 		// No other call needs the thread, so this one keeps it.
 		return nil
 	case !mayWait:
@@ -90,7 +90,7 @@ func (r *Request) Check(mayWait bool) error {
 		}
 		return nil
 	}
-	return c.continueAsLongCall()
+	return c.switchToLongCallThread()
 }
 
 // Long must be called before a step that cannot be interrupted and may take very long. It moves the call to the
@@ -101,11 +101,11 @@ func (r *Request) Long() error {
 	if c == nil {
 		return nil
 	}
-	err := c.checkCallMayContinue(c.s.now(), 0)
+	err := c.callAbortReason(c.s.now(), 0)
 	if err != nil || c.s.threads == nil || c.schedule.group == &c.s.threads.long {
 		return err
 	}
-	return c.continueAsLongCall()
+	return c.switchToLongCallThread()
 }
 
 // Pause runs the function wait, and frees the call's thread for other calls until that function returns. The function
@@ -121,16 +121,16 @@ func (r *Request) Pause(wait func()) error {
 	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.short); c.schedule.abortErr != nil {
 		return c.schedule.abortErr
 	}
-	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
+	return c.callAbortReason(c.schedule.runningSince, clientCheckAfterWait)
 }
 
-// continueAsLongCall frees the call's thread, and waits for one of the separate threads for long-running calls.
-func (c *conn) continueAsLongCall() error {
+// switchToLongCallThread frees the call's thread, and waits for one of the separate threads for long-running calls.
+func (c *conn) switchToLongCallThread() error {
 	c.releaseThread()
 	if c.schedule.abortErr = c.waitForTurn(&c.s.threads.long); c.schedule.abortErr != nil {
 		return c.schedule.abortErr
 	}
-	return c.checkCallMayContinue(c.schedule.runningSince, clientCheckAfterWait)
+	return c.callAbortReason(c.schedule.runningSince, clientCheckAfterWait)
 }
 
 // GiveWay must be called by a handler, on the handler's goroutine, before it waits for another server. If the call
@@ -145,8 +145,9 @@ func GiveWay(ctx context.Context) {
 // callConnContextKey is the context key for the *conn on which a handler's call executes.
 type callConnContextKey struct{}
 
-// callSchedule is the scheduling state of a connection's current call. Its times are readings of the server's clock.
-type callSchedule struct {
+// callSchedulingState is the scheduling state of a connection's current call. Its times are readings of the server's
+// clock.
+type callSchedulingState struct {
 	// group is the group in which the call holds a thread, or nil.
 	group *threadGroup
 
@@ -172,7 +173,7 @@ type callSchedule struct {
 // acquireThread prepares the execution of the call in c.req, and waits while
 // Options.Threads other calls execute. It returns false if the server is closed by
 // force.
-func (c *conn) acquireThread(m *method) bool {
+func (c *conn) acquireThread(m *registeredMethod) bool {
 	t := &c.schedule
 	t.receivedAt, t.runningSince, t.lastConnected, t.abortErr = c.cachedNow, c.cachedNow, c.cachedNow, nil
 	t.cancelable = role.Read.Includes(m.role)
@@ -195,7 +196,7 @@ func (c *conn) acquireThread(m *method) bool {
 		return false
 	}
 	c.cachedNow = t.runningSince
-	t.abortErr = c.checkCallMayContinue(c.cachedNow, clientCheckAfterWait)
+	t.abortErr = c.callAbortReason(c.cachedNow, clientCheckAfterWait)
 	return true
 }
 
@@ -208,7 +209,7 @@ func (c *conn) releaseThread() {
 }
 
 // waitForTurn waits until the call gets a thread in g. It fails if the connection is closed. If g is the group for
-// long-running calls, it also fails if the call should end; see checkCallMayContinue.
+// long-running calls, it also fails if the call should end; see callAbortReason.
 func (c *conn) waitForTurn(g *threadGroup) error {
 	t := &c.schedule
 	if t.wake == nil {
@@ -226,23 +227,23 @@ func (c *conn) waitForTurn(g *threadGroup) error {
 		var err error
 		select {
 		case <-t.wake:
-			t.group, t.runningSince, t.serial = g, c.s.now(), g.lastCallSerial()
+			t.group, t.runningSince, t.serial = g, c.s.now(), g.lastStartedCallSerial()
 			return nil
 		case <-c.ctx.Done():
 			err = c.ctx.Err()
 		case <-tick:
-			err = c.checkCallMayContinue(c.s.now(), clientCheckInterval)
+			err = c.callAbortReason(c.s.now(), clientCheckInterval)
 		}
 		if err != nil {
-			g.cancel(client, t.wake)
+			g.withdrawQueuedCall(client, t.wake)
 			return err
 		}
 	}
 }
 
-// checkCallMayContinue returns why the current call should end, or nil. It checks whether the client is still connected
+// callAbortReason returns why the current call should end, or nil. It checks whether the client is still connected
 // only if at least minInterval has passed since the last such check.
-func (c *conn) checkCallMayContinue(now, minInterval time.Duration) error {
+func (c *conn) callAbortReason(now, minInterval time.Duration) error {
 	t := &c.schedule
 	if t.abortErr == nil {
 		c.abortCallIfCanceled()

@@ -158,7 +158,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		listener.Close()
 		return a.logFatalError("directory for the state of the agent: "+err.Error(), err)
 	}
-	if err := a.adoptChildren(); err != nil {
+	if err := a.adoptChildrenFromStateFile(); err != nil {
 		listener.Close()
 		return a.logFatalError(err.Error(), err)
 	}
@@ -213,9 +213,9 @@ func (a *Agent) runEventLoop(ctx context.Context, joined chan error) error {
 	}
 	a.scheduler.restartsSuspended = reachable != nil
 	for {
-		a.executeActions(a.scheduler.takeDueActions(time.Now()))
+		a.executeActions(a.scheduler.popDueActions(time.Now()))
 		a.saveState()
-		a.wakeQueuedWaiters()
+		a.notifyQueuedExitWaiters()
 		if a.closing && (a.keepChildrenRunning.Load() || len(a.scheduler.children) == 0) {
 			return nil
 		}
@@ -247,9 +247,9 @@ func (a *Agent) runEventLoop(ctx context.Context, joined chan error) error {
 	}
 }
 
-// runOnLoop calls call on Run's goroutine and waits for it. It reports false if ctx or the loop has ended first. Any
-// goroutine but Run's may use it.
-func (a *Agent) runOnLoop(ctx context.Context, call func()) bool {
+// runOnEventLoop calls call on Run's goroutine and waits for it. It reports false if ctx or the loop has ended first.
+// Any goroutine but Run's may use it.
+func (a *Agent) runOnEventLoop(ctx context.Context, call func()) bool {
 	done := make(chan struct{})
 	select {
 	case a.loopCalls <- func() { defer close(done); call() }:
@@ -276,7 +276,7 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				a.Log.Error(err.Error())
 				failures++
 				a.executeActions(a.scheduler.recordStartFailure(c, err.Error(), time.Now()))
-				a.queueWaitersForWaking(c)
+				a.queueExitWaitersToNotify(c)
 			}
 		case terminate, retire:
 			if err := a.processByChild[c].signal(stopSignals[next.kind]); err != nil {
@@ -289,30 +289,30 @@ func (a *Agent) executeActions(actions []childAction) (failures int) {
 				a.Log.Error(fmt.Sprintf("cannot kill %s: %v", c.logName(), err), "pid", c.PID)
 			}
 		case cleanNodes:
-			a.deleteNodesInBackground(c)
+			a.deregisterServerInBackground(c)
 		case releaseFiles:
 			if a.LogDir == "" {
 				// The error is ignored, because the file may not exist.
 				os.Remove(a.outputPath(c))
 			}
 			a.releaseStateDirectory(c)
-			a.queueWaitersForWaking(c)
+			a.queueExitWaitersToNotify(c)
 		}
 	}
 	return failures
 }
 
-// queueWaitersForWaking records that the process of c has ended or was restarted, and queues the RPC calls that wait
+// queueExitWaitersToNotify records that the process of c has ended or was restarted, and queues the RPC calls that wait
 // for this event. They are only woken after the state file is saved. Otherwise, a call could report a server as stopped
 // while the file still lists it, and the next agent would start the server again.
-func (a *Agent) queueWaitersForWaking(c *child) {
+func (a *Agent) queueExitWaitersToNotify(c *child) {
 	a.waitersToWake = append(a.waitersToWake, a.waiters[c]...)
 	delete(a.waiters, c)
 }
 
-// wakeQueuedWaiters wakes the RPC calls whose child has ended or was restarted. The caller must have saved the state
-// file first.
-func (a *Agent) wakeQueuedWaiters() {
+// notifyQueuedExitWaiters wakes the RPC calls whose child has ended or was restarted. The caller must have saved the
+// state file first.
+func (a *Agent) notifyQueuedExitWaiters() {
 	for _, w := range a.waitersToWake {
 		close(w)
 	}
@@ -330,7 +330,7 @@ func (a *Agent) spawn(c *child) error {
 
 	// Rebuild the command line only if the child uses the agent's coordination service. A child of an earlier agent may
 	// use another service. It keeps its command line, so that it continues to use that service.
-	if a.usesCoordinationService(c.Cluster) {
+	if a.usesCoordinationServiceAt(c.Cluster) {
 		if c.Options.BindInterface == "" {
 			// Use the agent's current address, because the machine's may have changed since the child was last started.
 			c.Host = a.Host
@@ -359,7 +359,7 @@ func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forked - pid: %d", p.pid))
 	a.scheduler.recordSpawn(c, p.pid, p.startTime, time.Now())
 	a.watchProcess(c, p)
-	a.queueWaitersForWaking(c)
+	a.queueExitWaitersToNotify(c)
 	return nil
 }
 
@@ -426,7 +426,7 @@ func (a *Agent) watchProcess(c *child, p *childProcess) {
 			}
 		}
 		how.output = last
-		a.runOnLoop(a.watchCtx, func() { a.handleExit(c, p, how) })
+		a.runOnEventLoop(a.watchCtx, func() { a.handleExit(c, p, how) })
 	})
 }
 
@@ -453,23 +453,23 @@ func (a *Agent) handleExit(c *child, p *childProcess, how exitInfo) {
 // its session expires.
 const nodeCleanupTimeout = 2 * time.Second
 
-// deleteNodesInBackground deletes, in the background, the nodes that the crashed process of c has left in the
+// deregisterServerInBackground deletes, in the background, the nodes that the crashed process of c has left in the
 // coordination service. Otherwise proxies would keep calling it, and its successor would have to wait for its session
 // to expire.
-func (a *Agent) deleteNodesInBackground(c *child) {
+func (a *Agent) deregisterServerInBackground(c *child) {
 	s := c.serverSpec
 	a.watchers.Go(func() {
 		ctx, cancel := context.WithTimeout(a.watchCtx, nodeCleanupTimeout)
 		defer cancel()
-		if err := a.deleteNodes(ctx, &s); err != nil {
+		if err := a.deregisterServer(ctx, &s); err != nil {
 			a.Log.Warn(fmt.Sprintf("cannot delete the nodes of %s: %v", s.logName(), err))
 		}
-		a.runOnLoop(a.watchCtx, func() { a.executeActions(a.scheduler.recordNodesDeleted(c, time.Now())) })
+		a.runOnEventLoop(a.watchCtx, func() { a.executeActions(a.scheduler.recordServerDeregistered(c, time.Now())) })
 	})
 }
 
-// deleteNodes deletes the nodes of a server from the coordination service. Any goroutine may call it.
-func (a *Agent) deleteNodes(ctx context.Context, s *serverSpec) error {
+// deregisterServer deletes the nodes of a server from the coordination service. Any goroutine may call it.
+func (a *Agent) deregisterServer(ctx context.Context, s *serverSpec) error {
 	c := a.coordinator.Load()
 	if c == nil {
 		return nil
@@ -500,9 +500,9 @@ func (a *Agent) saveState() {
 	}
 }
 
-// adoptChildren takes over the children in the previous agent's state file. If it returns an error, it has changed
-// nothing.
-func (a *Agent) adoptChildren() error {
+// adoptChildrenFromStateFile takes over the children in the previous agent's state file. If it returns an error, it has
+// changed nothing.
+func (a *Agent) adoptChildrenFromStateFile() error {
 	left, err := a.state.load()
 
 	// A file of a later format is left in place, so that a later release can still read it.
@@ -515,13 +515,13 @@ func (a *Agent) adoptChildren() error {
 		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.renameUnreadable())
 	}
 	kept := ""
-	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.usesCoordinationService(c.Cluster) }) {
+	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.isValidChild(c) || !a.usesCoordinationServiceAt(c.Cluster) }) {
 		if kept, err = a.state.backUp(); err != nil {
 			return err
 		}
 	}
 	for _, f := range left.Former {
-		a.scheduler.ports.rememberLastUser(f)
+		a.scheduler.ports.recordLastAssignment(f)
 	}
 	sameBoot := left.Boot == a.bootID
 	for _, c := range left.Children {
@@ -539,17 +539,17 @@ func (a *Agent) adoptChildren() error {
 			a.watchProcess(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
 			a.executeActions(a.scheduler.adopt(c, true, time.Now()))
-			if c.State != Stopping && (a.hasOutdatedOptions(&c.serverSpec) || c.Port == a.Gateway) {
+			if c.State != Stopping && (a.shouldRestartForNewOptions(&c.serverSpec) || c.Port == a.Gateway) {
 				a.Log.Info(c.logName() + " is restarted, because the options for servers have changed")
 				a.executeActions(a.scheduler.restart(c, time.Now()))
 			}
-		case !a.usesCoordinationService(c.Cluster):
+		case !a.usesCoordinationServiceAt(c.Cluster):
 			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
 				c.logName(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
 			a.Log.Info(c.logName() + " has ended and is not started again: the machine was booted")
 			a.releaseStateDirectory(c)
-			a.scheduler.ports.rememberLastUser(releasedPort{Program: c.Program, Name: c.Name, Port: c.Port})
+			a.scheduler.ports.recordLastAssignment(lastPortAssignment{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
 			a.scheduler.resumeChild(c, time.Now())

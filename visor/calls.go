@@ -38,8 +38,9 @@ var roles = map[string]role.Role{
 	MethodList: role.Read, overview.Method: role.Read, supervised.MethodCheck: role.Read,
 }
 
-// roleOf returns the role that a caller of method needs. Unlisted methods are reserved for other nodes of the cluster.
-func (a *Agent) roleOf(method string) role.Role {
+// roleRequiredFor returns the role that a caller of method needs. Unlisted methods are reserved for other nodes of the
+// cluster.
+func (a *Agent) roleRequiredFor(method string) role.Role {
 	if r, ok := roles[method]; ok {
 		return r
 	}
@@ -54,7 +55,7 @@ func (a *Agent) roleOf(method string) role.Role {
 func (a *Agent) newRPCServer() *rpc.Server {
 	s := rpc.NewServer(rpc.Options{
 		IdleTimeout: idleTimeout, MaxFrame: maxRequestBytes, Limits: a.Limits, Logger: a.Log,
-		Access: &access.Policy{Settings: a.Access, Role: a.roleOf, Log: a.Log},
+		Access: &access.Policy{Settings: a.Access, Role: a.roleRequiredFor, Log: a.Log},
 	})
 	code := func(h func(ctx context.Context, args *mpack.Reader, n int) (int, error)) rpc.Handler {
 		return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -72,10 +73,10 @@ func (a *Agent) newRPCServer() *rpc.Server {
 	}
 	s.Handle(MethodStart, code(a.handleStart))
 	s.Handle(MethodStop, code(a.handleStop))
-	s.Handle(MethodStopServer, code(a.newSingleServerHandler(func(c *child) []childAction {
-		return a.scheduler.retireChild(c, time.Now())
+	s.Handle(MethodStopServer, code(a.newServerActionHandler(func(c *child) []childAction {
+		return a.scheduler.stopChildAndLeaveCluster(c, time.Now())
 	}, func(*child) bool { return true })))
-	s.Handle(MethodRestartServer, code(a.newSingleServerHandler(func(c *child) []childAction {
+	s.Handle(MethodRestartServer, code(a.newServerActionHandler(func(c *child) []childAction {
 		return a.scheduler.restart(c, time.Now())
 	}, func(c *child) bool { return c.State == Running })))
 	s.Handle(MethodList, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
@@ -84,7 +85,7 @@ func (a *Agent) newRPCServer() *rpc.Server {
 			return out, err
 		}
 		var list []Child
-		if !a.runOnLoop(ctx, func() { list = a.scheduler.list() }) {
+		if !a.runOnEventLoop(ctx, func() { list = a.scheduler.list() }) {
 			return out, errAgentStopping
 		}
 		out = mpack.AppendArrayHeader(out, len(list))
@@ -93,9 +94,9 @@ func (a *Agent) newRPCServer() *rpc.Server {
 		}
 		return out, nil
 	})
-	s.Handle(supervised.MethodCheck, a.handleCheckDirectories)
+	s.Handle(supervised.MethodCheck, a.handleCheckStateDirectories)
 	if a.Wanted != nil {
-		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.reservePorts)
+		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.withIdlePortsReserved)
 	}
 	if a.Handle != nil {
 		a.Handle(s)
@@ -124,7 +125,7 @@ func (a *Agent) handleStart(ctx context.Context, args *mpack.Reader, n int) (int
 		return 0, err
 	}
 	result := -1
-	a.runOnLoop(ctx, func() {
+	a.runOnEventLoop(ctx, func() {
 		if err := a.validateAndStartServers(target, number, &o); err != nil {
 			a.logRejectedRequest(err)
 			return
@@ -173,7 +174,7 @@ func (a *Agent) validateAndStartServers(target string, number uint32, o *StartOp
 		return errAgentStopping
 	}
 	if a.Wanted.Has(typ, name) {
-		return errManagedModel(name)
+		return newManagedModelError(name)
 	}
 	return a.startServers(serverSpec{Program: program, Type: typ, Name: name}, int(number), o)
 }
@@ -198,7 +199,7 @@ func (a *Agent) startServers(template serverSpec, n int, o *StartOptions) error 
 		bind = a.DefaultBind
 	}
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, template.Program, template.Name))
-	template.Host, template.Cluster, template.Options = host, parseCoordinationAddress(a.Where), o.storedOptions()
+	template.Host, template.Cluster, template.Options = host, parseCoordinationAddress(a.Where), o.toStoredOptions()
 	actions, err := a.scheduler.start(template.Program, template.Name, n,
 		func(port int) bool { return port != a.Gateway && isPortFree(bind, port) },
 		func(port int) serverSpec {
@@ -232,13 +233,13 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	program, name, ok := parseTarget(target)
 	of := func(c *child) bool { return c.Program == program && c.Name == name }
 	if a.Wanted.Has(a.Programs[program], name) {
-		a.logRejectedRequest(errManagedModel(name))
+		a.logRejectedRequest(newManagedModelError(name))
 		return -1, nil
 	}
 	failures := 0
 	var ends []chan struct{}
-	if !a.runOnLoop(ctx, func() {
-		ends = a.addWaiters(of)
+	if !a.runOnEventLoop(ctx, func() {
+		ends = a.addChildExitWaiters(of)
 		if !ok || len(ends) == 0 {
 			a.Log.Info(activity.Visible(name, maxQuotedLength) + " is not in children.")
 			return
@@ -253,10 +254,10 @@ func (a *Agent) handleStop(ctx context.Context, args *mpack.Reader, n int) (int,
 	return 0, a.awaitChildExits(ctx, ends)
 }
 
-// newSingleServerHandler returns a handler for an RPC method whose argument is the id of one server. The handler
+// newServerActionHandler returns a handler for an RPC method whose argument is the id of one server. The handler
 // executes the actions that the function do returns for that server, and waits until its process has ended or was
 // restarted. The call succeeds if the function done then reports true.
-func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
+func (a *Agent) newServerActionHandler(do func(*child) []childAction, done func(*child) bool) func(context.Context, *mpack.Reader, int) (int, error) {
 	return func(ctx context.Context, args *mpack.Reader, n int) (int, error) {
 		if n != 1 {
 			return 0, mpack.ErrLength
@@ -268,13 +269,13 @@ func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(
 		result := -1
 		var c *child
 		var ends []chan struct{}
-		a.runOnLoop(ctx, func() {
+		a.runOnEventLoop(ctx, func() {
 			c = a.scheduler.find(id)
 			if c == nil || a.closing {
 				a.Log.Info(activity.Visible(id, maxQuotedLength) + " is not in children.")
 				return
 			}
-			ends = a.addWaiters(func(other *child) bool { return other == c })
+			ends = a.addChildExitWaiters(func(other *child) bool { return other == c })
 			if a.executeActions(do(c)) == 0 {
 				result = 0
 			}
@@ -285,7 +286,7 @@ func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(
 		if err := a.awaitChildExits(ctx, ends); err != nil {
 			return -1, err
 		}
-		a.runOnLoop(ctx, func() {
+		a.runOnEventLoop(ctx, func() {
 			if !done(c) {
 				result = -1
 			}
@@ -294,9 +295,9 @@ func (a *Agent) newSingleServerHandler(do func(*child) []childAction, done func(
 	}
 }
 
-// addWaiters returns a channel for each child for which match reports true. The channel is closed when that child's
-// process has ended or was restarted.
-func (a *Agent) addWaiters(match func(*child) bool) []chan struct{} {
+// addChildExitWaiters returns a channel for each child for which match reports true. The channel is closed when that
+// child's process has ended or was restarted.
+func (a *Agent) addChildExitWaiters(match func(*child) bool) []chan struct{} {
 	var ends []chan struct{}
 	for _, c := range a.scheduler.children {
 		if match(c) {
@@ -342,7 +343,7 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	// this agent can only register afterwards. So a script that waits for this agent to register also waits until the
 	// stale registrations of the servers are gone.
 	if adopted {
-		if err := replaceRegistration(ctx, c, path); err != nil {
+		if err := replaceStaleRegistration(ctx, c, path); err != nil {
 			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
 		}
 	}
@@ -370,10 +371,10 @@ func (a *Agent) stayRegistered(ctx context.Context, adopted bool) error {
 	return nil
 }
 
-// replaceRegistration replaces the node at path, if a killed agent has left it. Otherwise the node would expire some
-// seconds after this agent is ready, and a command at that moment would miss the machine. The caller listens on the
-// registered port, which proves that the node's owner has ended.
-func replaceRegistration(ctx context.Context, c coord.Coordinator, path string) error {
+// replaceStaleRegistration replaces the node at path, if a killed agent has left it. Otherwise the node would expire
+// some seconds after this agent is ready, and a command at that moment would miss the machine. The caller listens on
+// the registered port, which proves that the node's owner has ended.
+func replaceStaleRegistration(ctx context.Context, c coord.Coordinator, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, nodeCleanupTimeout)
 	defer cancel()
 

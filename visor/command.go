@@ -10,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// serverOptions are the options that the caller of the RPC method start has chosen for a server. All others come from
-// the agent, and are added each time the server starts.
-type serverOptions struct {
+// storedStartOptions are the options that the caller of the RPC method start has chosen for a server. All others come
+// from the agent, and are added each time the server starts.
+type storedStartOptions struct {
 	BindInterface       string `json:"listen_if"`
 	Threads             int    `json:"threads"`
 	Timeout             int    `json:"timeout"`
@@ -27,16 +27,16 @@ type serverOptions struct {
 	Mixer               string `json:"mixer"`
 }
 
-// storedOptions returns the part of o that is stored with each server.
-func (o *StartOptions) storedOptions() serverOptions {
-	return serverOptions{
+// toStoredOptions returns the part of o that is stored with each server.
+func (o *StartOptions) toStoredOptions() storedStartOptions {
+	return storedStartOptions{
 		o.BindInterface, o.Threads, o.Timeout, o.ZooKeeperTimeout, o.InterconnectTimeout,
 		o.DataDir, o.LogDir, o.LogConfig, o.Intervals, o.IntervalSec, o.IntervalCount, o.Mixer,
 	}
 }
 
-// startOptions converts the stored options back to StartOptions. It is the inverse of StartOptions.storedOptions.
-func (s *serverOptions) startOptions() *StartOptions {
+// toStartOptions converts the stored options back to StartOptions. It is the inverse of StartOptions.toStoredOptions.
+func (s *storedStartOptions) toStartOptions() *StartOptions {
 	return &StartOptions{
 		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
 		ZooKeeperTimeout: s.ZooKeeperTimeout, InterconnectTimeout: s.InterconnectTimeout,
@@ -54,7 +54,7 @@ func (o *Options) commandLine(s *serverSpec) []string {
 	if s.Options.BindInterface == "" && o.Advertise {
 		more = append(more, "--advertise", o.Host)
 	}
-	start := s.Options.startOptions()
+	start := s.Options.toStartOptions()
 	if o.Wanted != nil {
 		more = append(more, o.Wanted.Options...)
 		if i := slices.Index(more, "--sync"); i >= 0 && !s.canKeepJournal() {
@@ -72,17 +72,17 @@ func (o *Options) commandLine(s *serverSpec) []string {
 	if o.FileMode != files.Private {
 		more = append(more, "--file_mode", fmt.Sprintf("%04o", o.FileMode))
 	}
-	return start.serverArgs(s.Program, s.Name, s.Port, o.Where, more)
+	return start.buildServerCommandLine(s.Program, s.Name, s.Port, o.Where, more)
 }
 
 // canKeepJournal reports whether s uses the default mixer, the only one whose servers keep a journal in a state
 // directory.
 func (s *serverSpec) canKeepJournal() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
-// hasOutdatedOptions reports whether s, a server that "jubatus up" has taken over from the previous agent, runs with
-// other options than it would get now, and can be restarted without losing data.
-func (o *Options) hasOutdatedOptions(s *serverSpec) bool {
-	if o.Wanted == nil || !s.canKeepJournal() || !o.usesCoordinationService(s.Cluster) {
+// shouldRestartForNewOptions reports whether s, a server that "jubatus up" has taken over from the previous agent, runs
+// with other options than it would get now, and can be restarted without losing data.
+func (o *Options) shouldRestartForNewOptions(s *serverSpec) bool {
+	if o.Wanted == nil || !s.canKeepJournal() || !o.usesCoordinationServiceAt(s.Cluster) {
 		return false
 	}
 	value := func(args []string, option string) string {
@@ -99,7 +99,7 @@ func (o *Options) hasOutdatedOptions(s *serverSpec) bool {
 
 // parseOptionsFromArgs recovers the options of s from its command line, because version 1 of the state file does not
 // store them separately. ok is false if the command line does not fit s.
-func parseOptionsFromArgs(s *serverSpec) (_ serverOptions, ok bool) {
+func parseOptionsFromArgs(s *serverSpec) (_ storedStartOptions, ok bool) {
 	o := DefaultStartOptions()
 	texts := map[string]*string{"-B": &o.BindInterface, "-d": &o.DataDir, "-l": &o.LogDir, "-g": &o.LogConfig, "-x": &o.Mixer}
 	numbers := map[string]*int{
@@ -113,7 +113,7 @@ func parseOptionsFromArgs(s *serverSpec) (_ serverOptions, ok bool) {
 		args = args[1:]
 	}
 	if len(args) < len(first) {
-		return serverOptions{}, false
+		return storedStartOptions{}, false
 	}
 	for ; len(args) >= 2; args = args[2:] {
 		option, value := args[0], args[1]
@@ -123,13 +123,13 @@ func parseOptionsFromArgs(s *serverSpec) (_ serverOptions, ok bool) {
 		if number := numbers[option]; number != nil {
 			n, err := strconv.Atoi(value)
 			if err != nil {
-				return serverOptions{}, false
+				return storedStartOptions{}, false
 			}
 			*number = n
 		}
 		o.Intervals = o.Intervals || option == "-s"
 	}
-	return o.storedOptions(), true
+	return o.toStoredOptions(), true
 }
 
 // coordinationAddress identifies the coordination service of a server.
@@ -151,11 +151,11 @@ func parseCoordinationAddress(where []string) coordinationAddress {
 	return coordinationAddress{}
 }
 
-// usesCoordinationService reports whether the agent uses the coordination service at l. Two lists of hosts name the
+// usesCoordinationServiceAt reports whether the agent uses the coordination service at l. Two lists of hosts name the
 // same service if they have a host in common. If o.Resume is set, and both l and the agent use the embedded etcd, the
 // hosts do not matter. They may have changed, but the etcd is the same, because the agent's state file, from which l
 // comes, is stored together with that etcd's data.
-func (o *Options) usesCoordinationService(l coordinationAddress) bool {
+func (o *Options) usesCoordinationServiceAt(l coordinationAddress) bool {
 	own := parseCoordinationAddress(o.Where)
 	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
 	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)

@@ -96,9 +96,9 @@ func (a *Agent) deleteInBackground(remove func() error) {
 	})
 }
 
-// handleCheckDirectories serves the RPC method supervised.MethodCheck. Its result says why servers could not use their
-// state directories, or is empty. Any goroutine may call it.
-func (a *Agent) handleCheckDirectories(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+// handleCheckStateDirectories serves the RPC method supervised.MethodCheck. Its result says why servers could not use
+// their state directories, or is empty. Any goroutine may call it.
+func (a *Agent) handleCheckStateDirectories(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 	problem := ""
 	if err := a.checkStateDirectories(); err != nil {
 		problem = err.Error()

@@ -10,11 +10,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
-// reservePorts implements firewall.Reserve: it listens on the unused ports for servers while the function check runs.
-// It occupies Run's goroutine, so that no server gets a port meanwhile. That takes milliseconds, or a few seconds if
-// packets are dropped. Any goroutine may call it.
-func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) {
-	a.runOnLoop(ctx, func() {
+// withIdlePortsReserved implements firewall.Reserve: it listens on the unused ports for servers while the function
+// check runs. It occupies Run's goroutine, so that no server gets a port meanwhile. That takes milliseconds, or a few
+// seconds if packets are dropped. Any goroutine may call it.
+func (a *Agent) withIdlePortsReserved(ctx context.Context, check func(idle, used []int)) {
+	a.runOnEventLoop(ctx, func() {
 		used := a.usedPorts()
 
 		var idle []int

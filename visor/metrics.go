@@ -34,7 +34,7 @@ func (a *Agent) newMetricsCollector() metrics.Collector {
 				n[c.reportedState(time.Now())]++
 			}
 		}
-		if a.runOnLoop(ctx, count) {
+		if a.runOnEventLoop(ctx, count) {
 			for _, s := range []State{Running, Stopping, Backoff, Failed} {
 				set(childrenGauge, float64(n[s]), string(s))
 			}

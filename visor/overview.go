@@ -51,7 +51,7 @@ func (a *Agent) childSummaries(ctx context.Context) []activity.Child {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	var list []Child
-	a.runOnLoop(ctx, func() { list = a.scheduler.list() })
+	a.runOnEventLoop(ctx, func() { list = a.scheduler.list() })
 	children, names := make([]activity.Child, len(list)), a.Wanted.Names()
 	for i, c := range list {
 		children[i] = activity.Child{Server: c.Type + "/" + names.Model(c.Type, c.Name), State: string(c.State)}

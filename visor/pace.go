@@ -48,9 +48,9 @@ func (p *restartPacer) recordRestart(now time.Time) {
 	p.caughtUpAt = p.caughtUpAt.Add(p.interval)
 }
 
-// staggeredStopDelay returns how long to delay the stop signal for a child, so that stops are staggered. The parameter
+// stopSignalDelay returns how long to delay the stop signal for a child, so that stops are staggered. The parameter
 // preceding is the number of children that are stopped before it, and all is the total number of the agent's children.
-func (p *restartPacer) staggeredStopDelay(preceding, all int) time.Duration {
+func (p *restartPacer) stopSignalDelay(preceding, all int) time.Duration {
 	interval := min(p.interval/stopsPerRestart, maxStopSpread/time.Duration(all))
 	return time.Duration(max(preceding+1-restartBurst, 0)) * interval
 }

@@ -21,7 +21,7 @@ func resumeMany(n, processors int) *testPlan {
 func (p *testPlan) restartAll(t *testing.T, began time.Time) (burst, all int, took time.Duration) {
 	t.Helper()
 	for now := began; !now.IsZero(); now = p.nextDueTime() {
-		actions := p.takeDueActions(now)
+		actions := p.popDueActions(now)
 		if len(actions) == 0 {
 			t.Fatalf("the plan has asked for a tick after %v, but does nothing", now.Sub(began))
 		}
@@ -107,7 +107,7 @@ func TestStopsArePaced(t *testing.T) {
 		record(p.stop(everything, began), began) // which changes nothing
 		burst := len(signaled)
 		for now := p.nextDueTime(); !now.IsZero(); now = p.nextDueTime() {
-			record(p.takeDueActions(now), now)
+			record(p.popDueActions(now), now)
 		}
 
 		if burst != min(test.children, restartBurst) || took != test.took || len(p.children) > 0 {

@@ -49,7 +49,7 @@ type serverSpec struct {
 	Wanted bool `json:"wanted,omitempty"`
 
 	Cluster coordinationAddress `json:"cluster"`
-	Options serverOptions       `json:"options"`
+	Options storedStartOptions  `json:"options"`
 
 	// Args is the command line of the last process, with the program. The next agent recognizes
 	// the process by it.
@@ -128,7 +128,7 @@ const (
 	terminate                      // ask the process to stop, but to stay a member of its cluster
 	retire                         // ask the process to leave its cluster for good
 	kill                           // kill the process
-	cleanNodes                     // delete the ended process's coordination nodes, then call recordNodesDeleted
+	cleanNodes                     // delete the ended process's coordination nodes, then call recordServerDeregistered
 	releaseFiles                   // dispose of the output file and state directory of a dropped child
 )
 
@@ -285,7 +285,7 @@ func (p *childScheduler) recordExit(c *child, how exitInfo, now time.Time) []chi
 			c.Leaves = c.Leaves || !asked
 			return p.dropChild(c)
 		}
-		p.scheduleFreshStart(c, now)
+		p.resetAndScheduleStart(c, now)
 		return nil
 	}
 	c.Cleaning = true
@@ -312,50 +312,51 @@ func recentCrashes(crashes []time.Time, now time.Time) []time.Time {
 	return slices.DeleteFunc(slices.Clone(crashes), func(t time.Time) bool { return now.Sub(t) >= crashWindow })
 }
 
-// scheduleFreshStart makes c due to start at once, and forgets its crashes and restarts.
-func (p *childScheduler) scheduleFreshStart(c *child, now time.Time) {
+// resetAndScheduleStart makes c due to start at once, and forgets its crashes and restarts.
+func (p *childScheduler) resetAndScheduleStart(c *child, now time.Time) {
 	c.State, c.Again, c.Due, c.Crashes, c.Restarts, c.Error = Backoff, false, now, nil, -1, ""
 	c.Leaves = false
 }
 
-// recordNodesDeleted records that the coordination nodes of a child's ended process were deleted.
-func (p *childScheduler) recordNodesDeleted(c *child, now time.Time) []childAction {
+// recordServerDeregistered records that the coordination nodes of a child's ended process were deleted.
+func (p *childScheduler) recordServerDeregistered(c *child, now time.Time) []childAction {
 	c.Cleaning = false
 	switch {
 	case c.State != Stopping:
 		return nil
 	case c.Again:
-		p.scheduleFreshStart(c, now)
+		p.resetAndScheduleStart(c, now)
 		return nil
 	default:
 		return p.dropChild(c)
 	}
 }
 
-// isAwaitingRestart reports whether c is in backoff, and nothing but its delay keeps it from being restarted.
-func (p *childScheduler) isAwaitingRestart(c *child) bool {
+// isWaitingOnlyForRestartDelay reports whether c is in backoff, and nothing but its delay keeps it from being
+// restarted.
+func (p *childScheduler) isWaitingOnlyForRestartDelay(c *child) bool {
 	scheduled := c.State == Backoff && !c.Due.IsZero()
 	return scheduled && !p.restartsSuspended && !c.Cleaning
 }
 
-// isAwaitingStopSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many
+// hasUnsentStopSignal reports whether the signal to stop has not been sent to a child yet, because the stops of many
 // children are staggered.
-func (c *child) isAwaitingStopSignal() bool {
+func (c *child) hasUnsentStopSignal() bool {
 	return c.State == Stopping && c.PID != 0 && !c.Due.IsZero()
 }
 
-// takeDueActions returns the starts, stop signals and kills of child processes whose time has come by now. It removes
+// popDueActions returns the starts, stop signals and kills of child processes whose time has come by now. It removes
 // them from the schedule, so the caller must carry them out.
-func (p *childScheduler) takeDueActions(now time.Time) []childAction {
+func (p *childScheduler) popDueActions(now time.Time) []childAction {
 	var actions []childAction
 	for _, c := range p.children {
 		switch {
-		case p.isAwaitingRestart(c) && !now.Before(p.pace.earliestRestart(c.Due)):
+		case p.isWaitingOnlyForRestartDelay(c) && !now.Before(p.pace.earliestRestart(c.Due)):
 			p.pace.recordRestart(now)
 			c.Restarts++
 			c.Due = time.Time{}
 			actions = append(actions, childAction{spawn, c})
-		case c.isAwaitingStopSignal() && !now.Before(c.Due):
+		case c.hasUnsentStopSignal() && !now.Before(c.Due):
 			c.Due = time.Time{}
 			actions = append(actions, childAction{terminate, c})
 		case c.State == Stopping && c.PID != 0 && !c.Deadline.IsZero() && !now.Before(c.Deadline):
@@ -366,15 +367,15 @@ func (p *childScheduler) takeDueActions(now time.Time) []childAction {
 	return actions
 }
 
-// nextDueTime returns when takeDueActions must be called next, or the zero time if nothing is scheduled.
+// nextDueTime returns when popDueActions must be called next, or the zero time if nothing is scheduled.
 func (p *childScheduler) nextDueTime() time.Time {
 	var first time.Time
 	for _, c := range p.children {
 		at := time.Time{}
 		switch {
-		case p.isAwaitingRestart(c):
+		case p.isWaitingOnlyForRestartDelay(c):
 			at = p.pace.earliestRestart(c.Due)
-		case c.isAwaitingStopSignal():
+		case c.hasUnsentStopSignal():
 			at = c.Due
 		case c.State == Stopping && c.PID != 0:
 			at = c.Deadline
@@ -396,11 +397,11 @@ func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAct
 		case !match(c):
 		case c.State == Stopping:
 			c.Again = false
-			if c.Deadline.After(now.Add(p.stopGrace)) && !c.isAwaitingStopSignal() {
+			if c.Deadline.After(now.Add(p.stopGrace)) && !c.hasUnsentStopSignal() {
 				c.Deadline = now.Add(p.stopGrace)
 			}
 		case c.PID != 0:
-			delay := p.pace.staggeredStopDelay(preceding, len(p.children))
+			delay := p.pace.stopSignalDelay(preceding, len(p.children))
 			preceding++
 			c.State, c.Deadline = Stopping, now.Add(delay+p.stopGrace)
 			if delay > 0 {
@@ -409,7 +410,8 @@ func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAct
 				actions = append(actions, childAction{terminate, c})
 			}
 		case c.Cleaning:
-			// The child has no process, but its nodes are still being deleted. recordNodesDeleted drops it afterwards.
+			// The child has no process, but its nodes are still being deleted. recordServerDeregistered drops it
+			// afterwards.
 			c.State = Stopping
 		default:
 			actions = append(actions, p.dropChild(c)...)
@@ -418,8 +420,8 @@ func (p *childScheduler) stop(match func(*child) bool, now time.Time) []childAct
 	return actions
 }
 
-// retireChild stops the child c and makes it leave its cluster for good.
-func (p *childScheduler) retireChild(c *child, now time.Time) []childAction {
+// stopChildAndLeaveCluster stops the child c and makes it leave its cluster for good.
+func (p *childScheduler) stopChildAndLeaveCluster(c *child, now time.Time) []childAction {
 	c.Leaves = true
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
@@ -445,7 +447,7 @@ func (p *childScheduler) restart(c *child, now time.Time) []childAction {
 	case c.Cleaning:
 		c.State, c.Again = Stopping, true
 	default:
-		p.scheduleFreshStart(c, now)
+		p.resetAndScheduleStart(c, now)
 	}
 	return nil
 }
@@ -492,14 +494,14 @@ func (p *childScheduler) resumeChild(c *child, now time.Time) {
 	p.ports.markUsed(c.Port)
 	p.children = append(p.children, c)
 	c.PID, c.StartTime = 0, 0
-	p.scheduleFreshStart(c, now)
+	p.resetAndScheduleStart(c, now)
 }
 
 // dropChild removes c from p.children, and frees its port. It returns the action that disposes of the child's files.
 func (p *childScheduler) dropChild(c *child) []childAction {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.returnPort(c.Port)
-	p.ports.rememberLastUser(releasedPort{c.Program, c.Name, c.Port, c.Leaves})
+	p.ports.recordLastAssignment(lastPortAssignment{c.Program, c.Name, c.Port, c.Leaves})
 	return []childAction{{releaseFiles, c}}
 }
 

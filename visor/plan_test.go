@@ -55,7 +55,7 @@ func (p *testPlan) spawnAll(actions []childAction, at time.Time) {
 func (p *testPlan) fall(c *child, how exitInfo, at time.Time) {
 	for _, a := range p.recordExit(c, how, at) {
 		if a.kind == cleanNodes {
-			p.recordNodesDeleted(c, at)
+			p.recordServerDeregistered(c, at)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 	}
 	start("a", 3)
 	start("b", 1)
-	p.retireChild(p.children[0], noon)
+	p.stopChildAndLeaveCluster(p.children[0], noon)
 	p.stop(func(*child) bool { return true }, noon)
 	for _, c := range slices.Backward(slices.Clone(p.children)) {
 		p.fall(c, end, noon)
@@ -161,7 +161,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 	former := p.ports.formerPorts
 	p = newTestPlan() // the next agent
 	for _, f := range former {
-		p.ports.rememberLastUser(f)
+		p.ports.recordLastAssignment(f)
 	}
 	start("new", 1)
 	start("b", 1)
@@ -211,11 +211,11 @@ func TestBackoff(t *testing.T) {
 		if c.State != Backoff || !p.nextDueTime().Equal(now.Add(wait)) {
 			t.Fatalf("death %d: %s until %v", i+1, c.State, p.nextDueTime().Sub(now))
 		}
-		if early := p.takeDueActions(now.Add(wait - 1)); early != nil {
+		if early := p.popDueActions(now.Add(wait - 1)); early != nil {
 			t.Fatalf("death %d: started too early", i+1)
 		}
 		now = now.Add(wait)
-		p.spawnAll(p.takeDueActions(now), now)
+		p.spawnAll(p.popDueActions(now), now)
 		if c.State != Running || c.Restarts != i+1 || c.Error != crash.text {
 			t.Fatalf("death %d: %+v", i+1, c)
 		}
@@ -243,7 +243,7 @@ func TestDeathsAreForgotten(t *testing.T) {
 	for i := range 50 {
 		now = now.Add(13 * time.Second)
 		p.fall(c, crash, now)
-		p.spawnAll(p.takeDueActions(c.Due), c.Due)
+		p.spawnAll(p.popDueActions(c.Due), c.Due)
 		if c.State != Running {
 			t.Fatalf("death %d of one in 13 seconds: %s", i, c.State)
 		}
@@ -259,7 +259,7 @@ func TestEndsThatAreNotMended(t *testing.T) {
 		"asked while it was cleaned up": func(p *testPlan, c *child) {
 			p.recordExit(c, crash, noon)
 			p.stop(everything, noon)
-			p.recordNodesDeleted(c, noon)
+			p.recordServerDeregistered(c, noon)
 		},
 		"asked twice":            func(p *testPlan, c *child) { p.stop(everything, noon); p.stop(everything, noon); p.fall(c, end, noon) },
 		"asked during a restart": func(p *testPlan, c *child) { p.restart(c, noon); p.stop(everything, noon); p.fall(c, end, noon) },
@@ -269,7 +269,7 @@ func TestEndsThatAreNotMended(t *testing.T) {
 			t.Fatal(err)
 		}
 		do(p, p.children[0])
-		if len(p.children) != 0 || len(p.takeDueActions(after(time.Hour))) != 0 {
+		if len(p.children) != 0 || len(p.popDueActions(after(time.Hour))) != 0 {
 			t.Errorf("%s: %q", name, p.states())
 		}
 	}
@@ -290,13 +290,13 @@ func TestStopKills(t *testing.T) {
 	if next := p.nextDueTime(); !next.Equal(after(p.stopGrace)) {
 		t.Errorf("next at %v", next)
 	}
-	if got := p.takeDueActions(after(p.stopGrace - 1)); got != nil {
+	if got := p.popDueActions(after(p.stopGrace - 1)); got != nil {
 		t.Errorf("too early: %v", got)
 	}
-	if got := verbs(p.takeDueActions(after(p.stopGrace))); !slices.Equal(got, []actionKind{kill}) {
+	if got := verbs(p.popDueActions(after(p.stopGrace))); !slices.Equal(got, []actionKind{kill}) {
 		t.Errorf("at the end of the grace period: %v", got)
 	}
-	if got := p.takeDueActions(after(2 * p.stopGrace)); got != nil {
+	if got := p.popDueActions(after(2 * p.stopGrace)); got != nil {
 		t.Errorf("killed twice: %v", got)
 	}
 	p.fall(p.children[0], crash, after(p.stopGrace))
@@ -318,7 +318,7 @@ func TestRestart(t *testing.T) {
 	for _, how := range []exitInfo{end, crash} {
 		p.restart(c, noon)
 		p.fall(c, how, noon)
-		p.spawnAll(p.takeDueActions(noon), noon)
+		p.spawnAll(p.popDueActions(noon), noon)
 		if c.State != Running || c.Restarts != 0 || c.Error != "" || len(c.Crashes) != 0 {
 			t.Errorf("after %v: %+v", how, c)
 		}
@@ -326,7 +326,7 @@ func TestRestart(t *testing.T) {
 	// A child that was given up is started again.
 	c.State, c.PID, c.Crashes = Failed, 0, []time.Time{noon}
 	p.restart(c, noon)
-	p.spawnAll(p.takeDueActions(noon), noon)
+	p.spawnAll(p.popDueActions(noon), noon)
 	if c.State != Running || c.Port != 9200 {
 		t.Errorf("after it was given up: %+v", c)
 	}
@@ -346,7 +346,7 @@ func TestUnspawned(t *testing.T) {
 	}
 	c := p.children[0]
 	p.fall(c, crash, noon)
-	p.takeDueActions(c.Due)
+	p.popDueActions(c.Due)
 	p.recordStartFailure(c, "no memory", noon)
 	if c.State != Backoff || c.Error != "no memory" || len(c.Crashes) != 2 {
 		t.Errorf("later: %+v", c)
@@ -380,9 +380,9 @@ func TestAdopt(t *testing.T) {
 			t.Errorf("%s, alive %v: %v", test.state, test.alive, got)
 		}
 		if slices.Contains(test.verbs, cleanNodes) {
-			p.recordNodesDeleted(c, noon)
+			p.recordServerDeregistered(c, noon)
 		}
-		p.spawnAll(p.takeDueActions(after(time.Second)), after(time.Second))
+		p.spawnAll(p.popDueActions(after(time.Second)), after(time.Second))
 		if got := strings.Join(p.states(), ";"); got != test.want {
 			t.Errorf("%s, alive %v: %q, want %q", test.state, test.alive, got, test.want)
 		}
@@ -491,11 +491,11 @@ func TestPlanHolds(t *testing.T) {
 			"cleaned": func(*rapid.T) {
 				c := one(func(c *child) bool { return cleaning[c] })
 				delete(cleaning, c)
-				carry(p.recordNodesDeleted(c, now))
+				carry(p.recordServerDeregistered(c, now))
 			},
 			"wait": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(0, 70_000).Draw(t, "ms")) * time.Millisecond)
-				carry(p.takeDueActions(now))
+				carry(p.popDueActions(now))
 			},
 			"": func(t *rapid.T) {
 				ports := map[int]int{}
@@ -551,7 +551,7 @@ func TestRetryCountsAsFailed(t *testing.T) {
 	p.fall(c, crash, after(time.Second))
 	expect(time.Second, Failed)
 
-	p.spawnAll(p.takeDueActions(after(2*time.Second)), after(2*time.Second))
+	p.spawnAll(p.popDueActions(after(2*time.Second)), after(2*time.Second))
 	expect(3*time.Second, Failed)
 	expect(2*time.Second+minStableRunTime, Running)
 	p.fall(c, crash, after(time.Hour))

@@ -22,7 +22,7 @@ type portPool struct {
 	spare []int
 
 	// formerPorts records which cluster has last used an unassigned port. It has at most one entry for each port.
-	formerPorts []releasedPort
+	formerPorts []lastPortAssignment
 }
 
 func newPortPool(agent, capacity int) portPool {
@@ -64,7 +64,7 @@ func (p *portPool) returnPort(port int) {
 // markUsed records that a child has a port.
 func (p *portPool) markUsed(port int) {
 	p.removeFromQueues(port)
-	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f releasedPort) bool { return f.Port == port })
+	p.formerPorts = slices.DeleteFunc(p.formerPorts, func(f lastPortAssignment) bool { return f.Port == port })
 }
 
 // removeFromQueues removes a port from the free ones.
@@ -74,18 +74,18 @@ func (p *portPool) removeFromQueues(port int) {
 	p.spare = slices.DeleteFunc(p.spare, is)
 }
 
-// releasedPort records which cluster's server last used a port that is now unassigned.
-type releasedPort struct {
+// lastPortAssignment records which cluster's server last used a port that is now unassigned.
+type lastPortAssignment struct {
 	Program string `json:"program"`
 	Name    string `json:"name"`
 	Port    int    `json:"port"`
 	Left    bool   `json:"left,omitempty"` // the server has left its cluster
 }
 
-// rememberLastUser records which cluster has last used f.Port. It does nothing if that port is not in the pool.
-func (p *portPool) rememberLastUser(f releasedPort) {
+// recordLastAssignment records which cluster has last used f.Port. It does nothing if that port is not in the pool.
+func (p *portPool) recordLastAssignment(f lastPortAssignment) {
 	if p.isFree(f.Port) {
-		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old releasedPort) bool { return old.Port == f.Port }), f)
+		p.formerPorts = append(slices.DeleteFunc(p.formerPorts, func(old lastPortAssignment) bool { return old.Port == f.Port }), f)
 	}
 }
 
@@ -98,17 +98,17 @@ func (p *portPool) isFree(port int) bool {
 // first, and ports of servers that have left the cluster come last. Next come regular ports that no cluster has had,
 // and then any port.
 func (p *portPool) takeForCluster(program, name string, usable func(port int) bool) (int, bool) {
-	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b releasedPort) int { return cmp.Compare(a.Port, b.Port) })
+	byPort := slices.SortedFunc(slices.Values(p.formerPorts), func(a, b lastPortAssignment) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {
 		for _, f := range byPort {
-			if f == (releasedPort{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
+			if f == (lastPortAssignment{program, name, f.Port, left}) && p.isFree(f.Port) && usable(f.Port) {
 				p.removeFromQueues(f.Port)
 				return f.Port, true
 			}
 		}
 	}
 	port, ok := p.takeNext(func(port int) bool {
-		return port <= p.lastRegularPort && !slices.ContainsFunc(p.formerPorts, func(f releasedPort) bool { return f.Port == port }) && usable(port)
+		return port <= p.lastRegularPort && !slices.ContainsFunc(p.formerPorts, func(f lastPortAssignment) bool { return f.Port == port }) && usable(port)
 	})
 	if ok {
 		return port, true

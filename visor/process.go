@@ -116,11 +116,11 @@ func (p *childProcess) poll() (how exitInfo, ended bool) {
 	if err != nil {
 		return exitInfo{text: "wait: " + err.Error()}, true
 	}
-	return exitInfoFromStatus(status), true
+	return exitInfoFromWaitStatus(status), true
 }
 
-// exitInfoFromStatus describes the status of a process that has ended, in the words of os.ProcessState.
-func exitInfoFromStatus(status syscall.WaitStatus) exitInfo {
+// exitInfoFromWaitStatus describes the status of a process that has ended, in the words of os.ProcessState.
+func exitInfoFromWaitStatus(status syscall.WaitStatus) exitInfo {
 	if status.Exited() {
 		return exitInfo{exitedZero: status.ExitStatus() == 0, text: fmt.Sprint("exit status ", status.ExitStatus())}
 	}

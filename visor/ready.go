@@ -37,7 +37,7 @@ func (a *Agent) checkInitialServersReady() error {
 	var starting []serverSpec
 	var held bool
 	view, names := a.view.Load(), a.Wanted.Names()
-	if view == nil || !a.runOnLoop(ctx, func() {
+	if view == nil || !a.runOnEventLoop(ctx, func() {
 		held = a.scheduler.restartsSuspended
 		for _, c := range a.scheduler.children {
 			if c.State != Failed && c.State != Stopping && !names.Challenges(c.serverSpec.Type, c.serverSpec.Name) && time.Since(a.createdAt) < resumeReadyTimeout {

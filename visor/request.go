@@ -67,9 +67,9 @@ func (o *StartOptions) check() error {
 	return nil
 }
 
-// serverArgs returns the command line of a server. The list where has the options for the coordination service, and the
-// list more has those that the agent adds to o.
-func (o *StartOptions) serverArgs(program, name string, port int, where, more []string) []string {
+// buildServerCommandLine returns the command line of a server. The list where has the options for the coordination
+// service, and the list more has those that the agent adds to o.
+func (o *StartOptions) buildServerCommandLine(program, name string, port int, where, more []string) []string {
 	args := append([]string{program}, where...)
 	args = append(args,
 		"-n", name,

@@ -71,21 +71,21 @@ func TestCheckOptions(t *testing.T) {
 func TestArguments(t *testing.T) {
 	o := DefaultStartOptions()
 	o.BindInterface, o.Threads, o.LogDir = "eth0", 4, "/var/log"
-	got := o.serverArgs("jubaclassifier", "tutorial", 9201, []string{"-z", "zk:2181"}, nil)
+	got := o.buildServerCommandLine("jubaclassifier", "tutorial", 9201, []string{"-z", "zk:2181"}, nil)
 	want := strings.Split("jubaclassifier|-z|zk:2181|-n|tutorial|-p|9201|-B|eth0|-c|4|-t|10|-Z|10|-I|10|-d|/tmp|-l|/var/log|-g||-x|linear_mixer", "|")
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	o.Intervals = true
-	if got := o.serverArgs("jubaclassifier", "tutorial", 9201, nil, nil); !slices.Equal(got[len(got)-6:], []string{"-s", "16", "-i", "512", "-x", "linear_mixer"}) {
+	if got := o.buildServerCommandLine("jubaclassifier", "tutorial", 9201, nil, nil); !slices.Equal(got[len(got)-6:], []string{"-s", "16", "-i", "512", "-x", "linear_mixer"}) {
 		t.Errorf("intervals that were set: %q", got)
 	}
 	o = DefaultStartOptions()
 	o.IntervalSec = 5
-	if got := o.serverArgs("jubaclassifier", "tutorial", 9201, nil, nil); !slices.Equal(got[len(got)-6:], []string{"-s", "5", "-i", "512", "-x", "linear_mixer"}) {
+	if got := o.buildServerCommandLine("jubaclassifier", "tutorial", 9201, nil, nil); !slices.Equal(got[len(got)-6:], []string{"-s", "5", "-i", "512", "-x", "linear_mixer"}) {
 		t.Errorf("an interval that was set: %q", got)
 	}
-	got = o.serverArgs("jubastat", "-x", 9201, []string{"--cluster", "a:1,b:1", "--coord_slot", "none"}, []string{"-b", "127.0.0.1"})
+	got = o.buildServerCommandLine("jubastat", "-x", 9201, []string{"--cluster", "a:1,b:1", "--coord_slot", "none"}, []string{"-b", "127.0.0.1"})
 	if head := got[:7]; !slices.Equal(head, []string{"jubastat", "--cluster", "a:1,b:1", "--coord_slot", "none", "-n", "-x"}) {
 		t.Errorf("got %q", head)
 	}

@@ -25,7 +25,7 @@ func TestResumeWithOtherOptions(t *testing.T) {
 
 	where := []string{"--tls", "/link", "--cluster", "a:1", "--plain", "127.0.0.0/8=read"}
 	newMachine(t, s, func(a *Agent) { a.Where = where })
-	want := o.serverArgs("jubastat", "a", port, where, []string{"-b", "127.0.0.1"})
+	want := o.buildServerCommandLine("jubastat", "a", port, where, []string{"-b", "127.0.0.1"})
 	if got := served(t, port).Args; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

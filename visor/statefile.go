@@ -40,9 +40,9 @@ type savedState struct {
 	Boot string `json:"boot"`
 
 	// Where has the children's options for the coordination service. Only version 1 uses it.
-	Where    []string       `json:"where,omitempty"`
-	Children []*child       `json:"children"`
-	Former   []releasedPort `json:"former_ports,omitempty"`
+	Where    []string             `json:"where,omitempty"`
+	Children []*child             `json:"children"`
+	Former   []lastPortAssignment `json:"former_ports,omitempty"`
 }
 
 // load reads the state that the previous agent saved. A missing file is not an

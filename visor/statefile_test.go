@@ -22,7 +22,7 @@ func TestStateFileVersion1(t *testing.T) {
 		"--tls", dir + "/tls", "--cluster", "127.0.0.1:23400", "--coord_dir", dir + "/coordination", "--coord_slot", "127.0.0.1:23400",
 	}}
 	s := &old.Children[0].serverSpec
-	if diff := cmp.Diff(s.Args, same.commandLine(s)); diff != "" || !same.usesCoordinationService(s.Cluster) {
+	if diff := cmp.Diff(s.Args, same.commandLine(s)); diff != "" || !same.usesCoordinationServiceAt(s.Cluster) {
 		t.Errorf("the server belongs to %+v, and its command line changes by %q", s.Cluster, diff)
 	}
 	f := stateFile{path: filepath.Join(t.TempDir(), "state.json")}
@@ -42,8 +42,8 @@ func TestParseOptions(t *testing.T) {
 	}
 	for _, o := range []StartOptions{o, DefaultStartOptions()} {
 		s := serverSpec{Name: "-c", Port: 9200}
-		s.Args = o.serverArgs("jubastat", s.Name, s.Port, []string{"--cluster", "a:1", "--insecure"}, []string{"--file_mode", "0644"})
-		if got, ok := parseOptionsFromArgs(&s); !ok || got != o.storedOptions() {
+		s.Args = o.buildServerCommandLine("jubastat", s.Name, s.Port, []string{"--cluster", "a:1", "--insecure"}, []string{"--file_mode", "0644"})
+		if got, ok := parseOptionsFromArgs(&s); !ok || got != o.toStoredOptions() {
 			t.Errorf("%q: %+v, %v", s.Args, got, ok)
 		}
 	}
@@ -62,7 +62,7 @@ func TestServes(t *testing.T) {
 		{[]string{"-z", "a:1"}, []string{"-z", "b:1"}, true, false},
 	} {
 		o := Options{Where: test.now, Resume: test.resume}
-		if got := o.usesCoordinationService(parseCoordinationAddress(test.before)); got != test.want {
+		if got := o.usesCoordinationServiceAt(parseCoordinationAddress(test.before)); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
 		}
 	}

@@ -15,7 +15,7 @@ type reconcilerAdapter struct{ *Agent }
 
 // Servers implements wanted.Agent.
 func (a reconcilerAdapter) Servers(ctx context.Context) (all []wanted.Server, err error) {
-	if !a.runOnLoop(ctx, func() {
+	if !a.runOnEventLoop(ctx, func() {
 		for _, c := range a.scheduler.children {
 			all = append(all, wanted.Server{
 				Type: c.Type, Name: c.Name, ID: c.id(), Wanted: c.Wanted,
@@ -32,7 +32,7 @@ func (a reconcilerAdapter) Servers(ctx context.Context) (all []wanted.Server, er
 // Do implements wanted.Agent.
 func (a reconcilerAdapter) Do(ctx context.Context, s wanted.Step) error {
 	err := errAgentStopping
-	a.runOnLoop(ctx, func() {
+	a.runOnEventLoop(ctx, func() {
 		c := a.scheduler.find(s.ID)
 		switch {
 		case a.closing:
@@ -46,7 +46,7 @@ func (a reconcilerAdapter) Do(ctx context.Context, s wanted.Step) error {
 			// The server has ended since the step was planned, so there is nothing to stop.
 		case s.Verb == wanted.Retire:
 			a.Log.Info(c.logName() + " is no longer needed, and leaves its cluster")
-			a.executeActions(a.scheduler.retireChild(c, time.Now()))
+			a.executeActions(a.scheduler.stopChildAndLeaveCluster(c, time.Now()))
 		default:
 			a.Log.Info(c.logName() + " is stopped, because its model is changed or deleted")
 			a.executeActions(a.scheduler.stop(func(other *child) bool { return other == c }, time.Now()))
@@ -56,7 +56,7 @@ func (a reconcilerAdapter) Do(ctx context.Context, s wanted.Step) error {
 	return err
 }
 
-// errManagedModel returns the error for a call of start or stop for a model that "jubatus model" manages.
-func errManagedModel(name string) error {
+// newManagedModelError returns the error for a call of start or stop for a model that "jubatus model" manages.
+func newManagedModelError(name string) error {
 	return fmt.Errorf("the servers of %s are started and stopped by \"jubatus model\"", name)
 }

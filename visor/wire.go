@@ -197,8 +197,8 @@ type Child struct {
 	Output string
 }
 
-// wireChild is a Child on the wire, a map of strings to strings.
-type wireChild struct {
+// encodedChild is a Child on the wire, a map of strings to strings.
+type encodedChild struct {
 	Program  string `msgpack:"program"`
 	Type     string `msgpack:"type"`
 	Name     string `msgpack:"name"`
@@ -215,7 +215,7 @@ type wireChild struct {
 
 // append appends c to b, encoded as MessagePack.
 func (c Child) append(b []byte) []byte {
-	return plain.Append(b, wireChild{
+	return plain.Append(b, encodedChild{
 		Program:  c.Program,
 		Type:     c.Type,
 		Name:     c.Name,

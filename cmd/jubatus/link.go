@@ -38,7 +38,7 @@ func makeLinks(program, dir string, names []string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return fmt.Errorf("make folder: %w", err)
 	}
-	target, err := relativePath(program, dir)
+	target, err := programPathRelativeTo(program, dir)
 	if err != nil {
 		return fmt.Errorf("find the program from %s: %w", dir, err)
 	}
@@ -70,8 +70,8 @@ func replaceSymlink(target, path string) error {
 	return nil
 }
 
-// relativePath returns the path of program relative to dir.
-func relativePath(program, dir string) (string, error) {
+// programPathRelativeTo returns the path of program relative to dir.
+func programPathRelativeTo(program, dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err

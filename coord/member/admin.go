@@ -113,7 +113,7 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 		return err
 	}
 	return s.writeThroughVoter(ctx, func(ctx context.Context, c *ensembleClient) error {
-		if err := c.setDesiredVoters(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.slotExclusionWrites(added, removed)...); err != nil {
+		if err := c.compareAndSwapDesiredVoters(ctx, s.Ensemble.Wanted, wanted, s.Ensemble.slotEligibilityUpdateOps(added, removed)...); err != nil {
 			return fmt.Errorf("change the list of members: %w", err)
 		}
 		return nil
@@ -126,25 +126,25 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 // few times, to find it.
 func (s *Survey) writeThroughVoter(ctx context.Context, f func(ctx context.Context, c *ensembleClient) error) error {
 	const surveys, pause = 5, 500 * time.Millisecond
-	voters := votersWithQuorum(s.Answers, s.Ensemble.ID)
-	err := s.tryVoters(ctx, voters, f)
+	voters := voterSlotsInTouchWithQuorum(s.Answers, s.Ensemble.ID)
+	err := s.callWithVoterFailover(ctx, voters, f)
 	for n := 1; status.Code(err) == codes.PermissionDenied; n++ {
 		if len(voters) >= len(s.Ensemble.voters()) || n == surveys || ctx.Err() != nil {
 			return fmt.Errorf("members accept changes only from their own machines: run this on one of %s", String(voters))
 		}
 		time.Sleep(pause)
-		late := slices.DeleteFunc(votersWithQuorum(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
+		late := slices.DeleteFunc(voterSlotsInTouchWithQuorum(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
 		voters = append(voters, late...)
 		if len(late) > 0 {
-			err = s.tryVoters(ctx, late, f)
+			err = s.callWithVoterFailover(ctx, late, f)
 		}
 	}
 	return err
 }
 
-// tryVoters calls f with a client of each of voters in turn. It moves on to the next voter only if f fails with the
-// code Unavailable or PermissionDenied, and returns the last result.
-func (s *Survey) tryVoters(ctx context.Context, voters []Slot, f func(ctx context.Context, c *ensembleClient) error) error {
+// callWithVoterFailover calls f with a client of each of voters in turn. It moves on to the next voter only if f fails
+// with the code Unavailable or PermissionDenied, and returns the last result.
+func (s *Survey) callWithVoterFailover(ctx context.Context, voters []Slot, f func(ctx context.Context, c *ensembleClient) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
 		c, failed := connectToMembers(s.certs, slot)
@@ -170,7 +170,7 @@ func (s *Survey) planChange(add, remove []string) ([]string, error) {
 		return nil, errNotOpen
 	}
 	for _, address := range remove {
-		if !e.wantsVoterAt(address) && e.Voters == 0 {
+		if !e.shouldHaveVoterAt(address) && e.Voters == 0 {
 			return nil, fmt.Errorf("%s is not a member; the members are %s", address, joinAddresses(e.Wanted))
 		}
 	}
@@ -234,7 +234,7 @@ func (s *Survey) Encrypt(ctx context.Context) error {
 	if len(lacking) > 0 {
 		return fmt.Errorf("no answer with TLS from %s: first restart all processes with --tls and --insecure", joinAddresses(lacking))
 	}
-	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
+	c, err := connectToMembers(s.certs, voterSlotsInTouchWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (s *Survey) Settled() (settled bool, missing string) {
 		}
 	}
 	for _, m := range e.Members {
-		if !e.wantsMemberAt(m.Address) {
+		if !e.shouldHaveMemberAt(m.Address) {
 			reasons = append(reasons, m.Address+" is being removed")
 		}
 	}

@@ -65,7 +65,7 @@ func (h *slotHost) requestToJoin(ctx context.Context, s observedState, ensemble 
 	h.joinToken.Store(&a.Token)
 	defer h.joinToken.Store(nil)
 	err := fmt.Errorf("no member of ensemble %s answers", ensemble)
-	for _, slot := range votersWithQuorum(s.answers, ensemble) {
+	for _, slot := range voterSlotsInTouchWithQuorum(s.answers, ensemble) {
 		var admitted *joinResponse
 		if admitted, err = a.send(ctx, h.client, slot); err == nil {
 			return admitted, nil
@@ -160,7 +160,7 @@ func (f *clientPortServer) admitSlot(ctx context.Context, a joinRequest) (*joinR
 	switch {
 	case e.ID != a.Ensemble || !e.Serves:
 		return nil, fmt.Errorf("ensemble %s has no majority here", a.Ensemble)
-	case !e.wantsMemberAt(slot.String()):
+	case !e.shouldHaveMemberAt(slot.String()):
 		return nil, fmt.Errorf("the ensemble wants no member at %s", slot)
 	}
 

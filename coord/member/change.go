@@ -44,8 +44,9 @@ func connectToMembers(certs *cert.Folder, slots ...Slot) (*ensembleClient, error
 	return &ensembleClient{client}, nil
 }
 
-// votersWithQuorum returns the addresses whose answers show a voter of ensemble that is in contact with a majority.
-func votersWithQuorum(answers map[string]*Answer, ensemble ID) (slots []Slot) {
+// voterSlotsInTouchWithQuorum returns the addresses whose answers show a voter of ensemble that is in contact with a
+// majority.
+func voterSlotsInTouchWithQuorum(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	for _, address := range sortedKeys(answers) {
 		m := answers[address].Member
 		if m == nil || m.Learner || m.Ensemble.ID != ensemble || !m.Ensemble.Serves {
@@ -58,8 +59,8 @@ func votersWithQuorum(answers map[string]*Answer, ensemble ID) (slots []Slot) {
 	return slots
 }
 
-// commit executes writes in one transaction if all conditions hold, and reports whether they did.
-func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, writes ...clientv3.Op) (bool, error) {
+// commitWritesIf executes writes in one transaction if all conditions hold, and reports whether they did.
+func (c *ensembleClient) commitWritesIf(ctx context.Context, conditions []clientv3.Cmp, writes ...clientv3.Op) (bool, error) {
 	resp, err := c.Txn(ctx).If(conditions...).Then(writes...).Commit()
 	if err != nil {
 		return false, err
@@ -69,15 +70,15 @@ func (c *ensembleClient) commit(ctx context.Context, conditions []clientv3.Cmp, 
 
 var errChanged = errors.New("the list of members was changed at the same time; try again")
 
-// setDesiredVoters replaces the stored list of the addresses that should have voters with newSlots, and executes writes
-// in the same transaction. It returns errChanged if the stored list differs from oldSlots.
-func (c *ensembleClient) setDesiredVoters(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
+// compareAndSwapDesiredVoters replaces the stored list of the addresses that should have voters with newSlots, and
+// executes writes in the same transaction. It returns errChanged if the stored list differs from oldSlots.
+func (c *ensembleClient) compareAndSwapDesiredVoters(ctx context.Context, oldSlots, newSlots []string, writes ...clientv3.Op) error {
 	condition := clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(oldSlots))
 	if len(oldSlots) == 0 {
 		condition = clientv3.Compare(clientv3.CreateRevision(etcd.MembersKey), "=", 0)
 	}
 	writes = append(writes, clientv3.OpPut(etcd.MembersKey, joinAddresses(newSlots)))
-	ok, err := c.commit(ctx, []clientv3.Cmp{condition}, writes...)
+	ok, err := c.commitWritesIf(ctx, []clientv3.Cmp{condition}, writes...)
 	if err == nil && !ok {
 		err = errChanged
 	}
@@ -95,7 +96,7 @@ func (c *ensembleClient) enableWritesIfAllJoined(ctx context.Context, e *Ensembl
 			}
 		}
 	}
-	_, err := c.commit(ctx, conditions, clientv3.OpPut(openKey, "1"))
+	_, err := c.commitWritesIf(ctx, conditions, clientv3.OpPut(openKey, "1"))
 	return err
 }
 
@@ -126,12 +127,12 @@ func (c *ensembleClient) moveMember(ctx context.Context, id ID, oldAddress strin
 		}
 		wanted := slices.Clone(e.Wanted)
 		i := slices.Index(wanted, oldAddress)
-		if i < 0 || e.wantsVoterAt(newSlot.String()) {
-			_, err := c.commit(ctx, nil, confirmation)
+		if i < 0 || e.shouldHaveVoterAt(newSlot.String()) {
+			_, err := c.commitWritesIf(ctx, nil, confirmation)
 			return err
 		}
 		wanted[i] = newSlot.String()
-		if err := c.setDesiredVoters(ctx, e.Wanted, parseAndSortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
+		if err := c.compareAndSwapDesiredVoters(ctx, e.Wanted, parseAndSortAddresses(wanted), confirmation); !errors.Is(err, errChanged) {
 			return err
 		}
 	}
@@ -148,7 +149,7 @@ func (c *ensembleClient) transferLeadership(ctx context.Context, to ID) error {
 // removeMember removes member id from the ensemble. It also deletes the member's key under confirmedKeys, which records
 // that the member has joined for good.
 func (c *ensembleClient) removeMember(ctx context.Context, id ID) error {
-	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
+	if _, err := c.commitWritesIf(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)

@@ -30,7 +30,7 @@ func (s *Survey) Check() []Problem {
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
-		return append(s.diagnoseAlarms(), s.diagnoseLostMajority()...)
+		return append(s.diagnoseAlarms(), s.explainMissingMajority()...)
 	}
 	e := s.Ensemble
 	problems := s.diagnoseAlarms()
@@ -136,8 +136,8 @@ func (s *Survey) diagnoseSlot(w string) Problem {
 
 const noMajorityText = "most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX"
 
-// diagnoseLostMajority returns the reasons why there is no majority.
-func (s *Survey) diagnoseLostMajority() []Problem {
+// explainMissingMajority returns the reasons why there is no majority.
+func (s *Survey) explainMissingMajority() []Problem {
 	if moved := s.diagnoseMovedSlots(); len(moved) > 0 {
 		return moved
 	}

@@ -50,7 +50,7 @@ func (s *Survey) Chosen() (slots []Slot) {
 
 // setDesiredMembership stores p as the desired membership of e. It returns errChanged if the stored list of desired
 // voters no longer equals e.Wanted, or if the operator has excluded an address that p would add (see
-// slotExclusionWrites).
+// slotEligibilityUpdateOps).
 func (c *ensembleClient) setDesiredMembership(ctx context.Context, e *Ensemble, p desiredMembership) error {
 	conditions := []clientv3.Cmp{clientv3.Compare(clientv3.Value(etcd.MembersKey), "=", joinAddresses(e.Wanted))}
 	for _, slot := range p.addedSlots(e) {
@@ -60,7 +60,7 @@ func (c *ensembleClient) setDesiredMembership(ctx context.Context, e *Ensemble, 
 	if p.targetVoters != e.Voters {
 		writes = append(writes, clientv3.OpPut(votersKey, strconv.Itoa(p.targetVoters)))
 	}
-	ok, err := c.commit(ctx, conditions, writes...)
+	ok, err := c.commitWritesIf(ctx, conditions, writes...)
 	if err == nil && !ok {
 		err = errChanged
 	}
@@ -75,9 +75,9 @@ func checkVoterCount(n int) error {
 	return nil
 }
 
-// slotExclusionWrites returns the writes that exclude the slots in removed from the ensemble's automatic choice of
+// slotEligibilityUpdateOps returns the writes that exclude the slots in removed from the ensemble's automatic choice of
 // members, and make those in added eligible again. Otherwise, the ensemble would choose a removed slot again.
-func (e *Ensemble) slotExclusionWrites(added, removed []string) (writes []clientv3.Op) {
+func (e *Ensemble) slotEligibilityUpdateOps(added, removed []string) (writes []clientv3.Op) {
 	if e.Voters == 0 {
 		return nil
 	}

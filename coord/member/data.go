@@ -208,13 +208,13 @@ func rewritePeerAddresses(dir string, peers map[ID]string) (err error) {
 	}
 	b.ForceCommit()
 	index, term := schema.ReadConsistentIndex(b.ReadTx())
-	return skipAppliedLogEntries(dir, index, term, state)
+	return markLogAppliedUpTo(dir, index, term, state)
 }
 
-// skipAppliedLogEntries makes the member in dir skip its log entries up to index, whose changes are already in its
+// markLogAppliedUpTo makes the member in dir skip its log entries up to index, whose changes are already in its
 // database. Otherwise, the member would replay earlier changes of membership when it starts, and so restore outdated
 // peer addresses.
-func skipAppliedLogEntries(dir string, index, term uint64, members *raftpb.ConfState) error {
+func markLogAppliedUpTo(dir string, index, term uint64, members *raftpb.ConfState) error {
 	w, at, err := openWAL(dir, wal.Open)
 	if err != nil {
 		return err
@@ -235,9 +235,9 @@ func skipAppliedLogEntries(dir string, index, term uint64, members *raftpb.ConfS
 
 var errRunning = errors.New("its member runs, but does not answer: stop the process that hosts it")
 
-// checkStopped returns errRunning if a member has its database open. Opening it again would wait
+// checkDatabaseNotInUse returns errRunning if a member has its database open. Opening it again would wait
 // until the member stops.
-func checkStopped(dir string) error {
+func checkDatabaseNotInUse(dir string) error {
 	f, err := os.Open(databasePath(dir))
 	if err != nil {
 		return err

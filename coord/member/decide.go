@@ -89,12 +89,12 @@ func decideMemberAction(s observedState) memberDecision {
 			if s.hasData {
 				return memberDecision{slotAction: actionSetAside, ensemble: e, reason: fmt.Sprintf("ensemble %s has replaced %s", e.ID, r.Ensemble)}
 			}
-			return s.stepForExistingEnsemble(e)
+			return s.decideWhetherToJoin(e)
 		}
 	}
 	forming := r != nil && !r.Permanent
 	if s.hasData {
-		e := s.joinedEnsembleWithQuorum()
+		e := s.ownOrAnyEnsembleWithQuorum()
 		switch {
 		case s.damageReason != "":
 			return memberDecision{slotAction: actionSetAside, reason: "the coordination data is damaged: " + s.damageReason}
@@ -110,8 +110,8 @@ func decideMemberAction(s observedState) memberDecision {
 	if forming {
 		return memberDecision{slotAction: actionDiscardMembership, reason: "the member never started"}
 	}
-	if e := s.joinedEnsembleWithQuorum(); e != nil {
-		return s.stepForExistingEnsemble(e)
+	if e := s.ownOrAnyEnsembleWithQuorum(); e != nil {
+		return s.decideWhetherToJoin(e)
 	}
 	reason := s.reasonNotToBootstrap()
 
@@ -123,14 +123,14 @@ func decideMemberAction(s observedState) memberDecision {
 	return memberDecision{slotAction: actionWait, reason: reason}
 }
 
-// stepForExistingEnsemble returns the step for a slot without data that has discovered the running ensemble e. The slot
+// decideWhetherToJoin returns the step for a slot without data that has discovered the running ensemble e. The slot
 // joins e if e should have a member at the slot's address. Otherwise, this process remains only a client of e, or waits
 // if e is still being founded.
-func (s observedState) stepForExistingEnsemble(e *Ensemble) memberDecision {
+func (s observedState) decideWhetherToJoin(e *Ensemble) memberDecision {
 	if len(e.Wanted) == 0 {
 		return memberDecision{slotAction: actionWait, reason: "the ensemble is being founded"}
 	}
-	if !e.wantsMemberAt(s.self) {
+	if !e.shouldHaveMemberAt(s.self) {
 		reason := fmt.Sprintf("the ensemble has its members at %s", joinAddresses(e.Wanted))
 		if e.Voters == 0 {
 			reason += "; to host one here as well: jubatus cluster add " + shell.Quote(s.self)
@@ -159,10 +159,10 @@ func (s observedState) successorEnsemble() *Ensemble {
 	})
 }
 
-// joinedEnsembleWithQuorum returns the ensemble that this slot has joined if it has a majority, or nil. For a slot that
-// has neither data nor a usable membership file, it returns any ensemble that has a majority, preferably one that
+// ownOrAnyEnsembleWithQuorum returns the ensemble that this slot has joined if it has a majority, or nil. For a slot
+// that has neither data nor a usable membership file, it returns any ensemble that has a majority, preferably one that
 // should have a member at this address.
-func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
+func (s observedState) ownOrAnyEnsembleWithQuorum() *Ensemble {
 	if s.record != nil && s.record.Ensemble != 0 {
 		return s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.ID == s.record.Ensemble })
 	}
@@ -171,16 +171,16 @@ func (s observedState) joinedEnsembleWithQuorum() *Ensemble {
 		// once the local member runs, it reports the right one.
 		return nil
 	}
-	if e := s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.wantsMemberAt(s.self) }); e != nil {
+	if e := s.findEnsembleWithQuorum(func(e *Ensemble) bool { return e.shouldHaveMemberAt(s.self) }); e != nil {
 		return e
 	}
 	return s.findEnsembleWithQuorum(func(*Ensemble) bool { return true })
 }
 
-// hasQuorumWithoutLocalMember reports whether the ensemble that the local member has joined has a majority without it,
+// otherVotersFormQuorum reports whether the ensemble that the local member has joined has a majority without it,
 // so that its data is not needed.
-func (s observedState) hasQuorumWithoutLocalMember() bool {
-	e := s.joinedEnsembleWithQuorum()
+func (s observedState) otherVotersFormQuorum() bool {
+	e := s.ownOrAnyEnsembleWithQuorum()
 	if e == nil {
 		return false
 	}
@@ -197,7 +197,7 @@ func (s observedState) hasQuorumWithoutLocalMember() bool {
 // again. That is certain if all its intended voters that are in s.initialSlots answer, none of the intended voters has
 // joined it permanently, and no member of theirs, nor the local member, could be elected leader.
 func (s observedState) isMajorityLostWhileForming() bool {
-	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.canBeElectedLeader(own) {
+	if own := s.answers[s.self]; own == nil || !own.belongsTo(s.record.Ensemble) || s.isMemberElectable(own) {
 		return false
 	}
 	for _, w := range s.record.Wanted {
@@ -206,17 +206,17 @@ func (s observedState) isMajorityLostWhileForming() bool {
 			return false
 		}
 		inSameEnsemble := a != nil && a.belongsTo(s.record.Ensemble)
-		if inSameEnsemble && (a.Record.Permanent || s.canBeElectedLeader(a)) {
+		if inSameEnsemble && (a.Record.Permanent || s.isMemberElectable(a)) {
 			return false
 		}
 	}
 	return true
 }
 
-// canBeElectedLeader reports whether the member that the answer a describes could be elected leader of this slot's
+// isMemberElectable reports whether the member that the answer a describes could be elected leader of this slot's
 // ensemble. For that, the member must be a voter, and it must be possible that more than half of the voters still have
 // their data. As in etcd's elections, the voters are those that the member itself lists, even if its list is outdated.
-func (s observedState) canBeElectedLeader(a *Answer) bool {
+func (s observedState) isMemberElectable(a *Answer) bool {
 	if a.Member == nil {
 		// The member is not running. If it has data, it may lead once it runs.
 		return a.Data

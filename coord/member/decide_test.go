@@ -373,7 +373,7 @@ func TestDispensable(t *testing.T) {
 		for _, id := range c.others {
 			s.answers[e.member(id).Address] = running(permanent(id), e)
 		}
-		if got := s.hasQuorumWithoutLocalMember(); got != c.want {
+		if got := s.otherVotersFormQuorum(); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -67,7 +67,7 @@ func nextMaintenanceTask(s observedState) maintenanceTask {
 		return maintenanceTask{taskKind: taskMakePermanent, member: m.ID}
 	case s.record.Permanent && !m.Learner && e.Confirmed[m.ID] != s.self:
 		return maintenanceTask{taskKind: taskConfirmPermanent, member: m.ID}
-	case !e.Open && e.areAllVotersPermanent():
+	case !e.Open && e.haveAllVotersConfirmedJoin():
 		return maintenanceTask{taskKind: taskEnableWrites, member: m.ID}
 	case !m.Leader:
 		return maintenanceTask{}
@@ -83,7 +83,7 @@ func nextMaintenanceTask(s observedState) maintenanceTask {
 		}
 	}
 	for _, m := range e.Members {
-		if !e.Open || e.wantsVoterAt(m.Address) {
+		if !e.Open || e.shouldHaveVoterAt(m.Address) {
 			continue
 		}
 
@@ -108,7 +108,7 @@ func (s observedState) removalTask(e *Ensemble, m Member) maintenanceTask {
 	}
 
 	for _, voter := range e.voters() {
-		if e.wantsVoterAt(voter.Address) && s.isRunning(voter) {
+		if e.shouldHaveVoterAt(voter.Address) && s.isRunning(voter) {
 			t.nextLeader = voter.ID
 			break
 		}
@@ -170,7 +170,7 @@ func (s observedState) areAllDesiredVotersRunning(e *Ensemble) bool {
 // promoted until members run at all addresses in e.Wanted, because a second voter makes the majority depend on other
 // machines.
 func (s observedState) isPromotable(e *Ensemble, m Member) bool {
-	if !e.wantsVoterAt(m.Address) || !s.isRunning(m) {
+	if !e.shouldHaveVoterAt(m.Address) || !s.isRunning(m) {
 		return false
 	}
 	if len(e.voters()) > 1 {

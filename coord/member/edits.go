@@ -36,9 +36,9 @@ var errManualEdit = status.Error(codes.FailedPrecondition,
 	"nothing was changed: the keys below /jubatus and /.jubatus are read-only, because an edit could destroy a model. "+
 		"Use jubatus model, machine, token, cert or cluster, or jubaconfig")
 
-// isManualEdit reports whether a request changes keys of Jubatus in a way that no release of Jubatus does, as an edit
-// with etcdctl would.
-func isManualEdit(req any) bool {
+// isManualKeyEdit reports whether a request changes keys of Jubatus in a way that no release of Jubatus does, as an
+// edit with etcdctl would.
+func isManualKeyEdit(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
 		return containsJubatusKeys(r.GetKey(), nil) && !isVoterCountOrIDWrite(r)
@@ -46,7 +46,7 @@ func isManualEdit(req any) bool {
 		return containsJubatusKeys(r.GetKey(), r.GetRangeEnd()) && !deletesServerNode(r)
 	case *pb.TxnRequest:
 		return !touchesInternalKey(r) && slices.ContainsFunc(txnOperations(r), func(op *pb.RequestOp) bool {
-			return isManualEdit(op.GetRequestPut()) || isManualEdit(op.GetRequestDeleteRange()) || isManualEdit(op.GetRequestTxn())
+			return isManualKeyEdit(op.GetRequestPut()) || isManualKeyEdit(op.GetRequestDeleteRange()) || isManualKeyEdit(op.GetRequestTxn())
 		})
 	}
 	return false

@@ -45,7 +45,7 @@ func TestIsManualEdit(t *testing.T) {
 		del("/jubatus", "/jubatut"), del("/", "0"), del("\x00", "\x00"), del("/a", "\x00"),
 		txn(config, put(config, "{}")), txn("x", txn("y", del(config, ""))), txn("x", del(internalKeys, "0")),
 	} {
-		if !isManualEdit(req) {
+		if !isManualKeyEdit(req) {
 			t.Errorf("accepted: %v", req)
 		}
 	}
@@ -56,7 +56,7 @@ func TestIsManualEdit(t *testing.T) {
 		txn(config, &pb.RangeRequest{Key: []byte(directoryKeys + config)}, put(config, "{}")),
 		txn(config, &pb.RangeRequest{Key: []byte(config)}), &pb.LeaseRevokeRequest{ID: 1},
 	} {
-		if isManualEdit(req) {
+		if isManualKeyEdit(req) {
 			t.Errorf("refused: %v", req)
 		}
 	}

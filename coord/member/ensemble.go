@@ -65,24 +65,24 @@ func (e *Ensemble) voters() (voters []Member) {
 	return voters
 }
 
-func (e *Ensemble) wantsVoterAt(address string) bool { return slices.Contains(e.Wanted, address) }
+func (e *Ensemble) shouldHaveVoterAt(address string) bool { return slices.Contains(e.Wanted, address) }
 
 // desiredMemberSlots returns all addresses that should have a member: those in e.Wanted, and e.Learner.
 func (e *Ensemble) desiredMemberSlots() []string {
-	if e.Learner == "" || e.wantsVoterAt(e.Learner) {
+	if e.Learner == "" || e.shouldHaveVoterAt(e.Learner) {
 		return e.Wanted
 	}
 	return append(slices.Clone(e.Wanted), e.Learner)
 }
 
-// wantsMemberAt reports whether the ensemble should have a member at address, either a voter or the learner.
-func (e *Ensemble) wantsMemberAt(address string) bool {
+// shouldHaveMemberAt reports whether the ensemble should have a member at address, either a voter or the learner.
+func (e *Ensemble) shouldHaveMemberAt(address string) bool {
 	return slices.Contains(e.desiredMemberSlots(), address)
 }
 
-// areAllVotersPermanent reports whether every address in e.Wanted has a voter that has confirmed that it has
+// haveAllVotersConfirmedJoin reports whether every address in e.Wanted has a voter that has confirmed that it has
 // joined for good.
-func (e *Ensemble) areAllVotersPermanent() bool {
+func (e *Ensemble) haveAllVotersConfirmedJoin() bool {
 	for _, w := range e.Wanted {
 		if !slices.ContainsFunc(e.membersAt(w), func(m Member) bool { return !m.Learner && e.Confirmed[m.ID] == w }) {
 			return false

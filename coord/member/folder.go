@@ -29,7 +29,9 @@ func DefaultDir() (string, error) {
 // the membership file (a Record), etcd's data, and old data that was moved aside.
 type memberFolder string
 
-func folderOf(dir string, s Slot) memberFolder { return memberFolder(filepath.Join(dir, s.dirName())) }
+func folderOf(dir string, s Slot) memberFolder {
+	return memberFolder(filepath.Join(dir, s.memberFolderName()))
+}
 
 func (f memberFolder) path(name string) string { return filepath.Join(string(f), name) }
 
@@ -63,10 +65,10 @@ func (f memberFolder) moveDataAside(now time.Time) (string, error) {
 	return to, nil
 }
 
-// discardMembership moves the data aside and deletes the membership file, so that the slot counts as one that never
+// resetToNeverJoined moves the data aside and deletes the membership file, so that the slot counts as one that never
 // joined an ensemble. That file is deleted last, so that the slot still counts as having joined after a crash in
 // between.
-func (f memberFolder) discardMembership(now time.Time) error {
+func (f memberFolder) resetToNeverJoined(now time.Time) error {
 	if _, err := f.moveDataAside(now); err != nil {
 		return err
 	}
@@ -81,9 +83,9 @@ func (f memberFolder) discardMembership(now time.Time) error {
 // unlocked, only closed.
 type memberFolderLock struct{ file *os.File }
 
-// ensureLockable creates the folder if necessary, and checks that this process can open the folder's lock file. If the
-// process lacks the permission, the error wraps fs.ErrPermission.
-func (f memberFolder) ensureLockable() error {
+// checkLockFileAccess creates the folder if necessary, and checks that this process can open the folder's lock file. If
+// the process lacks the permission, the error wraps fs.ErrPermission.
+func (f memberFolder) checkLockFileAccess() error {
 	l, err := f.openLockFile()
 	if err != nil {
 		return err
@@ -212,7 +214,7 @@ func createOrAdoptFolder(ctx context.Context, dir string, s Slot, ours func(Slot
 	if _, err := os.Stat(string(to)); !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	old, err := findFolderOfLostAddress(dir, ours)
+	old, err := findFolderOfFormerAddress(dir, ours)
 	if err != nil {
 		return "", err
 	}
@@ -232,9 +234,9 @@ func createOrAdoptFolder(ctx context.Context, dir string, s Slot, ours func(Slot
 	return filepath.Base(string(old)), files.SyncDir(dir)
 }
 
-// findFolderOfLostAddress returns the newest folder in dir whose slot has an address that this machine has lost, or "".
-// The function ours reports whether the machine still has a slot's address.
-func findFolderOfLostAddress(dir string, ours func(Slot) bool) (found memberFolder, err error) {
+// findFolderOfFormerAddress returns the newest folder in dir whose slot has an address that this machine has lost, or
+// "". The function ours reports whether the machine still has a slot's address.
+func findFolderOfFormerAddress(dir string, ours func(Slot) bool) (found memberFolder, err error) {
 	names, err := os.ReadDir(dir)
 	if err != nil {
 		return "", err
@@ -242,7 +244,7 @@ func findFolderOfLostAddress(dir string, ours func(Slot) bool) (found memberFold
 	var newest time.Time
 	for _, name := range names {
 		f := memberFolder(filepath.Join(dir, name.Name()))
-		r, err := readRecord(string(f))
+		r, err := readMembershipRecord(string(f))
 		if r == nil || err != nil {
 			continue
 		}

@@ -82,9 +82,9 @@ func newClientPortServer(server *etcdserver.EtcdServer, u *spaceReclaimer, l lau
 	f := &clientPortServer{server: server, reclaimer: u, launch: l, certs: certs, diskStall: newStallDetector()}
 	f.grpc = v3rpc.Server(server, nil, f.interceptUnary, grpc.ChainStreamInterceptor(f.interceptStream), grpc.KeepaliveEnforcementPolicy(keepalivePolicy),
 		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
-	f.privilegedServer = newPrivilegedServer(server)
+	f.privilegedServer = newUnrestrictedGRPCServer(server)
 	mux := http.NewServeMux()
-	mux.Handle("GET "+slotPath, newSlotStateHandler(l.Folder, f.describeSlot))
+	mux.Handle("GET "+slotPath, newSlotStateHandler(l.Folder, f.currentSlotState))
 	mux.HandleFunc("POST "+slotPath, f.handleJoinRequest)
 	etcdhttp.HandleHealth(server.Logger(), mux, server)
 	etcdhttp.HandleMetrics(mux)
@@ -97,7 +97,7 @@ func (f *clientPortServer) serve(l net.Listener) {
 	f.listener = newAuthenticatingListener(l, f.certs, func() bool { return allMembersUseTLS(f.server.Cluster().Members()) })
 	m := cmux.New(f.listener)
 	m.SetReadTimeout(10 * time.Second)
-	own, web, api := m.Match(matchSecret(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
+	own, web, api := m.Match(newSecretPrefixMatcher(f.launch.Secret)), m.Match(cmux.HTTP1Fast()), m.Match(cmux.Any())
 	// Each of these goroutines ends when the listener is closed.
 	f.wg.Go(func() { _ = f.privilegedServer.Serve(secretStrippingListener{own, len(f.launch.Secret)}) })
 	f.wg.Go(func() { _ = f.http.Serve(web) })
@@ -128,7 +128,7 @@ func (f *clientPortServer) interceptUnary(ctx context.Context, req any, info *gr
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
 	}
-	if isManualEdit(req) {
+	if isManualKeyEdit(req) {
 		return nil, errManualEdit
 	}
 	if err := f.checkReady(); err != nil && !strings.HasPrefix(info.FullMethod, "/etcdserverpb.Maintenance/") {
@@ -158,7 +158,7 @@ func (f *clientPortServer) enforceWriteLimits(ctx context.Context, req any) erro
 		return nil
 	}
 	size := proto.Size(message)
-	if addsData(req) && !f.reclaimer.makeRoom(ctx, size) {
+	if mayAddData(req) && !f.reclaimer.tryMakeRoomForWrite(ctx, size) {
 		u := f.reclaimer.usage()
 		return status.Errorf(codes.ResourceExhausted, "the cluster's coordination is full: its data has %d MB of at most %d; "+
 			"find and delete what is not needed: etcdctl get --prefix / --keys-only", u.inUse>>20, u.quota>>20)
@@ -167,7 +167,7 @@ func (f *clientPortServer) enforceWriteLimits(ctx context.Context, req any) erro
 	if p, ok := peer.FromContext(ctx); ok {
 		host = ipAddressOf(p.Addr)
 	}
-	if err := f.writeLimiter.wait(ctx, host, size); err != nil {
+	if err := f.writeLimiter.waitForWriteAllowance(ctx, host, size); err != nil {
 		return err
 	}
 	f.reclaimer.bytesWritten.Add(int64(size))
@@ -206,7 +206,7 @@ func (f *clientPortServer) checkReady() error {
 	switch leader := f.server.Leader(); {
 	case leader == 0:
 		return status.Error(codes.Unavailable, "the member has found no majority yet")
-	case leader != f.server.MemberID() && f.diskStall.isHung():
+	case leader != f.server.MemberID() && f.diskStall.isDiskProbeOverdue():
 		return status.Error(codes.Unavailable, "writes to the member's disk hang")
 	}
 	return nil
@@ -234,11 +234,12 @@ func (f *clientPortServer) ensembleAcceptsWrites() bool {
 	return false
 }
 
-// describeSlot returns the state of the slot and of its running member, which other slots and commands fetch over HTTP.
-func (f *clientPortServer) describeSlot(ctx context.Context) Answer {
-	// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
-	// joined an ensemble for good. That keeps the other slots from founding a second one.
-	record, _ := readRecord(string(f.launch.Folder))
+// currentSlotState returns the state of the slot and of its running member, which other slots and commands fetch over
+// HTTP.
+func (f *clientPortServer) currentSlotState(ctx context.Context) Answer {
+	// The error can be ignored. For an unreadable file, readMembershipRecord returns a Record which claims that the
+	// slot has joined an ensemble for good. That keeps the other slots from founding a second one.
+	record, _ := readMembershipRecord(string(f.launch.Folder))
 	s := &Status{
 		ID:      ID(f.server.MemberID()),
 		Leader:  f.server.Leader() == f.server.MemberID(),
@@ -291,7 +292,7 @@ func (f *clientPortServer) readEnsemble(ctx context.Context) Ensemble {
 		}
 		peer := hostPortOfPeerURL(m.PeerURLs[0])
 		e.Members = append(e.Members, Member{
-			ID: ID(m.ID), Peer: peer, Learner: m.IsLearner, Address: e.clientAddressOfMember(ID(m.ID), peer),
+			ID: ID(m.ID), Peer: peer, Learner: m.IsLearner, Address: e.inferMemberClientAddress(ID(m.ID), peer),
 		})
 	}
 	return e
@@ -316,10 +317,10 @@ func (e *Ensemble) fillFromEtcdKeys(keys map[string]string) {
 	}
 }
 
-// clientAddressOfMember returns the client address of the member id, whose peer address is peer. It prefers the address
-// in e.Confirmed, and then the slot in e.desiredMemberSlots that has this peer address. If there is neither, it assumes
-// that the client port is the peer port minus one.
-func (e *Ensemble) clientAddressOfMember(id ID, peer string) string {
+// inferMemberClientAddress returns the client address of the member id, whose peer address is peer. It prefers the
+// address in e.Confirmed, and then the slot in e.desiredMemberSlots that has this peer address. If there is neither, it
+// assumes that the client port is the peer port minus one.
+func (e *Ensemble) inferMemberClientAddress(id ID, peer string) string {
 	if address := e.Confirmed[id]; address != "" {
 		return address
 	}

@@ -80,7 +80,7 @@ func TestSecret(t *testing.T) {
 		secret: true, secret + "PRI * HTTP/2.0": true, "PRI * HTTP/2.0\r\n": false,
 		secret[:10]: false, secret[:len(secret)-1] + "?": false, "": false,
 	} {
-		if got := matchSecret(secret)(strings.NewReader(text)); got != want {
+		if got := newSecretPrefixMatcher(secret)(strings.NewReader(text)); got != want {
 			t.Errorf("%q: %v", text, got)
 		}
 	}

@@ -384,12 +384,12 @@ func TestNewAddresses(t *testing.T) {
 		for i := range m.slots {
 			m.stop(i)
 		}
-		r, err := readRecord(string(m.folder(2)))
+		r, err := readMembershipRecord(string(m.folder(2)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.Address = first
-		if err := writeRecord(string(m.folder(2)), *r); err != nil {
+		if err := writeMembershipRecord(string(m.folder(2)), *r); err != nil {
 			t.Fatal(err)
 		}
 		old := m.slots

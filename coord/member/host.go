@@ -131,7 +131,7 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	}
 	h := &Host{offersSlot: config.Offer, logger: config.Logger, foundingRefused: make(chan error, 1), slotFound: make(chan struct{})}
 	h.ctx, h.stop = context.WithCancel(context.Background())
-	err := h.competeForLocalSlots(ctx, config)
+	err := h.startHostingLocalSlots(ctx, config)
 	if err != nil && !errors.As(err, new(*hostingError)) {
 		h.Stop()
 		return nil, fmt.Errorf("host a slot: %w", err)
@@ -206,7 +206,7 @@ func (h *Host) Metrics(set metrics.Set) {
 		}
 	}
 	set(membersHosted, float64(hosted))
-	if r, err := readRecord(string(slots[0].folder)); r != nil && err == nil && len(r.Wanted) > 0 {
+	if r, err := readMembershipRecord(string(slots[0].folder)); r != nil && err == nil && len(r.Wanted) > 0 {
 		set(membersWanted, float64(len(r.Wanted)))
 	}
 }

@@ -257,7 +257,7 @@ func oneSlot(t testing.TB) {
 	if err := c.CheckSession(soon(t)); err != nil {
 		t.Error(err)
 	}
-	if info, err := os.Stat(filepath.Join(dir, slot.dirName())); err != nil || info.Mode().Perm() != 0o700 {
+	if info, err := os.Stat(filepath.Join(dir, slot.memberFolderName())); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("directory: %v, %v", info.Mode(), err)
 	}
 

@@ -51,7 +51,7 @@ func inspectSlot(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	a, err := fetchSlotState(ctx, client, s.String(), "")
 	switch {
 	case err != nil:
-		if r.Err = r.fillFromExternalEtcd(ctx, certs); r.Err != nil {
+		if r.Err = r.fillFromExternalEtcdStatus(ctx, certs); r.Err != nil {
 			r.Err = fmt.Errorf("ask slot %s: %w", s, r.Err)
 		}
 	case a.Member == nil:
@@ -65,8 +65,8 @@ func inspectSlot(ctx context.Context, certs *cert.Folder, s Slot) Report {
 	return r
 }
 
-// fillFromExternalEtcd fills in r from etcd's own status call, for an etcd that Jubatus does not host.
-func (r *Report) fillFromExternalEtcd(ctx context.Context, certs *cert.Folder) error {
+// fillFromExternalEtcdStatus fills in r from etcd's own status call, for an etcd that Jubatus does not host.
+func (r *Report) fillFromExternalEtcdStatus(ctx context.Context, certs *cert.Folder) error {
 	client, err := connectToMembers(certs, r.Slot)
 	if err != nil {
 		return err

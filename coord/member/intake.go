@@ -36,10 +36,11 @@ type writeLimiter struct {
 	hosts map[netip.Addr]*rate.Limiter
 }
 
-// wait waits until host may write the given number of bytes. It returns an error if that would take longer than
-// maxWriteDelay. The delay of a small write is reduced by maxWriteDelay, so that it does not wait behind large ones.
-func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) error {
-	r := w.limiterFor(host).ReserveN(time.Now(), bytes)
+// waitForWriteAllowance waits until host may write the given number of bytes. It returns an error if that would take
+// longer than maxWriteDelay. The delay of a small write is reduced by maxWriteDelay, so that it does not wait behind
+// large ones.
+func (w *writeLimiter) waitForWriteAllowance(ctx context.Context, host netip.Addr, bytes int) error {
+	r := w.rateLimiterForHost(host).ReserveN(time.Now(), bytes)
 	delay := r.Delay()
 	if bytes <= maxSmallWriteBytes {
 		delay -= maxWriteDelay
@@ -61,7 +62,7 @@ func (w *writeLimiter) wait(ctx context.Context, host netip.Addr, bytes int) err
 	}
 }
 
-func (w *writeLimiter) limiterFor(host netip.Addr) *rate.Limiter {
+func (w *writeLimiter) rateLimiterForHost(host netip.Addr) *rate.Limiter {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.hosts[host]
@@ -95,15 +96,15 @@ func ipAddressOf(from net.Addr) netip.Addr {
 	return addr.AddrPort().Addr().Unmap().WithZone("")
 }
 
-// addsData reports whether a request may create or replace keys, or create a
+// mayAddData reports whether a request may create or replace keys, or create a
 // lease.
-func addsData(req any) bool {
+func mayAddData(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest, *pb.LeaseGrantRequest:
 		return true
 	case *pb.TxnRequest:
 		return slices.ContainsFunc(slices.Concat(r.GetSuccess(), r.GetFailure()), func(op *pb.RequestOp) bool {
-			return op.GetRequestPut() != nil || op.GetRequestTxn() != nil && addsData(op.GetRequestTxn())
+			return op.GetRequestPut() != nil || op.GetRequestTxn() != nil && mayAddData(op.GetRequestTxn())
 		})
 	}
 	return false

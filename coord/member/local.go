@@ -55,7 +55,7 @@ func localSlots(slots []Slot, m localAddresses, flag string) ([]localSlot, error
 	case SlotNone:
 		return nil, nil
 	default:
-		return slotFromFlag(slots, m, flag)
+		return localSlotNamedByFlag(slots, m, flag)
 	}
 	var local []localSlot
 	for _, s := range slots {
@@ -73,7 +73,7 @@ func localSlots(slots []Slot, m localAddresses, flag string) ([]localSlot, error
 	return local, nil
 }
 
-func slotFromFlag(slots []Slot, m localAddresses, flag string) ([]localSlot, error) {
+func localSlotNamedByFlag(slots []Slot, m localAddresses, flag string) ([]localSlot, error) {
 	host, port, err := splitHostPort(flag)
 	if err != nil {
 		return nil, fmt.Errorf("slot %q: %w", flag, err)
@@ -171,7 +171,7 @@ func (c *Config) resolveLocalAddresses(ctx context.Context, slots []Slot) (local
 		if m.resolved[s.Host] != nil {
 			continue
 		}
-		addrs, err := c.resolve(ctx, s.Host)
+		addrs, err := c.resolveHost(ctx, s.Host)
 		if err != nil {
 			c.Logger.Warn("cannot find out whether a slot is this machine's", "slot", s.String(), "error", err)
 			continue
@@ -183,7 +183,7 @@ func (c *Config) resolveLocalAddresses(ctx context.Context, slots []Slot) (local
 	return m, nil
 }
 
-func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
+func (c *Config) resolveHost(ctx context.Context, host string) ([]netip.Addr, error) {
 	if c.resolver != nil {
 		return c.resolver(host)
 	}
@@ -197,7 +197,7 @@ func (c *Config) unlistedSlotsOnDisk() (slots []Slot) {
 	entries, _ := os.ReadDir(c.Dir)
 	listed := sortedAddresses(c.Slots)
 	for _, entry := range entries {
-		r, err := readRecord(filepath.Join(c.Dir, entry.Name()))
+		r, err := readMembershipRecord(filepath.Join(c.Dir, entry.Name()))
 		if r == nil || err != nil || slices.Contains(listed, r.Address) {
 			continue
 		}

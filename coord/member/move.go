@@ -23,7 +23,7 @@ func changedPeerAddresses(s observedState) (peers map[ID]string, missing string)
 	}
 	now := s.currentPeerAddresses()
 	members := r.Members
-	e := s.joinedEnsembleWithQuorum()
+	e := s.ownOrAnyEnsembleWithQuorum()
 	if e != nil {
 		members = e.Members
 	}
@@ -78,9 +78,9 @@ func (s observedState) currentPeerAddresses() map[ID]string {
 // maxFormerAddresses is the largest number of addresses in Record.Former.
 const maxFormerAddresses = 100
 
-// recordUpdatedFromStatus returns a copy of r that is updated with the state of the ensemble in the member's status m.
+// recordWithEnsembleState returns a copy of r that is updated with the state of the ensemble in the member's status m.
 // It returns r unchanged if that state may be outdated.
-func recordUpdatedFromStatus(r Record, m *Status) Record {
+func recordWithEnsembleState(r Record, m *Status) Record {
 	e := &m.Ensemble
 	if !e.Serves || len(e.Wanted) == 0 {
 		return r
@@ -95,4 +95,4 @@ func recordUpdatedFromStatus(r Record, m *Status) Record {
 	return r
 }
 
-func equalRecords(r Record, old *Record) bool { return old != nil && reflect.DeepEqual(r, *old) }
+func isRecordUnchanged(r Record, old *Record) bool { return old != nil && reflect.DeepEqual(r, *old) }

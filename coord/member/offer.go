@@ -80,7 +80,7 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 		return
 	}
 	e, now := &own.Member.Ensemble, time.Now()
-	h.downSince = s.downSinceBySlot(e, h.downSince, now)
+	h.downSince = s.updatedDownSinceTimes(e, h.downSince, now)
 	for slot, since := range h.downSince {
 		if now.Sub(since) >= h.replaceAfter {
 			s.lostSlots = append(s.lostSlots, slot)
@@ -104,14 +104,15 @@ func (h *slotHost) addMemberSelectionInputs(ctx context.Context, s *observedStat
 		h.logger.Debug("cannot read which machines offer themselves", "error", err)
 		return
 	}
-	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.wantsMemberAt)
+	unused := slices.DeleteFunc(slices.Clone(s.offeredSlots), e.shouldHaveMemberAt)
 	rand.Shuffle(len(unused), func(i, j int) { unused[i], unused[j] = unused[j], unused[i] })
 	maps.Copy(s.answers, fetchSlotStates(ctx, h.client, unused[:min(len(unused), maxSlots)]))
 }
 
-// downSinceBySlot returns a map with each address that should have a member of e but has no running one. The value is
-// the time at which the address was first seen in that state. The argument before is the result of the previous call.
-func (s observedState) downSinceBySlot(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
+// updatedDownSinceTimes returns a map with each address that should have a member of e but has no running one. The
+// value is the time at which the address was first seen in that state. The argument before is the result of the
+// previous call.
+func (s observedState) updatedDownSinceTimes(e *Ensemble, before map[string]time.Time, now time.Time) map[string]time.Time {
 	down := make(map[string]time.Time)
 	for _, slot := range e.desiredMemberSlots() {
 		if slices.ContainsFunc(e.membersAt(slot), s.isRunning) {

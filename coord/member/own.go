@@ -30,10 +30,10 @@ import (
 // privileged access. Its first byte distinguishes such a connection from HTTP and TLS.
 func newSecret() string { return "\x00" + rand.Text() }
 
-// matchSecret returns a cmux matcher for connections that begin with the given secret. The first byte is the same in
-// all secrets, and is checked on its own. The matcher then reads all remaining bytes before it compares them in
+// newSecretPrefixMatcher returns a cmux matcher for connections that begin with the given secret. The first byte is the
+// same in all secrets, and is checked on its own. The matcher then reads all remaining bytes before it compares them in
 // constant time, so that an attacker cannot guess the secret byte by byte.
-func matchSecret(secret string) cmux.Matcher {
+func newSecretPrefixMatcher(secret string) cmux.Matcher {
 	return func(r io.Reader) bool {
 		got := make([]byte, len(secret))
 		if _, err := io.ReadFull(r, got[:1]); err != nil || got[0] != secret[0] {
@@ -61,8 +61,8 @@ func (l secretStrippingListener) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-// newPrivilegedServer serves the calls that change an ensemble, without any restriction.
-func newPrivilegedServer(server *etcdserver.EtcdServer) *grpc.Server {
+// newUnrestrictedGRPCServer serves the calls that change an ensemble, without any restriction.
+func newUnrestrictedGRPCServer(server *etcdserver.EtcdServer) *grpc.Server {
 	s := grpc.NewServer()
 	pb.RegisterKVServer(s, v3rpc.NewKVServer(server))
 	pb.RegisterClusterServer(s, v3rpc.NewClusterServer(server))

@@ -43,7 +43,7 @@ func (e *Ensemble) desiredMembership() desiredMembership {
 // addedSlots returns the addresses in p that are not in e.Wanted.
 func (p desiredMembership) addedSlots(e *Ensemble) []string {
 	slots := strings.FieldsFunc(p.wanted+","+p.learner, func(c rune) bool { return c == ',' })
-	return slices.DeleteFunc(slots, e.wantsVoterAt)
+	return slices.DeleteFunc(slots, e.shouldHaveVoterAt)
 }
 
 // nextDesiredMembership returns the desired membership of e after the next change, or the current one if there is
@@ -58,7 +58,7 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 		}
 		return now
 	}
-	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.wantsMemberAt(m.Address) }) {
+	if slices.ContainsFunc(e.Members, func(m Member) bool { return !e.shouldHaveMemberAt(m.Address) }) {
 		// A member is still being removed. Wait for that before the next change.
 		return now
 	}
@@ -132,7 +132,7 @@ func (s observedState) availableSlots(e *Ensemble) (slots []string) {
 	}
 	for _, o := range s.offeredSlots {
 		a := s.answers[o]
-		if a == nil || a.Member != nil || e.wantsMemberAt(o) {
+		if a == nil || a.Member != nil || e.shouldHaveMemberAt(o) {
 			continue
 		}
 		if r := a.Record; r != nil && r.Ensemble != 0 && r.Ensemble != e.ID && !slices.Contains(e.Ancestors, r.Ensemble) {

@@ -150,7 +150,7 @@ func (c *cluster) situation() observedState {
 		members := c.membersAt(address)
 		switch {
 		case !up:
-			if c.long[i] && c.wantsMemberAt(address) {
+			if c.long[i] && c.shouldHaveMemberAt(address) {
 				s.lostSlots = append(s.lostSlots, address)
 			}
 			continue
@@ -181,7 +181,7 @@ func (c *cluster) majority() (bool, int) {
 // follow changes the members as wanted, as next does.
 func (c *cluster) follow(t *rapid.T) {
 	for i, up := range c.up {
-		if address := machineAddress(i); up && c.wantsMemberAt(address) && len(c.membersAt(address)) == 0 {
+		if address := machineAddress(i); up && c.shouldHaveMemberAt(address) && len(c.membersAt(address)) == 0 {
 			c.Members = append(c.Members, learner(ID(i+1), address))
 		}
 	}
@@ -260,7 +260,7 @@ func (c *cluster) settle(t *rapid.T) {
 				c.Wanted = append(c.Wanted, a)
 			}
 		}
-		removed := slices.DeleteFunc(slices.Clone(before), c.wantsVoterAt)
+		removed := slices.DeleteFunc(slices.Clone(before), c.shouldHaveVoterAt)
 		if len(removed) > 1 || len(added) > 2 || len(added) > 1 && len(removed) > 0 {
 			t.Fatalf("%s became %s in one change", before, c.Wanted)
 		}

@@ -81,10 +81,10 @@ type Member struct {
 
 const recordFile = "record"
 
-// readRecord returns the membership file in dir, or nil if there is none. If the file is unreadable, readRecord returns
-// both the error and a Record with Permanent set: the file's existence shows that the slot has joined an ensemble, so
-// it must not found another.
-func readRecord(dir string) (*Record, error) {
+// readMembershipRecord returns the membership file in dir, or nil if there is none. If the file is unreadable,
+// readMembershipRecord returns both the error and a Record with Permanent set: the file's existence shows that the slot
+// has joined an ensemble, so it must not found another.
+func readMembershipRecord(dir string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(dir, recordFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -99,8 +99,8 @@ func readRecord(dir string) (*Record, error) {
 	return r, nil
 }
 
-// writeRecord atomically replaces the membership file in dir with r.
-func writeRecord(dir string, r Record) error {
+// writeMembershipRecord atomically replaces the membership file in dir with r.
+func writeMembershipRecord(dir string, r Record) error {
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err == nil {
 		err = files.Replace(filepath.Join(dir, recordFile), append(text, '\n'))

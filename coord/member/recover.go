@@ -92,7 +92,7 @@ func (c *Config) requireLocalSlots(ctx context.Context) ([]localSlot, error) {
 
 // hasStoredModelConfigs reports whether the ensemble stores the configuration of any model.
 func (s *Survey) hasStoredModelConfigs(ctx context.Context) (bool, error) {
-	c, err := connectToMembers(s.certs, votersWithQuorum(s.Answers, s.Ensemble.ID)...)
+	c, err := connectToMembers(s.certs, voterSlotsInTouchWithQuorum(s.Answers, s.Ensemble.ID)...)
 	if err != nil {
 		return false, err
 	}
@@ -109,7 +109,7 @@ func (s *Survey) hasStoredModelConfigs(ctx context.Context) (bool, error) {
 // knownEnsembleIDs returns the ids of all ensembles that s.Answers and the membership file in f mention.
 func (s *Survey) knownEnsembleIDs(f memberFolder) (ids []ID) {
 	records := []*Record{}
-	if r, _ := readRecord(string(f)); r != nil {
+	if r, _ := readMembershipRecord(string(f)); r != nil {
 		records = append(records, r)
 	}
 	for _, address := range s.Asked {
@@ -197,7 +197,7 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 		f, a := folderOf(dir, l.Slot), s.Answers[l.String()]
 		r := survivingMemberData{slot: l.Slot, isLocal: true, members: left[l.String()].members}
 		var err error
-		if r.record, err = readRecord(string(f)); err != nil {
+		if r.record, err = readMembershipRecord(string(f)); err != nil {
 			return nil, err
 		}
 		if !f.hasData() {
@@ -205,7 +205,7 @@ func (s *Survey) collectRemainingData(ctx context.Context, dir string, local []l
 		}
 		r.logEnd, err = readLastLogPosition(f.dataDir())
 		if err == nil && (a == nil || a.Member == nil) {
-			if err = checkStopped(f.dataDir()); err == nil {
+			if err = checkDatabaseNotInUse(f.dataDir()); err == nil {
 				r.members, err = readMembers(f.dataDir())
 			}
 		}
@@ -228,9 +228,9 @@ func (r survivingMemberData) isEnsembleSuperseded(bySlot map[string]survivingMem
 	return false
 }
 
-// hasMajorityWithData reports whether most voters of r's ensemble still have their data. bySlot has the remaining data
-// at each address.
-func (r survivingMemberData) hasMajorityWithData(bySlot map[string]survivingMemberData) bool {
+// mostVotersStillHaveData reports whether most voters of r's ensemble still have their data. bySlot has the remaining
+// data at each address.
+func (r survivingMemberData) mostVotersStillHaveData(bySlot map[string]survivingMemberData) bool {
 	voters, have := 0, 0
 	for _, m := range r.members {
 		if m.Learner {
@@ -284,7 +284,7 @@ func (s *Survey) chooseDataToRecover(bySlot map[string]survivingMemberData, dest
 	if where == "" {
 		return best, errors.New("no slot has any data left; restore a backup or a snapshot: jubatus cluster restore")
 	}
-	if best.hasMajorityWithData(bySlot) {
+	if best.mostVotersStillHaveData(bySlot) {
 		return best, errors.New("most members still have their data, and continue by themselves once they reach each other")
 	}
 	if !best.isLocal {

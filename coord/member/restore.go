@@ -86,7 +86,7 @@ func rebuildEnsemble(ctx context.Context, f memberFolder, slot Slot, source rebu
 	}
 	change := func(c *clientv3.Client) error {
 		if source.database != "" {
-			if err := clearLowWaterMarks(ctx, c); err != nil {
+			if err := clearModelLowWaterMarks(ctx, c); err != nil {
 				return err
 			}
 		}
@@ -98,7 +98,7 @@ func rebuildEnsemble(ctx context.Context, f memberFolder, slot Slot, source rebu
 	if err := restoreDatabase(database, filepath.Join(fresh, "etcd"), slot, r); err != nil {
 		return err
 	}
-	if err := writeRecord(fresh, r); err != nil {
+	if err := writeMembershipRecord(fresh, r); err != nil {
 		return err
 	}
 	if err := errors.Join(files.Give(fresh, string(f)), os.RemoveAll(f.path(replacementDir))); err != nil {
@@ -205,10 +205,10 @@ func writeEditedDatabase(ctx context.Context, dir string, slot Slot, r Record, f
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
-// clearLowWaterMarks clears every model's low-water mark. The mark says which updates a server's copy of the model must
-// contain before the server may start with that copy. A mark from a backup could require updates that only lost servers
-// had, so that no server could start.
-func clearLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
+// clearModelLowWaterMarks clears every model's low-water mark. The mark says which updates a server's copy of the model
+// must contain before the server may start with that copy. A mark from a backup could require updates that only lost
+// servers had, so that no server could start.
+func clearModelLowWaterMarks(ctx context.Context, c *clientv3.Client) error {
 	keys, err := c.Get(ctx, coord.Actors+"/", clientv3.WithPrefix(), clientv3.WithKeysOnly())
 	if err != nil {
 		return err
@@ -263,7 +263,7 @@ func resetEnsembleKeys(ctx context.Context, c *clientv3.Client, r Record) error 
 // installRestoredData replaces the etcd data in f by those in replacementDir, and reports whether there were any. If a
 // crash interrupts the replacement, the next call completes it.
 func (f memberFolder) installRestoredData(now time.Time) (bool, error) {
-	r, err := readRecord(f.path(replacementDir))
+	r, err := readMembershipRecord(f.path(replacementDir))
 	if r == nil || err != nil {
 		return false, err
 	}
@@ -278,7 +278,7 @@ func (f memberFolder) installRestoredData(now time.Time) (bool, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return false, fmt.Errorf("install new data: %w", err)
 	}
-	if err := writeRecord(string(f), *r); err != nil {
+	if err := writeMembershipRecord(string(f), *r); err != nil {
 		return false, err
 	}
 	if err := os.RemoveAll(f.path(replacementDir)); err != nil {

@@ -38,10 +38,10 @@ func (o *hostingError) Error() string {
 	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
 }
 
-// competeForLocalSlots finds the addresses at which this machine should host etcd members. For each address that is new
-// to h, it starts a goroutine that waits for the lock on the member's directory, and then hosts the member. The error
-// is a *hostingError if this process cannot write a member's directory.
-func (h *Host) competeForLocalSlots(ctx context.Context, config Config) (err error) {
+// startHostingLocalSlots finds the addresses at which this machine should host etcd members. For each address that is
+// new to h, it starts a goroutine that waits for the lock on the member's directory, and then hosts the member. The
+// error is a *hostingError if this process cannot write a member's directory.
+func (h *Host) startHostingLocalSlots(ctx context.Context, config Config) (err error) {
 	local, err := config.prepareLocalSlots(ctx)
 	if err != nil {
 		return err
@@ -68,10 +68,10 @@ func (h *Host) startCompetingForSlot(config Config, l localSlot) error {
 		certs: config.TLS, quota: config.Quota, defragmentAfter: config.defragmentAfter, insecure: config.Insecure, foundingRefused: h.foundingRefused,
 		targetVoters: config.Voters, replaceAfter: config.ReplaceAfter, ensembleClient: &h.client,
 	}
-	if err := s.folder.ensureLockable(); err != nil {
+	if err := s.folder.checkLockFileAccess(); err != nil {
 		return err
 	}
-	r, _ := readRecord(string(s.folder))
+	r, _ := readMembershipRecord(string(s.folder))
 	switch {
 	case config.TLS == nil && r != nil && r.Encrypted:
 		return fmt.Errorf("%s: %w", l, errUnencrypted)
@@ -92,7 +92,7 @@ func (h *Host) startCompetingForSlot(config Config, l localSlot) error {
 	return nil
 }
 
-// searchForSlots repeats competeForLocalSlots until it has succeeded with at least one slot. err is the result of the
+// searchForSlots repeats startHostingLocalSlots until it has succeeded with at least one slot. err is the result of the
 // first attempt. Meanwhile, it publishes any failure below unhostedPath.
 func (h *Host) searchForSlots(config Config, err error) {
 	// The first attempt has already logged the host names that cannot be resolved, so do not repeat that.
@@ -105,7 +105,7 @@ func (h *Host) searchForSlots(config Config, err error) {
 	}()
 	node := fmt.Sprintf("%s/%x_%d", unhostedPath, time.Now().UnixNano(), os.Getpid())
 	for pause := minSearchPause; ; pause = min(2*pause, maxSearchPause) {
-		reason := h.updateHostingFailure(config, err)
+		reason := h.recordHostingOutcome(config, err)
 		if c := h.client.Load(); c != nil && presence == nil && reason != "" {
 			presence = coord.NewPresence(c, h.logger)
 		}
@@ -124,14 +124,14 @@ func (h *Host) searchForSlots(config Config, err error) {
 			return
 		case <-time.After(pause):
 		}
-		err = h.competeForLocalSlots(h.ctx, config)
+		err = h.startHostingLocalSlots(h.ctx, config)
 	}
 }
 
-// updateHostingFailure stores in h.hostingFailure why an etcd member of this machine cannot be hosted, and returns that
-// reason, or "" if there is no failure. err is the result of competeForLocalSlots. A lack of permission for a member's
-// directory does not count as a failure if another user's process already hosts that member.
-func (h *Host) updateHostingFailure(config Config, err error) (reason string) {
+// recordHostingOutcome stores in h.hostingFailure why an etcd member of this machine cannot be hosted, and returns that
+// reason, or "" if there is no failure. err is the result of startHostingLocalSlots. A lack of permission for a
+// member's directory does not count as a failure if another user's process already hosts that member.
+func (h *Host) recordHostingOutcome(config Config, err error) (reason string) {
 	var o *hostingError
 	switch {
 	case err == nil:

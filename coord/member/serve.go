@@ -33,8 +33,8 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s observedState) (progr
 		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self)
 		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}
-	if updated := recordUpdatedFromStatus(*s.record, m); !equalRecords(updated, written) {
-		return true, writeRecord(string(h.folder), updated)
+	if updated := recordWithEnsembleState(*s.record, m); !isRecordUnchanged(updated, written) {
+		return true, writeMembershipRecord(string(h.folder), updated)
 	}
 	t := nextMaintenanceTask(s)
 	if t.taskKind == taskNone {
@@ -47,7 +47,7 @@ func (h *slotHost) maintainEnsemble(ctx context.Context, s observedState) (progr
 	if t.taskKind == taskMakePermanent {
 		r := *s.record
 		r.Permanent = true
-		return true, writeRecord(string(h.folder), r)
+		return true, writeMembershipRecord(string(h.folder), r)
 	}
 	return true, h.performTask(ctx, s, t)
 }
@@ -74,24 +74,24 @@ func (h *slotHost) performTask(ctx context.Context, s observedState, t maintenan
 	defer cancel()
 	switch t.taskKind {
 	case taskInitDesiredVoters:
-		err = c.setDesiredVoters(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
+		err = c.compareAndSwapDesiredVoters(ctx, nil, s.record.Wanted, clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
 	case taskStoreMembersAsDesired:
 		var wanted []string
 		for _, m := range e.Members {
 			wanted = append(wanted, m.Address)
 		}
-		err = c.setDesiredVoters(ctx, nil, parseAndSortAddresses(wanted),
+		err = c.compareAndSwapDesiredVoters(ctx, nil, parseAndSortAddresses(wanted),
 			clientv3.OpPut(openKey, "1"), clientv3.OpPut(etcd.AncestorsKey, e.ID.String()))
 	case taskUpdateLocalAddress:
 		if err = c.moveMember(ctx, t.member, s.record.Address, h.Slot, e.Encrypted); err == nil {
 			r := *s.record
 			r.Address = s.self
-			err = writeRecord(string(h.folder), r)
+			err = writeMembershipRecord(string(h.folder), r)
 		}
 	case taskCorrectPeerAddress:
 		_, err = c.MemberUpdate(ctx, uint64(t.member), []string{peerURL(t.peerAddr, e.Encrypted)})
 	case taskConfirmPermanent:
-		_, err = c.commit(ctx, nil, clientv3.OpPut(confirmedKeys+t.member.String(), s.self))
+		_, err = c.commitWritesIf(ctx, nil, clientv3.OpPut(confirmedKeys+t.member.String(), s.self))
 	case taskEnableWrites:
 		if err = c.enableWritesIfAllJoined(ctx, e); err == nil {
 			h.logger.Info("the cluster's coordination is complete", "slots", joinAddresses(e.Wanted))

@@ -97,7 +97,7 @@ func (w *world) change() {
 		panic(err)
 	}
 	add, remove := []string{slot.String()}, []string(nil)
-	if s.Ensemble.wantsVoterAt(slot.String()) {
+	if s.Ensemble.shouldHaveVoterAt(slot.String()) {
 		add, remove = remove, add
 	}
 	wanted, err := s.planChange(add, remove)
@@ -187,7 +187,7 @@ func (w *world) recoverOn(s *simSlot) {
 	if now.Wanted == nil {
 		now.Wanted = s.record.Wanted
 	}
-	if !now.wantsVoterAt(s.address) {
+	if !now.shouldHaveVoterAt(s.address) {
 		now.Wanted = parseAndSortAddresses(append(slices.Clone(now.Wanted), s.address))
 	}
 	for _, o := range w.slots {

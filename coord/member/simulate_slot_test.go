@@ -132,7 +132,7 @@ func (w *world) look(s *simSlot) {
 		})
 	}
 	s.todo = append(s.todo, func() {
-		if s.failures >= maxMemberFailures && now.damageReason == "" && now.record != nil && now.hasQuorumWithoutLocalMember() {
+		if s.failures >= maxMemberFailures && now.damageReason == "" && now.record != nil && now.otherVotersFormQuorum() {
 			now.damageReason = "the member ended again and again"
 		}
 		w.findLost(s, &now)
@@ -158,7 +158,7 @@ func (w *world) findLost(s *simSlot, now *observedState) {
 		return
 	}
 	now.targetVoters = w.voters
-	s.down = now.downSinceBySlot(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
+	s.down = now.updatedDownSinceTimes(&own.Member.Ensemble, s.down, time.Unix(int64(w.clock), 0))
 	for _, address := range sortedKeys(s.down) {
 		if int64(w.clock)-s.down[address].Unix() >= int64(w.patience) {
 			now.lostSlots = append(now.lostSlots, address)
@@ -324,7 +324,7 @@ func (w *world) serve(s *simSlot, now observedState) {
 	if m.Ensemble.Serves {
 		s.failures = 0
 	}
-	if updated := recordUpdatedFromStatus(*now.record, m); !equalRecords(updated, now.record) {
+	if updated := recordWithEnsembleState(*now.record, m); !isRecordUnchanged(updated, now.record) {
 		s.record = &updated
 		return
 	}

@@ -209,7 +209,7 @@ func (w *world) complete() bool {
 		now := e.now()
 		return now.Open && w.placed(now) && len(now.Members) == len(now.desiredMemberSlots()) && !slices.ContainsFunc(now.Members, func(m Member) bool {
 			s := w.at(m.Address)
-			return m.Learner == now.wantsVoterAt(m.Address) || s.member != up || s.data.member != m.ID || !s.record.Permanent
+			return m.Learner == now.shouldHaveVoterAt(m.Address) || s.member != up || s.data.member != m.ID || !s.record.Permanent
 		})
 	})
 }
@@ -222,7 +222,7 @@ func (w *world) placed(e *Ensemble) bool {
 	}
 	machines := 0
 	for _, s := range w.slots {
-		if e.wantsVoterAt(s.address) || !s.withdrawn {
+		if e.shouldHaveVoterAt(s.address) || !s.withdrawn {
 			machines++
 		}
 	}
@@ -272,7 +272,7 @@ func (w *world) checkOpening(e *simEnsemble) {
 			if o == e || s.saw&(1<<o.opened) == 0 || o.opened == 0 || slices.Contains(e.now().Ancestors, o.id) {
 				continue
 			}
-			if e.now().wantsVoterAt(s.address) {
+			if e.now().shouldHaveVoterAt(s.address) {
 				w.fail("ensemble %s gives the ids of %s again, to which %s belonged", e.id, o.id, s.address)
 			}
 			w.hopeless, w.over = 1, true

@@ -164,7 +164,7 @@ func (h *slotHost) lockAndHost(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, h.lock.file.Close()) }()
-	if r, _ := readRecord(string(h.folder)); r != nil && r.Encrypted && h.certs == nil {
+	if r, _ := readMembershipRecord(string(h.folder)); r != nil && r.Encrypted && h.certs == nil {
 		// The ensemble has switched to TLS since this process started, and this process has no certificates.
 		return errUnencrypted
 	}
@@ -245,9 +245,9 @@ func (h *slotHost) startStatusServer() error {
 	mux.Handle("GET "+slotPath, newSlotStateHandler(h.folder, func(context.Context) Answer {
 		h.stateRequested.Store(true)
 
-		// The error can be ignored. For an unreadable file, readRecord returns a Record which claims that the slot has
-		// joined an ensemble for good. That keeps the other slots from founding a second one.
-		record, _ := readRecord(string(h.folder))
+		// The error can be ignored. For an unreadable file, readMembershipRecord returns a Record which claims that the
+		// slot has joined an ensemble for good. That keeps the other slots from founding a second one.
+		record, _ := readMembershipRecord(string(h.folder))
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return Answer{
@@ -284,7 +284,7 @@ var errUnencrypted = errors.New("the ensemble accepts only processes with certif
 
 // isEncrypted reports whether the local member belongs to an encrypted ensemble, or will found one.
 func (h *slotHost) isEncrypted() bool {
-	r, err := readRecord(string(h.folder))
+	r, err := readMembershipRecord(string(h.folder))
 	if r == nil {
 		return !h.insecure
 	}
@@ -311,7 +311,7 @@ func (h *slotHost) installRestoredData() (bool, error) {
 func (h *slotHost) observeState(ctx context.Context) observedState {
 	s := observedState{self: h.String(), initialSlots: h.initialSlots, hasData: h.child != nil || h.folder.hasData(), damageReason: h.damageReason}
 	var err error
-	if s.record, err = readRecord(string(h.folder)); err != nil {
+	if s.record, err = readMembershipRecord(string(h.folder)); err != nil {
 		h.logger.Warn("the slot counts as one that has joined an ensemble", "error", err)
 	}
 	others := slices.Concat(h.initialSlots, h.seenSlots)
@@ -339,7 +339,7 @@ func (h *slotHost) observeState(ctx context.Context) observedState {
 	if a := own[s.self]; a != nil {
 		s.answers[s.self] = a
 	}
-	if h.memberFailures >= maxMemberFailures && s.damageReason == "" && s.record != nil && s.hasQuorumWithoutLocalMember() {
+	if h.memberFailures >= maxMemberFailures && s.damageReason == "" && s.record != nil && s.otherVotersFormQuorum() {
 		s.damageReason = fmt.Sprintf("the member ended %d times", h.memberFailures)
 	}
 	h.addMemberSelectionInputs(ctx, &s)
@@ -396,7 +396,7 @@ func (h *slotHost) decideAndApplyMemberAction(ctx context.Context, s observedSta
 			}
 		}
 		h.logger.Info("forgetting an ensemble that never opened", "ensemble", s.record.Ensemble, "reason", next.reason)
-		return true, h.folder.discardMembership(time.Now())
+		return true, h.folder.resetToNeverJoined(time.Now())
 	case actionStayClient:
 		h.pausedUntil = time.Now().Add(unwantedSlotPause + rand.N(unwantedSlotPause))
 	case actionWait:

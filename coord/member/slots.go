@@ -37,8 +37,8 @@ func (s Slot) String() string {
 	return s.Addr() + "/" + strconv.Itoa(s.PeerPort)
 }
 
-// dirName returns the name of the slot's directory.
-func (s Slot) dirName() string {
+// memberFolderName returns the name of the slot's directory.
+func (s Slot) memberFolderName() string {
 	return strings.ReplaceAll(s.Host, ":", "-") + "_" + strconv.Itoa(s.Port)
 }
 

@@ -135,8 +135,8 @@ func FuzzParseSlots(f *testing.F) {
 			t.Errorf("%q became %v, then %v, %v", list, slots, again, err)
 		}
 		for _, s := range slots {
-			if strings.ContainsAny(s.dirName(), "/\x00") || s.dirName() == "" {
-				t.Errorf("%q: folder %q", list, s.dirName())
+			if strings.ContainsAny(s.memberFolderName(), "/\x00") || s.memberFolderName() == "" {
+				t.Errorf("%q: folder %q", list, s.memberFolderName())
 			}
 		}
 	})
@@ -292,24 +292,24 @@ func TestFolder(t *testing.T) {
 
 func TestRecord(t *testing.T) {
 	f := memberFolder(t.TempDir())
-	if r, err := readRecord(string(f)); r != nil || err != nil {
+	if r, err := readMembershipRecord(string(f)); r != nil || err != nil {
 		t.Errorf("without a record: %+v, %v", r, err)
 	}
 	want := Record{
 		Permanent: true, Ensemble: 0xabc, Member: 1<<63 + 5, Token: "t", Founder: "a:1", Address: "b:1",
 		Wanted: []string{"a:1", "b:1"}, Members: []Member{{ID: 7, Address: "a:1", Peer: "a:2", Learner: true}}, Ancestors: []ID{1, 2},
 	}
-	if err := writeRecord(string(f), want); err != nil {
+	if err := writeMembershipRecord(string(f), want); err != nil {
 		t.Fatal(err)
 	}
-	got, err := readRecord(string(f))
+	got, err := readMembershipRecord(string(f))
 	if diff := cmp.Diff(&want, got); diff != "" || err != nil {
 		t.Errorf("%v\n%s", err, diff)
 	}
 	if err := os.WriteFile(f.path(recordFile), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := readRecord(string(f)); err == nil || r == nil || !r.Permanent {
+	if r, err := readMembershipRecord(string(f)); err == nil || r == nil || !r.Permanent {
 		t.Errorf("damaged: %+v, %v", r, err)
 	}
 }
@@ -325,7 +325,7 @@ func TestClaim(t *testing.T) {
 		if err := os.MkdirAll(string(f), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := writeRecord(string(f), Record{Permanent: true, Address: s.String()}); err != nil {
+		if err := writeMembershipRecord(string(f), Record{Permanent: true, Address: s.String()}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -344,14 +344,14 @@ func TestClaim(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if r, err := readRecord(string(folderOf(dir, now))); moved.Load() != 1 || r == nil || r.Address != old.String() || err != nil {
+	if r, err := readMembershipRecord(string(folderOf(dir, now))); moved.Load() != 1 || r == nil || r.Address != old.String() || err != nil {
 		t.Errorf("moved %d times, record %+v, %v", moved.Load(), r, err)
 	}
 	// Further slots are new, and those of present addresses stay.
 	if from, err := createOrAdoptFolder(t.Context(), dir, other, ours); from != "" || err != nil {
 		t.Errorf("took %q, %v", from, err)
 	}
-	if r, err := readRecord(string(folderOf(dir, kept))); r == nil || err != nil {
+	if r, err := readMembershipRecord(string(folderOf(dir, kept))); r == nil || err != nil {
 		t.Errorf("a slot of a present address has gone: %v", err)
 	}
 }

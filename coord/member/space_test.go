@@ -90,7 +90,7 @@ func TestAddsData(t *testing.T) {
 		{txn(del), false},
 		{txn(&pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: txn(put)}}), true},
 	} {
-		if got := addsData(test.req); got != test.want {
+		if got := mayAddData(test.req); got != test.want {
 			t.Errorf("%T %v: %v", test.req, test.req, got)
 		}
 	}
@@ -101,20 +101,20 @@ func TestAddsData(t *testing.T) {
 func TestWriters(t *testing.T) {
 	var w writeLimiter
 	one, other := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	if err := w.wait(t.Context(), one, writeBurst); err != nil {
+	if err := w.waitForWriteAllowance(t.Context(), one, writeBurst); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.wait(t.Context(), one, 2*writeRate); err == nil {
+	if err := w.waitForWriteAllowance(t.Context(), one, 2*writeRate); err == nil {
 		t.Error("a host that has just written much may continue at once")
 	}
-	if err := w.wait(t.Context(), one, 100); err != nil {
+	if err := w.waitForWriteAllowance(t.Context(), one, 100); err != nil {
 		t.Errorf("a small write: %v", err)
 	}
-	if err := w.wait(t.Context(), other, writeBurst); err != nil {
+	if err := w.waitForWriteAllowance(t.Context(), other, writeBurst); err != nil {
 		t.Errorf("another host: %v", err)
 	}
 	for i := range 2 * maxTrackedHosts {
-		w.limiterFor(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}))
+		w.rateLimiterForHost(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}))
 	}
 	if len(w.hosts) > maxTrackedHosts {
 		t.Errorf("%d hosts are remembered", len(w.hosts))

@@ -51,8 +51,8 @@ func (s *stallDetector) run(ctx context.Context, dir string) {
 	}
 }
 
-// isHung reports whether the disk probe in progress has taken longer than diskProbeTimeout.
-func (s *stallDetector) isHung() bool {
+// isDiskProbeOverdue reports whether the disk probe in progress has taken longer than diskProbeTimeout.
+func (s *stallDetector) isDiskProbeOverdue() bool {
 	began := s.probeBegan.Load()
 	return began != nil && time.Since(*began) >= diskProbeTimeout
 }

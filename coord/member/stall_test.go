@@ -15,7 +15,7 @@ func TestStallLastsWhileAProbeIsOverdue(t *testing.T) {
 		after := func(d time.Duration, when string, want bool) {
 			t.Helper()
 			time.Sleep(d)
-			if got := s.isHung(); got != want {
+			if got := s.isDiskProbeOverdue(); got != want {
 				t.Errorf("%s: hangs is %t", when, got)
 			}
 		}

@@ -75,7 +75,7 @@ func (h *slotHost) bootstrapEnsemble() error {
 
 	// Write the membership file before starting the member. Otherwise, after a crash in between, the slot would count
 	// as one that never joined an ensemble.
-	if err := writeRecord(string(h.folder), r); err != nil {
+	if err := writeMembershipRecord(string(h.folder), r); err != nil {
 		return err
 	}
 	h.logger.Info("founding the cluster's coordination", "slots", joinAddresses(h.initialSlots))
@@ -91,7 +91,7 @@ func (h *slotHost) warnOfDataAtOtherAddress() {
 	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid
 	for _, name := range names {
 		other := filepath.Join(dir, name)
-		if r, _ := readRecord(other); r != nil && r.Permanent {
+		if r, _ := readMembershipRecord(other); r != nil && r.Permanent {
 			h.logger.Warn("this is a new, empty cluster, although the machine has the data of one at another address. "+
 				"To continue that one, stop all processes, and replace the new directory with the other", "new", h.folder, "other", other)
 		}
@@ -116,7 +116,7 @@ func (h *slotHost) joinEnsemble(ctx context.Context, s observedState, e *Ensembl
 			r.Token, r.Founder = a.Record.Token, a.Record.Founder
 		}
 	}
-	if err := writeRecord(string(h.folder), r); err != nil {
+	if err := writeMembershipRecord(string(h.folder), r); err != nil {
 		return err
 	}
 	h.logger.Info("joining the cluster's coordination", "ensemble", e.ID, "member", id)

@@ -87,7 +87,7 @@ func (u *spaceReclaimer) close() {
 	u.stop()
 	u.wg.Wait()
 
-	// Wait for a compaction that makeRoom may have begun, because it uses the client.
+	// Wait for a compaction that tryMakeRoomForWrite may have begun, because it uses the client.
 	u.compactionMu.Lock()
 	defer u.compactionMu.Unlock()
 
@@ -100,15 +100,15 @@ func (u *spaceReclaimer) usage() databaseUsage {
 	return databaseUsage{quota: u.quota, size: b.Size(), inUse: b.SizeInUse(), inUseAfterCompaction: u.inUseAfterCompaction.Load()}
 }
 
-// makeRoom reports whether the quota has room for a write of the given size in bytes. It first deletes old revisions if
-// that is necessary.
-func (u *spaceReclaimer) makeRoom(ctx context.Context, write int) bool {
+// tryMakeRoomForWrite reports whether the quota has room for a write of the given size in bytes. It first deletes old
+// revisions if that is necessary.
+func (u *spaceReclaimer) tryMakeRoomForWrite(ctx context.Context, write int) bool {
 	hasRoom := func(s databaseUsage) bool { return s.hasRoomFor(write) }
 	if s := u.usage(); write > maxSmallWriteBytes && s.inUse >= s.quota/2 {
 		// Commit first, because the usage does not include uncommitted writes.
 		u.server.Backend().ForceCommit()
 	}
-	if err := u.compactUnlessEnoughSpace(ctx, hasRoom, true); err != nil {
+	if err := u.compactIfShortOfSpace(ctx, hasRoom, true); err != nil {
 		u.logger.Warn("the member could not delete old revisions", "error", err)
 	}
 	return hasRoom(u.usage())
@@ -155,7 +155,7 @@ func (u *spaceReclaimer) freeSpace(ctx context.Context) error {
 			return err
 		}
 		// Compact ahead of need, so that writes do not have to wait for it.
-		if err := u.compactUnlessEnoughSpace(ctx, func(s databaseUsage) bool { return !s.needsCompaction(periodicCheckDue) }, false); err != nil {
+		if err := u.compactIfShortOfSpace(ctx, func(s databaseUsage) bool { return !s.needsCompaction(periodicCheckDue) }, false); err != nil {
 			return err
 		}
 	}
@@ -208,14 +208,14 @@ func (u *spaceReclaimer) padRaftLog(ctx context.Context, n int) {
 	wg.Wait()
 }
 
-// compactUnlessEnoughSpace deletes the old revisions in all members, unless the function enough reports true for the
+// compactIfShortOfSpace deletes the old revisions in all members, unless the function enough reports true for the
 // current usage. It then waits briefly for the space to become free in this member.
 //
 // forWrite says that a write is waiting for the space. If it is set and the compaction does not free enough, further
 // compactions are suspended for a while. A precautionary compaction, for which forWrite is false, must not suspend
 // them. It can miss its goal merely because of concurrent writes, and writes would then be refused although another
 // compaction could make room for them.
-func (u *spaceReclaimer) compactUnlessEnoughSpace(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
+func (u *spaceReclaimer) compactIfShortOfSpace(ctx context.Context, enough func(databaseUsage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
 	}

@@ -36,15 +36,15 @@ var adjustableKeys = map[string][]string{
 // The adjustable parameters and keys may change. So may the column declarations, which "jubatus learn" infers from its
 // input each time, and the options of the recommender "items".
 func modelStaysValid(typ string, before, after *config.Value) bool {
-	p, a := fixedConfigParts(typ, before)
-	q, b := fixedConfigParts(typ, after)
+	p, a := nonAdjustableConfigParts(typ, before)
+	q, b := nonAdjustableConfigParts(typ, after)
 	return config.Equal(p, q) && config.Equal(a, b) && declared.Compatible(before, after)
 }
 
-// fixedConfigParts returns the parts of the configuration c that must not change while a model is kept. parameter has
-// those under the key "parameter", and rest has all others. Neither includes "columns", which callers compare
-// separately.
-func fixedConfigParts(typ string, c *config.Value) (parameter, rest *config.Value) {
+// nonAdjustableConfigParts returns the parts of the configuration c that must not change while a model is kept.
+// parameter has those under the key "parameter", and rest has all others. Neither includes "columns", which callers
+// compare separately.
+func nonAdjustableConfigParts(typ string, c *config.Value) (parameter, rest *config.Value) {
 	c = itemsconfig.Without(c).Without("columns")
 	parameter, _ = c.Member("parameter")
 	for _, name := range adjustableParameters[typ] {
@@ -60,8 +60,8 @@ func fixedConfigParts(typ string, c *config.Value) (parameter, rest *config.Valu
 // Conflicts returns the keys whose change from before to after makes a model of type typ invalid, such as "method" or
 // "parameter.hash_num".
 func Conflicts(typ string, before, after *config.Value) []string {
-	p, a := fixedConfigParts(typ, before)
-	q, b := fixedConfigParts(typ, after)
+	p, a := nonAdjustableConfigParts(typ, before)
+	q, b := nonAdjustableConfigParts(typ, after)
 
 	keys := difference.Keys(a, b)
 	for _, key := range difference.Keys(p, q) {

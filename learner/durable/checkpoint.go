@@ -36,7 +36,7 @@ type snapshot struct {
 // rotateJournalAndCopyModel starts a new segment of the journal, and copies the model as of that point. The caller
 // keeps updates out by shutting the gate.
 func (c *checkpointer) rotateJournalAndCopyModel(m memoryUsage) (snapshot, error) {
-	x, err := c.rec.rotateJournal(c.last.Load().nextRecord)
+	x, err := c.rec.rotateJournalForCheckpoint(c.last.Load().nextRecord)
 	if err != nil {
 		return snapshot{}, err
 	}
@@ -61,7 +61,7 @@ func (c *checkpointer) copyModel(x checkpointInfo, m memoryUsage) (s snapshot, e
 	c.Model.RLock()
 	defer c.Model.RUnlock()
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
-	s.state = engine.AppendState(o.append(nil), c.Engine)
+	s.state = engine.AppendState(o.appendEncoded(nil), c.Engine)
 	s.model = c.Engine.Pack(b)
 	s.config = c.rec.declarations.Present().Text
 	s.size, s.mixedChanges, s.updatePause = int64(len(s.model)+len(s.state)), o.Shared.Changes, x.updatePause+time.Since(s.start)
@@ -92,13 +92,13 @@ func (c *checkpointer) writeSnapshot(s snapshot) error {
 // of the journal that are no longer needed.
 func (c *checkpointer) setLastCheckpointAndPrune(x checkpointInfo) {
 	if last := c.last.Load(); last != nil {
-		x.computeGrowthPerJournalByte(last)
+		x.updateGrowthPerJournalByte(last)
 		x.inAllCheckpoints = x.mixedChanges.Intersection(last.mixedChanges)
 	}
 	c.last.Store(&x)
 	oldest, err := checkpoint.Keep(c.Dir, keptCheckpoints)
 	if err == nil {
-		oldest, err = c.rec.firstNeededRecord(oldest, x.inAllCheckpoints)
+		oldest, err = c.rec.firstRecordToKeep(oldest, x.inAllCheckpoints)
 	}
 	if err == nil {
 		err = journal.RemoveBefore(c.Dir, oldest)
@@ -113,14 +113,14 @@ func (c *checkpointer) setLastCheckpointAndPrune(x checkpointInfo) {
 // that follow this one. The caller must have shut the gate to block updates.
 func (c *checkpointer) checkpointUnjournaledModel() error {
 	stats := c.rec.journal.Stats()
-	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary()}, memoryAtLastGC())
+	s, err := c.copyModel(checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.startNextCheckpointInterval()}, memoryAtLastGC())
 	if err == nil {
 		err = c.writeSnapshot(s)
 	}
 	if err == nil {
 		err = c.rec.journal.Skip()
 	}
-	return c.rec.setUnsavedModelError(err)
+	return c.rec.setChangeRefusalReason(err)
 }
 
 // writeCheckpointAt writes a checkpoint of the present model, which must contain all changes before record number next.
@@ -162,8 +162,8 @@ func (c *checkpointer) loadCheckpoint(next uint64, other string) (cluster string
 			c.Model.Lock()
 			defer c.Model.Unlock()
 			rest := mpack.NewReader(state)
-			if err = o.read(&rest); err == nil {
-				c.rec.installModelVersion(commit, o.Shared, o.epochStart)
+			if err = o.decodeFrom(&rest); err == nil {
+				c.rec.installModelAndVersion(commit, o.Shared, o.epochStart)
 				c.rec.declarations.Use(learned)
 				err = engine.ReadState(&rest, c.Engine)
 			}
@@ -215,13 +215,13 @@ type Origin struct {
 	epochStart uint64
 }
 
-func (o *Origin) append(b []byte) []byte {
+func (o *Origin) appendEncoded(b []byte) []byte {
 	b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), o.Cluster)
 	return o.Shared.Append(mpack.AppendUint(mpack.AppendBool(b, o.Foreign), o.epochStart))
 }
 
-// read decodes o from the beginning of a checkpoint's state, and leaves r at the engine's state, which follows.
-func (o *Origin) read(r *mpack.Reader) error {
+// decodeFrom decodes o from the beginning of a checkpoint's state, and leaves r at the engine's state, which follows.
+func (o *Origin) decodeFrom(r *mpack.Reader) error {
 	d := mpack.Decode(r)
 	d.Tuple(&o.Cluster, &o.Foreign, &o.epochStart, o.Shared.Read)
 	return d.Err()
@@ -232,7 +232,7 @@ func ReadOrigin(dir string, next uint64) (o Origin, err error) {
 	state, err := checkpoint.State(dir, next)
 	if err == nil {
 		r := mpack.NewReader(state)
-		err = o.read(&r)
+		err = o.decodeFrom(&r)
 	}
 	if err != nil {
 		return o, fmt.Errorf("read the state of checkpoint %d in %s: %w", next, dir, err)

@@ -23,7 +23,7 @@ func TestDue(t *testing.T) {
 		{name: "calls have just waited", age: time.Second, paused: time.Second, records: 5, grown: checkpointBytes},
 	} {
 		last := checkpointInfo{nextRecord: 7, journalBytes: 900, at: time.Unix(1000, 0), updatePause: c.paused, size: c.size}
-		if got := last.isDue(last.at.Add(c.age), checkpointPeriod, last.nextRecord+c.records, last.journalBytes+c.grown, c.mixed); got != c.want {
+		if got := last.isNextCheckpointDue(last.at.Add(c.age), checkpointPeriod, last.nextRecord+c.records, last.journalBytes+c.grown, c.mixed); got != c.want {
 			t.Errorf("%s: due is %v", c.name, got)
 		}
 	}

@@ -93,9 +93,10 @@ const (
 	memoryRetryPeriod = time.Minute
 )
 
-// isDue reports whether it is time for the checkpoint after c. next is the number of the journal's next record, and
-// written is the total number of bytes written to the journal. changed is set if MIX has changed the model since c.
-func (c *checkpointInfo) isDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
+// isNextCheckpointDue reports whether it is time for the checkpoint after c. next is the number of the journal's next
+// record, and written is the total number of bytes written to the journal. changed is set if MIX has changed the model
+// since c.
+func (c *checkpointInfo) isNextCheckpointDue(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
 	age, grown := now.Sub(c.at), written-c.journalBytes
 	long := (grown >= checkpointBytes || next >= c.nextRecord+checkpointRecords) && grown >= c.size
 	outdated := next > c.nextRecord || changed
@@ -150,7 +151,7 @@ func (c *checkpointer) runWorker(ctx context.Context) {
 			if now.Before(retry) || !c.shouldWriteCheckpoint(now) {
 				continue
 			}
-			if err := c.writeNextCheckpoint(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
+			if err := c.chooseWriterAndCheckpoint(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
 				c.Log.Error("no checkpoint was written: " + err.Error())
 				retry = now.Add(retryPeriod)
 				if errors.Is(err, errNoMemoryForCopy) {
@@ -182,7 +183,7 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 // path.
 func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
 	if !c.isLastCheckpointCurrent() {
-		if err := c.writeNextCheckpoint(ctx, true); err != nil {
+		if err := c.chooseWriterAndCheckpoint(ctx, true); err != nil {
 			return err
 		}
 	}
@@ -202,10 +203,10 @@ func (c *checkpointer) isLastCheckpointCurrent() bool {
 // shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.isModelUnjournaled() || last.isDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
+	if c.rec.isModelUnjournaled() || last.isNextCheckpointDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
 		return true
 	}
-	return last.isDue(now, 0, stats.Next, stats.Bytes, false) &&
+	return last.isNextCheckpointDue(now, 0, stats.Next, stats.Bytes, false) &&
 		last.isNextCheckpointNearMemoryLimit(stats.Bytes, memoryAtLastGC()) && last.isNextCheckpointNearMemoryLimit(stats.Bytes, measureMemory())
 }
 
@@ -254,7 +255,7 @@ func (c *checkpointer) flushAndRunWithoutUpdates(ctx context.Context, do func() 
 // rotateJournal begins a new segment of the journal, and returns the description of a checkpoint that would have all
 // changes before that segment. It does not write that checkpoint.
 func (c *checkpointer) rotateJournal(ctx context.Context) (x checkpointInfo, err error) {
-	err = c.flushAndRunWithoutUpdates(ctx, func() (err error) { x, err = c.rec.rotateJournal(c.last.Load().nextRecord); return err })
+	err = c.flushAndRunWithoutUpdates(ctx, func() (err error) { x, err = c.rec.rotateJournalForCheckpoint(c.last.Load().nextRecord); return err })
 	return x, err
 }
 
@@ -265,10 +266,10 @@ func (c *checkpointer) runExclusively(ctx context.Context, do func() error) erro
 	return c.rec.gate.runWhileShut(ctx, do)
 }
 
-// adoptAndCheckpoint calls adopt, which installs another server's model, while no checkpoint is being written and no
-// call changes the model. The journal cannot reproduce the new model, so it is copied at once, and written as a
+// adoptModelAndCheckpoint calls adopt, which installs another server's model, while no checkpoint is being written and
+// no call changes the model. The journal cannot reproduce the new model, so it is copied at once, and written as a
 // checkpoint in the background.
-func (c *checkpointer) adoptAndCheckpoint(ctx context.Context, adopt func() error) error {
+func (c *checkpointer) adoptModelAndCheckpoint(ctx context.Context, adopt func() error) error {
 	c.writeLock.Lock()
 	var s snapshot
 	var failed error

@@ -32,9 +32,9 @@ func (c *checkpointer) childProcessDir() string { return filepath.Join(c.Dir, "n
 
 var errModelReplaced = errors.New("another model was loaded")
 
-// writeNextCheckpoint writes the next checkpoint. If child is set, a large model's checkpoint is written by a child
-// process where possible.
-func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) error {
+// chooseWriterAndCheckpoint writes the next checkpoint. If child is set, a large model's checkpoint is written by a
+// child process where possible.
+func (c *checkpointer) chooseWriterAndCheckpoint(ctx context.Context, child bool) error {
 	last := c.last.Load()
 
 	// Check the disk space first, before calls have to wait or a process is started. If there is too little, also
@@ -47,7 +47,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 
 	// Let a MIX in progress finish first. The child process stops its replay at the start of an unfinished MIX, so its
 	// checkpoint might otherwise be no newer than the last one.
-	c.awaitMix(ctx)
+	c.awaitEndOfMix(ctx)
 
 	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
 	// Jubatus (Foreign) has no version, so this process must copy it.
@@ -62,7 +62,7 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 				return err
 			}
 			c.Log.Warn("calls wait while the model is copied, because another process could not write a checkpoint: " + err.Error())
-			c.awaitMix(ctx)
+			c.awaitEndOfMix(ctx)
 		}
 	}
 	c.writeLock.Lock()
@@ -79,10 +79,10 @@ func (c *checkpointer) writeNextCheckpoint(ctx context.Context, child bool) erro
 // maxMixWait is how long a checkpoint waits for a MIX to end.
 const maxMixWait = 30 * time.Second
 
-// awaitMix waits until the MIX in progress, if any, has ended, but at most for maxMixWait. A checkpoint does not record
-// which diff the server has sent. If it were made during a MIX, the result of that MIX could therefore not be replayed
-// on top of it.
-func (c *checkpointer) awaitMix(ctx context.Context) {
+// awaitEndOfMix waits until the MIX in progress, if any, has ended, but at most for maxMixWait. A checkpoint does not
+// record which diff the server has sent. If it were made during a MIX, the result of that MIX could therefore not be
+// replayed on top of it.
+func (c *checkpointer) awaitEndOfMix(ctx context.Context) {
 	limit := time.Now().Add(maxMixWait)
 	for c.rec.diffSent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.isModelUnjournaled() {
 		time.Sleep(10 * time.Millisecond)
@@ -94,7 +94,7 @@ func (c *checkpointer) awaitMix(ctx context.Context) {
 func (c *checkpointer) checkpointInChildProcess(ctx context.Context, last *checkpointInfo, m memoryUsage) error {
 	defer os.RemoveAll(c.childProcessDir()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
-	x, err := c.prepareChildProcessDir(ctx, last)
+	x, err := c.rotateJournalAndLinkForChild(ctx, last)
 	if err == nil {
 		err = c.runChildProcess(ctx, last)
 	}
@@ -106,8 +106,8 @@ func (c *checkpointer) checkpointInChildProcess(ctx context.Context, last *check
 }
 
 // adoptChildProcessCheckpoint verifies the checkpoint that the child process has written, and links it into the state
-// directory. x is the result of prepareChildProcessDir, last is the previous checkpoint, and start is when the work
-// began.
+// directory. x is the result of rotateJournalAndLinkForChild, last is the previous checkpoint, and start is when the
+// work began.
 func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *checkpointInfo, start time.Time) error {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
@@ -141,9 +141,9 @@ func (c *checkpointer) adoptChildProcessCheckpoint(x checkpointInfo, last *check
 	return err
 }
 
-// prepareChildProcessDir starts a new segment of the journal, and hard-links last, the previous checkpoint, and the
-// completed segments after it into childProcessDir. It returns the description of the checkpoint to be written.
-func (c *checkpointer) prepareChildProcessDir(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
+// rotateJournalAndLinkForChild starts a new segment of the journal, and hard-links last, the previous checkpoint, and
+// the completed segments after it into childProcessDir. It returns the description of the checkpoint to be written.
+func (c *checkpointer) rotateJournalAndLinkForChild(ctx context.Context, last *checkpointInfo) (x checkpointInfo, err error) {
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
 	if c.last.Load() != last {

@@ -41,7 +41,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 		"a small model":             {prepare: func(s *server) { s.pretend(func(c *checkpointInfo) { c.size = 1 }) }},
 		"no other process":          {prepare: func(s *server) { s.Checkpoint = nil }},
 		"a model of the original":   {prepare: func(s *server) { s.locked(func() { s.Shared.Foreign = true }) }},
-		"a model without a journal": {prepare: func(s *server) { _ = s.setUnsavedModelError(syscall.EIO) }},
+		"a model without a journal": {prepare: func(s *server) { _ = s.setChangeRefusalReason(syscall.EIO) }},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			asked := false
@@ -58,7 +58,7 @@ func TestWriterOfACheckpoint(t *testing.T) {
 			s.pretend(func(c *checkpointInfo) { c.size = large })
 			test.prepare(s)
 
-			succeed(t, s.writeNextCheckpoint(t.Context(), !test.arrays))
+			succeed(t, s.chooseWriterAndCheckpoint(t.Context(), !test.arrays))
 
 			if asked != test.asked || !s.isLastCheckpointCurrent() {
 				t.Errorf("another process is started: %t; the checkpoint is current: %t", asked, s.isLastCheckpointCurrent())
@@ -76,7 +76,7 @@ func TestOtherProcessIsStopped(t *testing.T) {
 	}{
 		"the server learns":        {func(s *server, _ *checkpointInfo) { s.push("b") }, false},
 		"another model is loaded":  {func(s *server, _ *checkpointInfo) { succeed(s.t, s.load("loaded")) }, true},
-		"the journal has ended":    {func(s *server, _ *checkpointInfo) { _ = s.setUnsavedModelError(syscall.EIO) }, true},
+		"the journal has ended":    {func(s *server, _ *checkpointInfo) { _ = s.setChangeRefusalReason(syscall.EIO) }, true},
 		"the journal grows faster": {func(_ *server, last *checkpointInfo) { last.journalBytes -= 2 * maxChildBacklog }, true},
 	} {
 		simulate(t, name, func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestNoProcessForAReplacedModel(t *testing.T) {
 	before := s.last.Load()
 	succeed(t, s.load("loaded"))
 
-	_, err := s.prepareChildProcessDir(t.Context(), before)
+	_, err := s.rotateJournalAndLinkForChild(t.Context(), before)
 	expectError(t, "part", err, errModelReplaced)
 	expectError(t, "adopt", s.checkpointer.adoptChildProcessCheckpoint(checkpointInfo{}, before, time.Now()), errModelReplaced)
 }
@@ -116,7 +116,7 @@ func TestCheckpointWaitsForMix(t *testing.T) {
 	for name, end := range map[string]func(s *server, cancel func()){
 		"the result arrives":    func(s *server, _ func()) { s.mix("+") },
 		"the result is overdue": func(*server, func()) { time.Sleep(maxMixWait) },
-		"the journal has ended": func(s *server, _ func()) { _ = s.setUnsavedModelError(syscall.EIO) },
+		"the journal has ended": func(s *server, _ func()) { _ = s.setChangeRefusalReason(syscall.EIO) },
 		"the server stops":      func(_ *server, cancel func()) { cancel() },
 	} {
 		simulate(t, name, func(t *testing.T) {
@@ -125,7 +125,7 @@ func TestCheckpointWaitsForMix(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 
-			written := background(func() error { return s.writeNextCheckpoint(ctx, false) })
+			written := background(func() error { return s.chooseWriterAndCheckpoint(ctx, false) })
 			if len(written) > 0 {
 				t.Fatal("the checkpoint is written in the middle of the MIX")
 			}
@@ -179,7 +179,7 @@ func TestNoCopyAfterAStop(t *testing.T) {
 	s.push("a")
 	s.pretend(func(c *checkpointInfo) { c.size = large })
 
-	expectError(t, "next", s.writeNextCheckpoint(ctx, true), context.Canceled)
+	expectError(t, "next", s.chooseWriterAndCheckpoint(ctx, true), context.Canceled)
 	s.expectCheckpoints("after the stop", 1)
 }
 

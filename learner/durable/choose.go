@@ -57,7 +57,7 @@ func (d *stateDirectory) chooseAndLock() error {
 	switch own {
 	case member.Foreign:
 		var to, until string
-		to, until, err = d.retire()
+		to, until, err = d.renameAsRetired()
 		if err == nil {
 			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". Its files stay " + until + ". " + d.recoveryAdviceText())
 			d.takeOverUnusedDir(false)
@@ -112,16 +112,16 @@ func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
 	for _, info := range all {
 		r := ranks[info.Name()]
-		if (r == member.Enrolled || r == member.Former && !swap) && d.takeOver(filepath.Join(folder, info.Name()), swap) {
+		if (r == member.Enrolled || r == member.Former && !swap) && d.takeOverDirIfUnlocked(filepath.Join(folder, info.Name()), swap) {
 			d.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
 			return
 		}
 	}
 }
 
-// takeOver renames dir to d.Dir, unless another process has locked dir, and reports whether it has done so. If swap is
-// set, d.Dir already exists, and the two directories exchange their names.
-func (d *stateDirectory) takeOver(dir string, swap bool) bool {
+// takeOverDirIfUnlocked renames dir to d.Dir, unless another process has locked dir, and reports whether it has done
+// so. If swap is set, d.Dir already exists, and the two directories exchange their names.
+func (d *stateDirectory) takeOverDirIfUnlocked(dir string, swap bool) bool {
 	f, err := lockDir(dir, 0)
 	if err != nil {
 		return false
@@ -152,10 +152,10 @@ func listStateDirs(folder string) (all []fs.FileInfo, err error) {
 	return all, err
 }
 
-// retire renames the state directory, so that no server uses it anymore. It returns the new path, and a phrase for the
-// log that says how long it is kept. The first retired directory is never deleted, and later ones expire as package
-// retention decides.
-func (d *stateDirectory) retire() (path, until string, err error) {
+// renameAsRetired renames the state directory, so that no server uses it anymore. It returns the new path, and a phrase
+// for the log that says how long it is kept. The first retired directory is never deleted, and later ones expire as
+// package retention decides.
+func (d *stateDirectory) renameAsRetired() (path, until string, err error) {
 	first := d.Dir + retiredSuffix
 	if _, err := os.Lstat(first); errors.Is(err, fs.ErrNotExist) {
 		return first, "until you delete them", os.Rename(d.Dir, first)
@@ -179,7 +179,7 @@ func (d *stateDirectory) replaceWithEmpty(reason *configMismatchError) error {
 	// The deferred call closes the old directory's lock, because d.lock is evaluated here, before createAndLock
 	// replaces it.
 	defer d.lock.Close()
-	old, until, err := d.retire()
+	old, until, err := d.renameAsRetired()
 	if err == nil {
 		err = d.createAndLock()
 	}

@@ -248,13 +248,13 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 	if floor, err := s.Floor(ctx); err != nil || s.replica.Current().Clears >= floor.Clears {
 		return err
 	}
-	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.dropEarlierEpoch(ctx) })
+	return s.checkpointer.runExclusively(ctx, func() error { return s.journalRecorder.discardChangesBeforeClear(ctx) })
 }
 
 // Take calls replace, which installs another server's model and its version in Options.Shared. It then replays this
 // server's changes that the new model lacks, and returns their number.
 func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err error) {
-	err = s.checkpointer.adoptAndCheckpoint(ctx, func() (err error) {
+	err = s.checkpointer.adoptModelAndCheckpoint(ctx, func() (err error) {
 		repeated, err = s.journalRecorder.adoptPeerModel(context.WithoutCancel(ctx), replace, s.restorer.replayMissingChanges)
 		return err
 	})

@@ -56,15 +56,15 @@ func (r *journalRecorder) replayClear(number uint64, c engine.Change) error {
 	return err
 }
 
-// installModelVersion installs a model by calling commit, unless that is nil, and sets the model's version. since is
+// installModelAndVersion installs a model by calling commit, unless that is nil, and sets the model's version. since is
 // the number of the journal record with which that model's epoch began. The caller must hold the model's lock.
-func (r *journalRecorder) installModelVersion(commit func(), version changes.Model, since uint64) {
+func (r *journalRecorder) installModelAndVersion(commit func(), version changes.Model, since uint64) {
 	r.replica.Replace(commit, version)
 	r.epochStart = since
 }
 
-// resetModelFlags clears the flags that describe the model from before it was cleared or replaced.
-func (r *journalRecorder) resetModelFlags() {
+// resetImportAndMixFlags clears the flags that describe the model from before it was cleared or replaced.
+func (r *journalRecorder) resetImportAndMixFlags() {
 	r.modelImported.Store(false)
 	r.diffSent.Store(false)
 	r.modelLacksChanges.Store(false)
@@ -77,20 +77,20 @@ func (r *journalRecorder) clear(ctx context.Context, epoch uint64) error {
 		r.recordClear(engine.Change{}, true)
 	})
 	if err == nil {
-		r.resetModelFlags()
+		r.resetImportAndMixFlags()
 		r.journal.Commit() //nolint:errcheck // Status reports a failure, and after a restart the manifest demands the clear again
 	}
 	return err
 }
 
-// replaceModel calls commit, which replaces the model, and refuses changes until the new model is saved. The caller has
-// blocked all updates.
-func (r *journalRecorder) replaceModel(commit func()) {
-	r.setUnsavedModelError(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
+// replaceModelAndRefuseChanges calls commit, which replaces the model, and refuses changes until the new model is
+// saved. The caller has blocked all updates.
+func (r *journalRecorder) replaceModelAndRefuseChanges(commit func()) {
+	r.setChangeRefusalReason(errors.New("it is being written")) //nolint:errcheck // Begin returns this error to callers
 	r.Model.Lock()
 	defer r.Model.Unlock()
 	commit()
-	r.resetModelFlags()
+	r.resetImportAndMixFlags()
 	r.epochStart = r.journal.Stats().Next
 }
 
@@ -117,7 +117,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 		// Nothing is replayed or cleared here: this server has been running all along, so it cannot have missed a
 		// clear. A different epoch only means that another server has loaded a file with its own part of the model.
 	case r.Shared.Clears != clears:
-		err = r.dropEarlierEpoch(ctx)
+		err = r.discardChangesBeforeClear(ctx)
 	case !rejoin.Keeps:
 		replayed, err = replay(ctx)
 	}
@@ -128,10 +128,10 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	return replayed, nil
 }
 
-// dropEarlierEpoch journals that the cluster's model was cleared while this server was away, so that the server's
-// earlier changes are never replayed. If the engine keeps its own data when it adopts another server's model, those
-// data are cleared, too. The caller must have blocked all updates.
-func (r *journalRecorder) dropEarlierEpoch(ctx context.Context) error {
+// discardChangesBeforeClear journals that the cluster's model was cleared while this server was away, so that the
+// server's earlier changes are never replayed. If the engine keeps its own data when it adopts another server's model,
+// those data are cleared, too. The caller must have blocked all updates.
+func (r *journalRecorder) discardChangesBeforeClear(ctx context.Context) error {
 	if !r.replica.Rejoin.Keeps {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)

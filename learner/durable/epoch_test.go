@@ -104,7 +104,7 @@ func TestTakeAfterEarlierEvents(t *testing.T) {
 			s.locked(func() { s.Changed(engine.Change{Method: clearMethod}) })
 		}, "other:b"},
 		"a gap in the journal": {func(s *server) {
-			_ = s.setUnsavedModelError(syscall.EIO)
+			_ = s.setChangeRefusalReason(syscall.EIO)
 			s.checkpointNow()
 		}, "other:ab"},
 		"the deletion of the first segment": {func(s *server) {

@@ -25,11 +25,11 @@ type updateGate struct {
 	closeLock waitlock.Mutex
 
 	// closing is the attempt to close the gate that is in progress or has succeeded. It is nil while the gate is open.
-	closing atomic.Pointer[closeAttempt]
+	closing atomic.Pointer[gateShutAttempt]
 }
 
-// closeAttempt is one time-limited attempt to shut the gate, that is, to block updates for a checkpoint or a MIX.
-type closeAttempt struct {
+// gateShutAttempt is one time-limited attempt to shut the gate, that is, to block updates for a checkpoint or a MIX.
+type gateShutAttempt struct {
 	// opened is closed when the gate is open again.
 	opened chan struct{}
 
@@ -83,7 +83,7 @@ func (g *updateGate) pauseBetweenUpdateParts() {
 }
 
 // wait blocks until the gate is open again, or the attempt has reached its time limit.
-func (c *closeAttempt) wait() {
+func (c *gateShutAttempt) wait() {
 	limit := time.NewTimer(time.Until(c.deadline))
 	defer limit.Stop()
 	select {
@@ -117,7 +117,7 @@ func (g *updateGate) runWhileShut(ctx context.Context, do func() error) error {
 
 func (g *updateGate) tryShut(attempt time.Duration, parts bool) bool {
 	g.closeLock.Lock()
-	c := &closeAttempt{make(chan struct{}), time.Now().Add(attempt), parts}
+	c := &gateShutAttempt{make(chan struct{}), time.Now().Add(attempt), parts}
 	g.closing.Store(c)
 	for time.Now().Before(c.deadline) {
 		if g.inside.TryLock() {

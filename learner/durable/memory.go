@@ -54,15 +54,15 @@ func readRuntimeMetric(name string) int64 {
 
 func (m memoryUsage) hasLimit() bool { return m.limit < math.MaxInt64 }
 
-// fitsCheckpoint reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary
+// hasRoomForCheckpoint reports whether a checkpoint of size bytes can be written, and loaded again. Both need temporary
 // memory besides the model and its copy.
-func (m memoryUsage) fitsCheckpoint(size int64) bool {
+func (m memoryUsage) hasRoomForCheckpoint(size int64) bool {
 	return m.used+size+max(m.used/2, size/4) <= m.limit
 }
 
-// fitsChildProcess reports whether there is memory for a child process that writes a checkpoint of size bytes. The
-// child builds the whole model again.
-func (m memoryUsage) fitsChildProcess(size int64) bool {
+// hasRoomForChildProcess reports whether there is memory for a child process that writes a checkpoint of size bytes.
+// The child builds the whole model again.
+func (m memoryUsage) hasRoomForChildProcess(size int64) bool {
 	return m.used+childMemoryFactor*max(m.used, size) <= m.limit
 }
 
@@ -85,18 +85,18 @@ func (c *checkpointInfo) estimateNextSize(written int64, m memoryUsage) int64 {
 // still fits.
 func (c *checkpointInfo) isNextCheckpointNearMemoryLimit(written int64, m memoryUsage) bool {
 	size := c.estimateNextSize(written, m)
-	return m.fitsCheckpoint(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
+	return m.hasRoomForCheckpoint(size) && size-c.size >= max((m.limit-m.used-c.size)/4, smallModelBytes)
 }
 
 // shouldUseChildProcess reports whether a child process should write the checkpoint after c: the model is large, and
 // there is enough memory.
 func (c *checkpointInfo) shouldUseChildProcess(written int64, m memoryUsage) bool {
 	likely := min(c.size+int64(c.growthPerJournalByte*float64(written-c.journalBytes)), m.used)
-	return likely > smallModelBytes && m.fitsChildProcess(c.estimateNextSize(written, m))
+	return likely > smallModelBytes && m.hasRoomForChildProcess(c.estimateNextSize(written, m))
 }
 
-// computeGrowthPerJournalByte sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
-func (c *checkpointInfo) computeGrowthPerJournalByte(last *checkpointInfo) {
+// updateGrowthPerJournalByte sets c.growthPerJournalByte from the difference to last, the previous checkpoint.
+func (c *checkpointInfo) updateGrowthPerJournalByte(last *checkpointInfo) {
 	c.growthPerJournalByte = last.growthPerJournalByte
 	if c.journalBytes > last.journalBytes {
 		c.growthPerJournalByte = min(max(float64(c.size-last.size)/float64(c.journalBytes-last.journalBytes), 0), maxGrowth)
@@ -127,7 +127,7 @@ func (c *checkpointer) CheckMemory() error {
 func (c *checkpointer) ensureMemoryForCopy() (memoryUsage, error) {
 	m := measureMemory()
 	size := c.last.Load().estimateNextSize(c.rec.journal.Stats().Bytes, m)
-	if !m.fitsCheckpoint(size) {
+	if !m.hasRoomForCheckpoint(size) {
 		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
 			errNoMemoryForCopy, size>>20, m.used>>20, m.limit>>20)
 	}

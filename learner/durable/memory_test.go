@@ -27,11 +27,11 @@ func TestMemoryForCheckpoint(t *testing.T) {
 		last := checkpointInfo{size: c.size * mb, heapBytes: c.before * mb, growthPerJournalByte: c.growth}
 		m := memoryUsage{limit: 115 * mb, used: c.used * mb}
 		size := last.estimateNextSize(c.journal*mb, m)
-		if m.fitsCheckpoint(size) != c.fits || m.fitsChildProcess(size) != c.apart || last.isNextCheckpointNearMemoryLimit(c.journal*mb, m) != c.pressing {
-			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.fitsCheckpoint(size), m.fitsChildProcess(size), last.isNextCheckpointNearMemoryLimit(c.journal*mb, m))
+		if m.hasRoomForCheckpoint(size) != c.fits || m.hasRoomForChildProcess(size) != c.apart || last.isNextCheckpointNearMemoryLimit(c.journal*mb, m) != c.pressing {
+			t.Errorf("%s: %d MB: fits=%v, apart=%v, pressing=%v", c.name, size/mb, m.hasRoomForCheckpoint(size), m.hasRoomForChildProcess(size), last.isNextCheckpointNearMemoryLimit(c.journal*mb, m))
 		}
 		m.limit = math.MaxInt64
-		if !m.fitsCheckpoint(size) || last.isNextCheckpointNearMemoryLimit(c.journal*mb, m) {
+		if !m.hasRoomForCheckpoint(size) || last.isNextCheckpointNearMemoryLimit(c.journal*mb, m) {
 			t.Errorf("%s: memory matters without a limit", c.name)
 		}
 	}
@@ -49,7 +49,7 @@ func TestGrowthOfCheckpoints(t *testing.T) {
 		"the journal has not grown":     {100, 100, last.growthPerJournalByte},
 	} {
 		next := checkpointInfo{size: test.size, journalBytes: test.written}
-		next.computeGrowthPerJournalByte(&last)
+		next.updateGrowthPerJournalByte(&last)
 		if next.growthPerJournalByte != test.want {
 			t.Errorf("%s: got %v, want %v", name, next.growthPerJournalByte, test.want)
 		}

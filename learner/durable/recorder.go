@@ -82,7 +82,7 @@ type journalRecorder struct {
 	modelLacksChanges atomic.Bool
 
 	// unsavedModelErr is the error for changes while the present model is not on disk, or nil; see
-	// setUnsavedModelError.
+	// setChangeRefusalReason.
 	unsavedModelErr atomic.Pointer[error]
 }
 
@@ -139,15 +139,15 @@ func (r *journalRecorder) suspendIfBestEffort(reason error) bool {
 		return false
 	}
 	if r.unsavedModelErr.Load() == nil {
-		r.Log.Warn("a crash would lose updates, because " + r.setUnsavedModelError(reason).Error())
+		r.Log.Warn("a crash would lose updates, because " + r.setChangeRefusalReason(reason).Error())
 	}
 	return true
 }
 
-func notLearningError(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
+func wrapAsUpdatesRefused(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
 
 func notExecutedError(err error) error {
-	return fmt.Errorf("%w%s", notLearningError(err), service.NotExecuted)
+	return fmt.Errorf("%w%s", wrapAsUpdatesRefused(err), service.NotExecuted)
 }
 
 // journalError returns why changes cannot be recorded, or nil.
@@ -158,9 +158,9 @@ func (r *journalRecorder) journalError() error {
 	return r.journal.Err()
 }
 
-// setUnsavedModelError makes the recorder refuse changes, because the present model is neither in a checkpoint nor in
+// setChangeRefusalReason makes the recorder refuse changes, because the present model is neither in a checkpoint nor in
 // the journal. It returns the error with which they are refused. If reason is nil, changes are accepted again.
-func (r *journalRecorder) setUnsavedModelError(reason error) error {
+func (r *journalRecorder) setChangeRefusalReason(reason error) error {
 	if reason == nil {
 		r.unsavedModelErr.Store(nil)
 		return nil
@@ -215,15 +215,16 @@ func (r *journalRecorder) record(c engine.Change) {
 		return
 	}
 	if c.Time == 0 {
-		c.Time = r.clock.read(r.Now, r.journal.Committed())
+		c.Time = r.clock.approximateUnixNano(r.Now, r.journal.Committed())
 	}
-	r.recordRing(c.Time)
+	r.journalHashRingIfNeeded(c.Time)
 	r.headerBuf = appendRecordHeader(r.headerBuf[:0], &c)
 	r.journal.Append(r.headerBuf, c.Args, c.Outside)
 }
 
-// recordRing journals the hash ring if the next change depends on it, and a replay would not know the ring yet.
-func (r *journalRecorder) recordRing(now int64) {
+// journalHashRingIfNeeded journals the hash ring if the next change depends on it, and a replay would not know the ring
+// yet.
+func (r *journalRecorder) journalHashRingIfNeeded(now int64) {
 	if r.ringDependentEngine == nil || r.Ring == nil {
 		return
 	}
@@ -280,7 +281,7 @@ type cachedClock struct {
 	reusesLeft int
 }
 
-func (c *cachedClock) read(now func() time.Time, committed bool) int64 {
+func (c *cachedClock) approximateUnixNano(now func() time.Time, committed bool) int64 {
 	if committed || c.reusesLeft == 0 {
 		c.time, c.reusesLeft = now().UnixNano(), 32
 	}
@@ -295,7 +296,7 @@ func (r *journalRecorder) Commit() error {
 	files.Await(r.Dir)
 
 	if err := r.ignoreErrorIfBestEffort(r.journal.Commit()); err != nil {
-		return notLearningError(err)
+		return wrapAsUpdatesRefused(err)
 	}
 	r.Writes.Committed(r.runID, max(updated, r.runStart)-r.runStart)
 	return nil
@@ -316,9 +317,9 @@ func (r *journalRecorder) Pause(ctx context.Context) (resume func()) {
 	return r.gate.open
 }
 
-// rotateJournal starts a new segment of the journal, and returns the description of a checkpoint at that point. last is
-// the record number of the previous checkpoint. The caller has blocked all updates.
-func (r *journalRecorder) rotateJournal(last uint64) (x checkpointInfo, err error) {
+// rotateJournalForCheckpoint starts a new segment of the journal, and returns the description of a checkpoint at that
+// point. last is the record number of the previous checkpoint. The caller has blocked all updates.
+func (r *journalRecorder) rotateJournalForCheckpoint(last uint64) (x checkpointInfo, err error) {
 	start := time.Now()
 	if r.journal.Stats().Next == last {
 		// Append an empty record, because checkpoints are named by record number and the new one needs its own.
@@ -328,19 +329,19 @@ func (r *journalRecorder) rotateJournal(last uint64) (x checkpointInfo, err erro
 	write := r.Writes.Begin()
 	x.nextRecord, err = r.journal.Cut()
 	r.Writes.End(write)
-	x.modelName, x.unreplayableChanges = r.Shared.Name, r.noteCheckpointBoundary()
+	x.modelName, x.unreplayableChanges = r.Shared.Name, r.startNextCheckpointInterval()
 	r.Model.RUnlock()
 	x.journalBytes, x.updatePause = r.journal.Stats().Bytes, time.Since(start)
 	return x, err
 }
 
-// noteCheckpointBoundary is called at the point in the journal at which a checkpoint is made. It returns the value of
-// r.unreplayableChanges that the checkpoint covers.
+// startNextCheckpointInterval is called at the point in the journal at which a checkpoint is made. It returns the value
+// of r.unreplayableChanges that the checkpoint covers.
 //
 // If a MIX is in progress, it raises the counter above the returned value, so that another checkpoint follows. That is
 // necessary because a checkpoint does not record that a diff was sent, so the result of the MIX cannot be replayed on
 // top of this one.
-func (r *journalRecorder) noteCheckpointBoundary() uint64 {
+func (r *journalRecorder) startNextCheckpointInterval() uint64 {
 	r.ring.Reset()
 	if r.diffSent.Load() {
 		return r.unreplayableChanges.Add(1) - 1

@@ -249,7 +249,7 @@ func TestDirectoryOfAnotherType(t *testing.T) {
 
 // A checkpoint that cannot be loaded is renamed, so that it does not displace an intact one. Incomplete ones are deleted.
 func TestUnloadableCheckpoints(t *testing.T) {
-	origin := new(Origin).append(nil)
+	origin := new(Origin).appendEncoded(nil)
 	text := mpack.AppendRaw(nil, "wrong")
 	for name, test := range map[string]struct{ model, state []byte }{
 		"a model of another engine": {mpack.AppendUint(nil, 7), origin},

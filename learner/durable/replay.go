@@ -23,8 +23,9 @@ type Mixing struct {
 	Put func(result []byte, includesOwnDiff bool) (bool, error)
 }
 
-// journalPrescan is what a first pass over the journal has found. The replay needs it to know which records to skip.
-type journalPrescan struct {
+// journalPrescanResult is what a first pass over the journal has found. The replay needs it to know which records to
+// skip.
+type journalPrescanResult struct {
 	// endedCalls has the ids of the calls that were recorded in several parts, and whose end marker is in the journal.
 	// Such calls without an end marker were never answered, and are not replayed.
 	endedCalls map[uint64]bool
@@ -35,9 +36,11 @@ type journalPrescan struct {
 	audit replay.Audit
 }
 
-func newJournalPrescan() *journalPrescan { return &journalPrescan{endedCalls: make(map[uint64]bool)} }
+func newJournalPrescan() *journalPrescanResult {
+	return &journalPrescanResult{endedCalls: make(map[uint64]bool)}
+}
 
-func (x *journalPrescan) add(number uint64, content []byte, _ journal.Progress) error {
+func (x *journalPrescanResult) add(number uint64, content []byte, _ journal.Progress) error {
 	c, err := ReadRecord(content)
 	switch {
 	case err != nil:
@@ -68,13 +71,13 @@ func (r *restorer) lookUpJournaledMethod(name string) (*service.Method, bool) {
 // replayRecord applies content, the journal record with the given number, to the model. It skips the record if it is a
 // part of a call whose end marker is missing. If the replayed call fails, replayRecord notes that in calls.audit, and
 // returns no error for it.
-func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalPrescan) error {
+func (r *restorer) replayRecord(ctx context.Context, number uint64, content []byte, calls *journalPrescanResult) error {
 	change, audited, err := readRecord(content)
 	switch {
 	case err != nil:
 		return err
 	case replay.IsRing(&change):
-		return r.replayRing(&change)
+		return r.replayHashRingRecord(&change)
 	case change.Method == "" || change.Call != 0 && !calls.endedCalls[change.Call]:
 		return nil
 	case IsMix(change.Method):
@@ -103,8 +106,9 @@ func (r *restorer) replayRecord(ctx context.Context, number uint64, content []by
 	return nil
 }
 
-// replayRing applies c, a journal record of the hash ring, so that the following changes are replayed with that ring.
-func (r *restorer) replayRing(c *engine.Change) error {
+// replayHashRingRecord applies c, a journal record of the hash ring, so that the following changes are replayed with
+// that ring.
+func (r *restorer) replayHashRingRecord(c *engine.Change) error {
 	keys, err := replay.ReadRing(c)
 	if err == nil {
 		r.overrideOwnedKeys(keys)
@@ -124,9 +128,9 @@ func (r *restorer) overrideOwnedKeys(past owning.Keys) {
 	r.rec.ringDependentEngine.AssumeKeys(past)
 }
 
-// replayRingBefore makes the engine use the hash ring that was last recorded in v before the record with the given
-// number. A replay that starts in the middle of the journal would otherwise not know the ring.
-func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
+// restoreHashRingAsOfRecord makes the engine use the hash ring that was last recorded in v before the record with the
+// given number. A replay that starts in the middle of the journal would otherwise not know the ring.
+func (r *restorer) restoreHashRingAsOfRecord(v *journal.View, number uint64) error {
 	if r.rec.ringDependentEngine == nil {
 		return nil
 	}
@@ -138,7 +142,7 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 		if err != nil || !replay.IsRing(&c) {
 			return err
 		}
-		return r.replayRing(&c)
+		return r.replayHashRingRecord(&c)
 	})
 
 	// Damage among these records must not keep the server from replaying the later ones.
@@ -148,7 +152,8 @@ func (r *restorer) replayRingBefore(v *journal.View, number uint64) error {
 	return err
 }
 
-// errRecordReached is a sentinel with which replayRingBefore stops reading the journal at the requested record.
+// errRecordReached is a sentinel with which restoreHashRingAsOfRecord stops reading the journal at the requested
+// record.
 var errRecordReached = errors.New("the record has been reached")
 
 // replayMix replays c, a record that Sent or Mixed has written.
@@ -219,7 +224,7 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 	}
 
 	defer r.overrideOwnedKeys(nil)
-	if err := r.replayRingBefore(v, from); err != nil {
+	if err := r.restoreHashRingAsOfRecord(v, from); err != nil {
 		return 0, err
 	}
 
@@ -229,7 +234,7 @@ func (r *restorer) replayMissingChanges(ctx context.Context) (repeated int, err 
 		}
 		c, err := ReadRecord(content)
 		if replay.IsRing(&c) {
-			return r.replayRing(&c)
+			return r.replayHashRingRecord(&c)
 		}
 		m, ok := r.lookUpJournaledMethod(c.Method)
 		if err != nil || IsMix(c.Method) || ok && m.Routing == service.Broadcast || has.Has(runs[0].id, number-runs[0].first+1) {

@@ -167,16 +167,16 @@ func (r *restorer) writeFirstCheckpoint(ctx context.Context) (next uint64, err e
 	}
 	r.originCluster = r.Cluster
 	if r.First != nil {
-		if err := r.resetVersion(ctx, 0); err != nil {
+		if err := r.resetModelVersion(ctx, 0); err != nil {
 			return 0, err
 		}
 	}
 	return 1, r.checkpoints.writeCheckpointAt(1)
 }
 
-// resetVersion gives the model the version of an empty model, without changing its contents. since is the number of the
-// journal record with which the model's epoch begins.
-func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
+// resetModelVersion gives the model the version of an empty model, without changing its contents. since is the number
+// of the journal record with which the model's epoch begins.
+func (r *restorer) resetModelVersion(ctx context.Context, since uint64) (err error) {
 	var version changes.Model
 	if r.First != nil {
 		if version, err = r.First(ctx); err != nil {
@@ -185,7 +185,7 @@ func (r *restorer) resetVersion(ctx context.Context, since uint64) (err error) {
 	}
 	r.Model.Lock()
 	defer r.Model.Unlock()
-	r.rec.installModelVersion(nil, version, since)
+	r.rec.installModelAndVersion(nil, version, since)
 	return nil
 }
 
@@ -213,7 +213,7 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 		r.Log.Warn("if the cluster has a model, it replaces this one, which is kept in " + dir + " until you delete it")
 	}
 	r.imported = true
-	if err := r.resetVersion(ctx, next); err != nil {
+	if err := r.resetModelVersion(ctx, next); err != nil {
 		return err
 	}
 	return r.checkpoints.writeCheckpointAt(next)

@@ -79,12 +79,12 @@ func (r *journalRecorder) Updates() changes.Set {
 	return changesOf(r.runsUpToRecord(max(r.afterLastUpdate.Load(), r.runStart)))
 }
 
-// firstNeededRecord returns the number of the first record that must stay in the journal.
+// firstRecordToKeep returns the number of the first record that must stay in the journal.
 //
 // The result is never greater than the argument from, the first record that the oldest checkpoint needs. An earlier
 // record must stay if no MIX has shared it yet, or if a model that this server may adopt could lack it. kept is the set
 // of changes received through MIX that all checkpoints contain.
-func (r *journalRecorder) firstNeededRecord(from uint64, kept changes.Set) (uint64, error) {
+func (r *journalRecorder) firstRecordToKeep(from uint64, kept changes.Set) (uint64, error) {
 	if r.Floor == nil {
 		return from, nil
 	}

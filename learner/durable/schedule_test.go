@@ -57,7 +57,7 @@ func TestCheckpointWaitsForACall(t *testing.T) {
 		s.push("a")
 		succeed(t, s.Begin(paused{}))
 
-		written := background(func() error { return s.writeNextCheckpoint(t.Context(), false) })
+		written := background(func() error { return s.chooseWriterAndCheckpoint(t.Context(), false) })
 		pass(2 * firstCloseTimeout)
 		s.expectCheckpoints("during the call", 1)
 
@@ -171,7 +171,7 @@ func TestKept(t *testing.T) {
 func TestCheckpointAfterARest(t *testing.T) {
 	for name, change := range map[string]func(*server){
 		"an update":     func(s *server) { s.push("a") },
-		"a failed save": func(s *server) { _ = s.setUnsavedModelError(syscall.EIO) },
+		"a failed save": func(s *server) { _ = s.setChangeRefusalReason(syscall.EIO) },
 	} {
 		simulate(t, name, func(t *testing.T) {
 			s := openServer(t, newDir(t))

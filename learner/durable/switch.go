@@ -39,7 +39,7 @@ func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside repl
 			return nil
 		}
 		var failed error
-		if aside, failed = c.setAsideAtJournalCut(s.Keep, func() (checkpointInfo, error) { return c.rec.rotateJournal(c.last.Load().nextRecord) }); failed != nil {
+		if aside, failed = c.setAsideAtJournalCut(s.Keep, func() (checkpointInfo, error) { return c.rec.rotateJournalForCheckpoint(c.last.Load().nextRecord) }); failed != nil {
 			c.Log.Error("the model that is being replaced cannot be kept: " + failed.Error())
 			aside.Shared = aside.Shared || aside.Dir == ""
 		}
@@ -60,11 +60,11 @@ func (c *checkpointer) replaceModelAndCheckpoint(ctx context.Context, s replica.
 		if err := before(); err != nil {
 			return err
 		}
-		c.rec.replaceModel(s.Commit)
+		c.rec.replaceModelAndRefuseChanges(s.Commit)
 		if s.File == "" {
 			return c.rec.ignoreErrorIfBestEffort(c.checkpointUnjournaledModel())
 		}
-		return c.rec.setUnsavedModelError(c.useFileAsCheckpoint(s.File))
+		return c.rec.setChangeRefusalReason(c.useFileAsCheckpoint(s.File))
 	})
 }
 
@@ -76,10 +76,10 @@ func (c *checkpointer) useFileAsCheckpoint(path string) error {
 		return err
 	}
 	stats := c.rec.journal.Stats()
-	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.noteCheckpointBoundary(), at: c.Now()}
+	x := checkpointInfo{nextRecord: stats.Next + 1, journalBytes: stats.Bytes, unreplayableChanges: c.rec.startNextCheckpointInterval(), at: c.Now()}
 	c.Model.RLock()
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.epochStart}
-	state := engine.AppendState(o.append(nil), c.Engine)
+	state := engine.AppendState(o.appendEncoded(nil), c.Engine)
 	c.Model.RUnlock()
 	if err := checkpoint.Adopt(c.Dir, x.nextRecord, path, state); err != nil {
 		return err

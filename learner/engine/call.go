@@ -54,7 +54,7 @@ type Call struct {
 	declaredLock service.Lock
 	lockHeld     lockState
 
-	record changeRecording
+	record changeRecordingState
 }
 
 type lockState uint8
@@ -97,7 +97,7 @@ func (c *Call) Unlock() {
 	case lockedExclusive:
 		// Record the change before unlocking, so that changes are recorded in the order in which they were made.
 		if c.record.recorder != nil {
-			c.record.emitChange()
+			c.record.passChangeToRecorder()
 		}
 		c.model.Unlock()
 		if c.record.inParts {

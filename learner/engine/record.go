@@ -35,8 +35,8 @@ type Change struct {
 	Time int64
 }
 
-// A changeRecording is what a Call needs to record or replay its changes.
-type changeRecording struct {
+// A changeRecordingState is what a Call needs to record or replay its changes.
+type changeRecordingState struct {
 	// recorder receives the changes. If it is nil, they are not recorded.
 	recorder Recorder
 	Change
@@ -122,9 +122,9 @@ func (c *Call) Part(elements []byte, n, length int) {
 	r.N, r.Args, r.Call, r.inParts, r.changeEmitted = 1, r.argsBuffer, r.callID, true, false
 }
 
-// emitChange passes the pending change to the recorder. A call may lock the model several times, but each change is
-// passed only once. The caller holds the exclusive lock.
-func (r *changeRecording) emitChange() {
+// passChangeToRecorder passes the pending change to the recorder. A call may lock the model several times, but each
+// change is passed only once. The caller holds the exclusive lock.
+func (r *changeRecordingState) passChangeToRecorder() {
 	switch {
 	case r.substitute != nil:
 		r.substitute.Outside, r.substitute.Time = r.Outside, r.Time

@@ -9,8 +9,8 @@ import (
 // maxShareDelay is the time within which a node should share an update.
 const maxShareDelay = 10 * time.Second
 
-// shareBacklog measures how long a node's updates wait until they are shared.
-type shareBacklog struct {
+// sharingDelayTracker measures how long a node's updates wait until they are shared.
+type sharingDelayTracker struct {
 	mu sync.Mutex
 
 	// oldestUnshared is the time of the oldest update that is not shared yet, or zero if there is none.
@@ -29,7 +29,7 @@ type shareBacklog struct {
 
 // noteUpdate records that the model has been updated. If no earlier update is still waiting to be shared, the wait
 // counts from now.
-func (b *shareBacklog) noteUpdate() {
+func (b *sharingDelayTracker) noteUpdate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.oldestUnsent.IsZero() {
@@ -41,14 +41,14 @@ func (b *shareBacklog) noteUpdate() {
 }
 
 // noteDiffSent records that all updates so far are in a round, which may still fail.
-func (b *shareBacklog) noteDiffSent() {
+func (b *sharingDelayTracker) noteDiffSent() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.oldestUnsent = time.Time{}
 }
 
 // noteShared records that the round has succeeded, so that the updates before the last noteDiffSent are shared.
-func (b *shareBacklog) noteShared() {
+func (b *sharingDelayTracker) noteShared() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.oldestUnshared.Equal(b.oldestUnsent) {
@@ -59,16 +59,16 @@ func (b *shareBacklog) noteShared() {
 }
 
 // clear records that nothing is left to share.
-func (b *shareBacklog) clear() {
+func (b *sharingDelayTracker) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.oldestUnshared, b.oldestUnsent = time.Time{}, time.Time{}
 }
 
-// delays returns how long the oldest unshared update has waited so far, and the sustained delay. For the latter, it
-// takes the longest wait of an update in each of the latest rounds, and returns the smallest of these, so that one slow
-// round does not count. sustained is 0 once the node has had nothing to share for a while.
-func (b *shareBacklog) delays() (age, sustained time.Duration) {
+// currentAndSustainedDelay returns how long the oldest unshared update has waited so far, and the sustained delay. For
+// the latter, it takes the longest wait of an update in each of the latest rounds, and returns the smallest of these,
+// so that one slow round does not count. sustained is 0 once the node has had nothing to share for a while.
+func (b *sharingDelayTracker) currentAndSustainedDelay() (age, sustained time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	idle := time.Since(b.lastShared)

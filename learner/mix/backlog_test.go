@@ -8,7 +8,7 @@ import (
 
 func TestBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b shareBacklog
+		var b sharingDelayTracker
 		round := func() { b.noteDiffSent(); b.noteShared() }
 		again := func() { round(); b.noteUpdate() }
 		for _, step := range []struct {
@@ -35,7 +35,7 @@ func TestBacklog(t *testing.T) {
 		} {
 			step.do()
 			time.Sleep(step.sleep * time.Second)
-			if age, sustained := b.delays(); age != step.age*time.Second || sustained != step.sustained*time.Second {
+			if age, sustained := b.currentAndSustainedDelay(); age != step.age*time.Second || sustained != step.sustained*time.Second {
 				t.Errorf("%s: %v and %v, want %d s and %d s", step.name, age, sustained, step.age, step.sustained)
 			}
 		}

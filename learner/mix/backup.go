@@ -99,14 +99,14 @@ func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err 
 // Model returns a packed copy of the model of the node at addr.
 func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_model", nil, nil)
-	return model, missingMethodToErrMixer(err)
+	return model, translateNoMethodError(err)
 }
 
 // Checkpoint returns a copy of the model of the node at addr. Unlike for Model, the node sends a checkpoint that it
 // writes for this purpose, so that its clients' calls hardly wait.
 func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
-	return model, missingMethodToErrMixer(err)
+	return model, translateNoMethodError(err)
 }
 
 // Previous returns a copy of the model that the node at addr had in the given epoch, before its model was last
@@ -152,14 +152,14 @@ func (c *Client) sendFile(ctx context.Context, addr, method string, head []byte,
 		return nil, fmt.Errorf("read the model: %w", err)
 	}
 	result, err := c.transfers.call(ctx, c.pool, addr, method, argument, nil)
-	return result, missingMethodToErrMixer(err)
+	return result, translateNoMethodError(err)
 }
 
 // ErrMixer is the error for a node that does not use the linear mixer, and therefore cannot send or receive whole
 // models.
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
-func missingMethodToErrMixer(err error) error {
+func translateNoMethodError(err error) error {
 	// The node supports chunked calls, but not the method that was called through them.
 	if outcome.Has(err, outcome.NoMethod) {
 		return ErrMixer

@@ -25,19 +25,19 @@ func (e *protocolVersionError) Error() string {
 // catchUp copies the model of another node, if there is one, and mixes to find out whether that model is the latest.
 // The caller must hold the master lock.
 func (m *linearMixer) catchUp(ctx context.Context) error {
-	err := m.copyFromDonor(ctx)
+	err := m.tryCopyModelFromPeers(ctx)
 	if !errors.Is(err, membership.ErrFloor) {
 		return err
 	}
 	if err := m.server.Floor.Lower(ctx); err != nil {
 		return err
 	}
-	return m.copyFromDonor(ctx)
+	return m.tryCopyModelFromPeers(ctx)
 }
 
-// copyFromDonor is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if all
-// their models lack changes that the cluster requires of every model.
-func (m *linearMixer) copyFromDonor(ctx context.Context) error {
+// tryCopyModelFromPeers is one attempt of catchUp. It tries the other nodes in turn, and returns membership.ErrFloor if
+// all their models lack changes that the cluster requires of every model.
+func (m *linearMixer) tryCopyModelFromPeers(ctx context.Context) error {
 	if !m.server.Status.State().Stuck {
 		m.Log.Info("start to get model from other server")
 	}
@@ -49,7 +49,7 @@ func (m *linearMixer) copyFromDonor(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	from := orderDonors(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
+	from := peersInModelFetchOrder(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	if len(from) == 0 {
 		if err := m.server.Floor.Start(ctx); err != nil {
 			return err
@@ -92,7 +92,7 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	defer recoverAsError(&err)
 	pool := m.newPool()
 	defer pool.Close()
-	model, err := m.transfers.fetchDiffOrModel(ctx, pool, from.Addr(), "get_model", nil, unwrapGetModelResult)
+	model, err := m.transfers.fetchVersionedDiffOrModel(ctx, pool, from.Addr(), "get_model", nil, unwrapGetModelResult)
 	if err != nil {
 		return err
 	}
@@ -106,20 +106,20 @@ func (m *linearMixer) copyModelFrom(ctx context.Context, from coord.Identity) (e
 	if err != nil {
 		return err
 	}
-	own, err := m.fetchColumnDeclarations(ctx, pool, from)
+	own, err := m.fetchPeerColumnDeclarations(ctx, pool, from)
 	if err != nil {
 		return fmt.Errorf("get the model's declarations: %w", err)
 	}
-	return m.participant.adoptModel(ctx, described, func() {
+	return m.participant.installPeerModel(ctx, described, func() {
 		commit()
 		m.participant.stored.Declarations.Use(own)
 	})
 }
 
-// fetchColumnDeclarations fetches the column declarations of the model that was just copied from another node. If that
-// node has replaced its model since, they may not fit the copy. That is harmless, because the copy is then outdated and
-// will be replaced, too.
-func (m *linearMixer) fetchColumnDeclarations(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
+// fetchPeerColumnDeclarations fetches the column declarations of the model that was just copied from another node. If
+// that node has replaced its model since, they may not fit the copy. That is harmless, because the copy is then
+// outdated and will be replaced, too.
+func (m *linearMixer) fetchPeerColumnDeclarations(ctx context.Context, pool *rpc.Pool, from coord.Identity) (*declarations.Config, error) {
 	state := m.participant.stored.Declarations
 	if !state.Variable() {
 		return state.Given(), nil
@@ -137,9 +137,9 @@ func (m *linearMixer) fetchColumnDeclarations(ctx context.Context, pool *rpc.Poo
 	return state.For(learned)
 }
 
-// fetchEpochFromActiveNode returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole
+// fetchEpochFromActivePeer returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole
 // model, because servers of earlier releases have no other call that reports the epoch without side effects.
-func (m *linearMixer) fetchEpochFromActiveNode(ctx context.Context) uint64 {
+func (m *linearMixer) fetchEpochFromActivePeer(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
 		m.Log.Warn("the epoch of the cluster's model is not known: " + err.Error())
@@ -176,9 +176,9 @@ func unwrapGetModelResult(result []byte) ([]byte, error) {
 	return r.Raw()
 }
 
-// orderDonors returns the nodes other than self in the order in which to ask them for their model. Those in actives
-// come first, because they have the latest model. Within each group, the order is random.
-func orderDonors(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
+// peersInModelFetchOrder returns the nodes other than self in the order in which to ask them for their model. Those in
+// actives come first, because they have the latest model. Within each group, the order is random.
+func peersInModelFetchOrder(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
 	all := otherNodes(nodes, self)
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	rank := func(id coord.Identity) int {

@@ -35,7 +35,7 @@ func TestDonors(t *testing.T) {
 		actives := ids(rapid.SliceOfNDistinct(port, 0, 6, rapid.ID).Draw(rt, "actives")...)
 		self := ids(port.Draw(rt, "self"))[0]
 		random := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
-		got := orderDonors(all, actives, self, random)
+		got := peersInModelFetchOrder(all, actives, self, random)
 
 		want := slices.DeleteFunc(slices.Clone(all), func(id coord.Identity) bool { return id == self })
 		active := func(id coord.Identity) bool { return slices.Contains(actives, id) }
@@ -53,7 +53,7 @@ func TestDonors(t *testing.T) {
 	seen := map[coord.Identity]bool{}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
-		seen[orderDonors(ids(1, 2, 3, 4), ids(2, 3, 4), ids(1)[0], random)[0]] = true
+		seen[peersInModelFetchOrder(ids(1, 2, 3, 4), ids(2, 3, 4), ids(1)[0], random)[0]] = true
 	}
 	if len(seen) != 3 {
 		t.Errorf("first were only %v", seen)

@@ -16,9 +16,9 @@ func otherNodes(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id coord.Identity) bool { return id == self })
 }
 
-// skipListPeers chooses the nodes at a distance of 1/2, 1/4, 1/8… of the list from the
+// peersAtHalvingDistances chooses the nodes at a distance of 1/2, 1/4, 1/8… of the list from the
 // node itself, so that an update reaches all n nodes in log n rounds.
-func skipListPeers(nodes []coord.Identity, self coord.Identity) []coord.Identity {
+func peersAtHalvingDistances(nodes []coord.Identity, self coord.Identity) []coord.Identity {
 	n := len(nodes)
 	at := slices.Index(nodes, self)
 	if at < 0 {

@@ -30,11 +30,11 @@ func TestPeers(t *testing.T) {
 		self   int
 		want   []coord.Identity
 	}{
-		{"skip of two", skipListPeers, four[:2], 1112, ids(1111)},
-		{"skip of four", skipListPeers, four, 1112, ids(1114, 1113)},
-		{"skip of one", skipListPeers, four[:1], 1111, nil},
-		{"skip of another node", skipListPeers, four[:3], 9999, ids(1112)},
-		{"skip of none", skipListPeers, nil, 1111, nil},
+		{"skip of two", peersAtHalvingDistances, four[:2], 1112, ids(1111)},
+		{"skip of four", peersAtHalvingDistances, four, 1112, ids(1114, 1113)},
+		{"skip of one", peersAtHalvingDistances, four[:1], 1111, nil},
+		{"skip of another node", peersAtHalvingDistances, four[:3], 9999, ids(1112)},
+		{"skip of none", peersAtHalvingDistances, nil, 1111, nil},
 		{"others", otherNodes, four, 1113, ids(1111, 1112, 1114)},
 		{"others of another node", otherNodes, four[:2], 9999, four[:2]},
 		{"others of one", otherNodes, four[:1], 1111, nil},
@@ -68,7 +68,7 @@ func TestSkipAlwaysFindsPeers(t *testing.T) {
 			nodes = append(nodes, ids(1000+i)...)
 		}
 		for _, self := range nodes {
-			peers := skipListPeers(nodes, self)
+			peers := peersAtHalvingDistances(nodes, self)
 			if len(peers) == 0 || slices.Contains(peers, self) {
 				rt.Fatalf("%s of %d has the peers %v", self, n, peers)
 			}

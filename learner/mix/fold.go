@@ -15,9 +15,10 @@ import (
 // mixable.
 var errDiffShape = errors.New("conversion failed")
 
-// splitArray returns the n objects in payload, which must begin with an array of that length. They alias payload. If
-// payload begins with anything else, it returns the error passed as shape. Data after the array are ignored.
-func splitArray(payload []byte, n int, shape error) ([][]byte, error) {
+// splitMsgpackArray returns the n objects in payload, which must begin with an array of that length. They alias
+// payload. If payload begins with anything else, it returns the error passed as shape. Data after the array are
+// ignored.
+func splitMsgpackArray(payload []byte, n int, shape error) ([][]byte, error) {
 	r := mpack.NewReader(payload)
 	whole, err := r.Object()
 	if err != nil {
@@ -48,7 +49,7 @@ func foldDiffs(mixables []engine.Mixable, nodes []coord.Identity, get func([]coo
 		a, added, partial := newDiffAccumulator(mixables), 0, false
 		for diff, err := range get(nodes) {
 			if err == nil {
-				if partial, err = a.add(diff); err == nil {
+				if partial, err = a.addNodeDiff(diff); err == nil {
 					added++
 					continue
 				}
@@ -92,10 +93,10 @@ func newDiffAccumulator(mixables []engine.Mixable) *diffAccumulator {
 	return a
 }
 
-// add adds one node's diff. If it returns an error and partial is true, a part of the diff is in the sums, and the
-// accumulator must not be used anymore.
-func (a *diffAccumulator) add(diff []byte) (partial bool, err error) {
-	parts, err := splitDiffs(diff, a.mixables)
+// addNodeDiff adds one node's diff. If it returns an error and partial is true, a part of the diff is in the sums, and
+// the accumulator must not be used anymore.
+func (a *diffAccumulator) addNodeDiff(diff []byte) (partial bool, err error) {
+	parts, err := splitDiffByMixable(diff, a.mixables)
 	if err != nil {
 		return false, err
 	}
@@ -104,7 +105,7 @@ func (a *diffAccumulator) add(diff []byte) (partial bool, err error) {
 		return false, err
 	}
 	defer recoverAsError(&err)
-	// Set partial in advance, so that add returns true if one of the calls of Add below panics.
+	// Set partial in advance, so that it is returned as true if one of the calls of Add below panics.
 	partial = true
 	for i, f := range a.folds {
 		if parts[i] == nil {

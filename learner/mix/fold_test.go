@@ -63,7 +63,7 @@ func TestSplit(t *testing.T) {
 		{"deep", strings.Repeat("\x91", 100) + "\x01", nil, mpack.ErrSyntax},
 	}
 	for _, tt := range tests {
-		parts, err := splitArray([]byte(tt.payload), 2, errDiffShape)
+		parts, err := splitMsgpackArray([]byte(tt.payload), 2, errDiffShape)
 		var got []string
 		for _, p := range parts {
 			got = append(got, string(p))
@@ -136,7 +136,7 @@ func TestFoldLeavesOut(t *testing.T) {
 		mixed, rejected := foldAll(newModel().mixables(), all)
 		clean := newDiffAccumulator(newModel().mixables())
 		for _, d := range good {
-			if _, err := clean.add(d); err != nil {
+			if _, err := clean.addNodeDiff(d); err != nil {
 				rt.Fatal(err)
 			}
 		}
@@ -155,7 +155,7 @@ func TestFoldLeavesOut(t *testing.T) {
 			return
 		}
 		receiver := newModel()
-		parts, err := splitArray(mixed, 2, errDiffShape)
+		parts, err := splitMsgpackArray(mixed, 2, errDiffShape)
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -212,7 +212,7 @@ func TestKeep(t *testing.T) {
 	m[0].Add([]byte("a"))
 	requeueDiffs(mixables)
 	// The others' diff mentions the same labels, as if ours were in it.
-	parts, err := splitArray(first, 2, errDiffShape)
+	parts, err := splitMsgpackArray(first, 2, errDiffShape)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func FuzzFold(f *testing.F) {
 		if rejected[0] != nil || rejected[2] != nil || mixed == nil {
 			t.Fatalf("rejected: %v", rejected)
 		}
-		parts, err := splitArray(mixed, 2, errDiffShape)
+		parts, err := splitMsgpackArray(mixed, 2, errDiffShape)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,15 +28,15 @@ func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 // mixUntilAllShared leads a MIX, and a second one if some node has left changes out of its first diff. This node must
 // be the master.
 func (m *linearMixer) mixUntilAllShared(ctx context.Context) error {
-	if err := m.mix(ctx); err != nil || !m.hasHeldBackChanges() {
+	if err := m.mix(ctx); err != nil || !m.mayHaveUnsentChanges() {
 		return err
 	}
 	return m.mix(ctx)
 }
 
-// hasHeldBackChanges reports whether some node may have left a part of its changes out of its diff, so that another
+// mayHaveUnsentChanges reports whether some node may have left a part of its changes out of its diff, so that another
 // round is needed. It locks the model for reading.
-func (m *linearMixer) hasHeldBackChanges() (held bool) {
+func (m *linearMixer) mayHaveUnsentChanges() (held bool) {
 	m.withReadLock(func() { held = anyHoldsBackChanges(m.rounds.mixables) })
 	return held
 }

@@ -76,8 +76,8 @@ func (h *roundHistory) stats() Stats {
 	return s
 }
 
-// addRound adds a round whose result this node has received.
-func (h *roundHistory) addRound(r Round) {
+// addReceivedRound adds a round whose result this node has received.
+func (h *roundHistory) addReceivedRound(r Round) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.s.Rounds++

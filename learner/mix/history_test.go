@@ -11,7 +11,7 @@ func TestHistory(t *testing.T) {
 	var h roundHistory
 	const rounds = recentRounds + 2
 	for i := range rounds {
-		h.addRound(Round{Version: uint64(i), Took: time.Second, Bytes: 10})
+		h.addReceivedRound(Round{Version: uint64(i), Took: time.Second, Bytes: 10})
 	}
 	h.countLedRound(nil)
 	h.countLedRound(errors.New("no"))
@@ -39,11 +39,11 @@ func TestUnshared(t *testing.T) {
 	c.noteDiffSent(time.Now())
 	c.noteUpdate(5)
 	check("during a MIX", 35)
-	if n, _ := c.noteMixed(false); n != 0 {
+	if n, _ := c.noteMixEnded(false); n != 0 {
 		t.Errorf("a MIX without this node covers %d examples", n)
 	}
 	check("after a MIX without this node", 35)
-	if n, _ := c.noteMixed(true); n != 30 {
+	if n, _ := c.noteMixEnded(true); n != 30 {
 		t.Errorf("the MIX covers %d examples", n)
 	}
 	check("after the MIX", 5)

@@ -59,25 +59,25 @@ func newLinearMixer(s Settings, n Node) *linearMixer {
 		Running: m.running.Load, Changed: m.onStateChange, FinishUpdates: n.FinishUpdates,
 		Exchange: &m.diffLock, Settle: func() error { return markAllShared(p.mixables) }, Reset: p.forgetUnsharedState,
 		SettleScratch: func(e engine.Engine) error { return markAllShared(e.Mixables()) },
-		Master:        m.master, Mix: m.mixWithBroadcasts, CatchUp: m.catchUp, Dial: m.newPeerCaller, Limit: m.CallTimeout(),
+		Master:        m.master, Mix: m.leadRoundCarryingBroadcasts, CatchUp: m.catchUp, Dial: m.newPeerCaller, Limit: m.CallTimeout(),
 	}
 	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
 	if n.State != nil {
 		parts.Disk, floor.Config = n.State, n.State.Text
 	}
 	m.server.Attach(parts, floor)
-	m.server.ActiveEpoch = m.fetchEpochFromActiveNode
-	m.registerDoMix(m.mixOnRequest)
+	m.server.ActiveEpoch = m.fetchEpochFromActivePeer
+	m.registerManualMixMethod(m.mixOnRequest)
 	m.Server.HandleUnbounded(askKeeperMethod, m.handleAskLockHolder)
 	p.registerMethods()
 	return m
 }
 
 // onStateChange is called after the node's membership state has changed. It wakes the mixer's loop, so that the loop
-// looks for work that is due. An idle mixer (see isIdle) is only woken if check is true.
+// looks for work that is due. An idle mixer (see canSleepUntilWoken) is only woken if check is true.
 func (m *linearMixer) onStateChange(check bool) {
 	m.master.stopWaitingIfUnneeded()
-	if check || !m.isIdle() {
+	if check || !m.canSleepUntilWoken() {
 		m.scheduler.wake()
 	}
 }
@@ -106,7 +106,7 @@ func (m *linearMixer) Start(ctx context.Context) error {
 		// Updates that were restored from the journal count as waiting to be shared from now on.
 		m.backlog.noteUpdate()
 	}
-	if m.hasHeldBackChanges() {
+	if m.mayHaveUnsentChanges() {
 		m.scheduler.requestRoundAfter(followUpRoundDelay)
 	}
 	m.start(m.run)
@@ -171,13 +171,13 @@ func (m *linearMixer) run() {
 		case <-m.scheduler.wakeups:
 		}
 		due = now
-		if pause := m.lockAndDoDueWork(); pause > 0 {
+		if pause := m.runDueTasksAsMaster(); pause > 0 {
 			if !wait.Sleep(m.ctx, pause) {
 				return
 			}
 			continue
 		}
-		if m.isIdle() {
+		if m.canSleepUntilWoken() {
 			due = nil
 			continue
 		}
@@ -193,23 +193,23 @@ func (m *linearMixer) run() {
 	}
 }
 
-// isIdle reports whether the mixer needs no timer, because no work can become due merely as time passes. It is still
-// woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
-func (m *linearMixer) isIdle() bool {
+// canSleepUntilWoken reports whether the mixer needs no timer, because no work can become due merely as time passes. It
+// is still woken by the first update, by every change of the node's state, and by a manifest that asks for a commit.
+func (m *linearMixer) canSleepUntilWoken() bool {
 	s := m.server.Status.State()
 	return !m.scheduler.hasPendingWork() && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
-// lockAndDoDueWork takes the master lock and does the work that is due: a commit, a MIX, or copying another node's
+// runDueTasksAsMaster takes the master lock and does the work that is due: a commit, a MIX, or copying another node's
 // model. If that fails, it returns how long to wait before the next attempt.
-func (m *linearMixer) lockAndDoDueWork() time.Duration {
+func (m *linearMixer) runDueTasksAsMaster() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return checkInterval
 	}
 	if m.roundLock.LockContext(m.ctx) != nil {
 		return 0
 	}
-	err := m.master.tryWithLock(m.ctx, m.ctx, masterTask{needed: m.needsMasterLock, do: m.doWhatIsDue, anyMasterSuffices: m.needsLockOnlyForRounds()})
+	err := m.master.tryWithLock(m.ctx, m.ctx, masterTask{needed: m.needsMasterLock, do: m.commitMixOrCatchUpIfDue, anyMasterSuffices: m.needsLockOnlyToShareUpdates()})
 	m.roundLock.Unlock()
 
 	switch {
@@ -228,9 +228,9 @@ func (m *linearMixer) lockAndDoDueWork() time.Duration {
 	}
 }
 
-// doWhatIsDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each only if it is
-// due. The caller must hold the master lock.
-func (m *linearMixer) doWhatIsDue(ctx context.Context) error {
+// commitMixOrCatchUpIfDue commits pending changes of the cluster, leads a MIX, and copies another node's model, each
+// only if it is due. The caller must hold the master lock.
+func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 	if m.server.Protocol.CommitDue() {
 		m.server.Protocol.Commit(ctx)
 	}
@@ -280,13 +280,13 @@ func (m *linearMixer) mixOnRequest(ctx context.Context) error {
 
 // mix leads one round of MIX. The caller must hold the master lock.
 func (m *linearMixer) mix(ctx context.Context) error {
-	_, err := m.mixWithBroadcasts(ctx, nil)
+	_, err := m.leadRoundCarryingBroadcasts(ctx, nil)
 	return err
 }
 
-// mixWithBroadcasts leads one round of MIX. If the function seal is not nil, the broadcast updates that it returns are
-// distributed with the round's result, so that all servers apply them at the same point.
-func (m *linearMixer) mixWithBroadcasts(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
+// leadRoundCarryingBroadcasts leads one round of MIX. If the function seal is not nil, the broadcast updates that it
+// returns are distributed with the round's result, so that all servers apply them at the same point.
+func (m *linearMixer) leadRoundCarryingBroadcasts(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
 	if r.Nodes, err = m.master.listNodes(ctx); err != nil {
 		return r, err
 	}
@@ -309,15 +309,15 @@ func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(
 	if r.Reading, err = m.server.Floor.Read(ctx); err != nil {
 		return err
 	}
-	p := roundPlan{modelFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
+	p := roundPlan{modelVersionFilter: r.Reading, nodes: r.Nodes, checkMaster: m.master.checkStillMaster}
 	if seal != nil {
 		p.seal = func(o roundResult) []engine.Change {
 			r.From, r.Result = o.contributors, o.result
 			return seal(*r)
 		}
 	}
-	m.participant.stragglers.beginRound()
-	o, err := m.rounds.run(ctx, p)
+	m.participant.stragglers.noteLeadingRound()
+	o, err := m.rounds.leadPlannedRound(ctx, p)
 	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {

@@ -131,12 +131,12 @@ func (m *master) runWithLock(parent context.Context, do func(ctx context.Context
 func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	m.setWaitCanceler(func() {
+	m.setLockWaitCanceler(func() {
 		if !needed() {
 			cancel(errNotNeeded)
 		}
 	})
-	defer m.setWaitCanceler(nil)
+	defer m.setLockWaitCanceler(nil)
 	got, err := m.lock.Lock(ctx, coord.NoLimit)
 	if err != nil && context.Cause(ctx) == errNotNeeded {
 		err = nil
@@ -152,7 +152,7 @@ func (m *master) waitForLock(ctx context.Context, needed func() bool) (bool, err
 // it.
 var errNotNeeded = errors.New("the lock is no longer needed")
 
-func (m *master) setWaitCanceler(f func()) {
+func (m *master) setLockWaitCanceler(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.cancelWaitIfUnneeded = f

@@ -157,7 +157,7 @@ func New(s Settings, n Node) (Mixer, error) {
 	case BroadcastMixer:
 		return newPushMixer(s, n, otherNodes)
 	case SkipMixer:
-		return newPushMixer(s, n, skipListPeers)
+		return newPushMixer(s, n, peersAtHalvingDistances)
 	default:
 		return nil, Known(s.Mixer)
 	}
@@ -170,7 +170,7 @@ type mixer struct {
 	replica   *replica.Replica
 	server    *member.Server
 	scheduler *mixScheduler
-	backlog   shareBacklog
+	backlog   sharingDelayTracker
 	history   roundHistory
 	transfers *chunkedTransfers
 	conns     reusablePool
@@ -246,22 +246,22 @@ func (m *mixer) Replaced() { m.modelChanges.Add(1) }
 func (m *mixer) Stats() Stats {
 	s := m.history.stats()
 	s.Unshared = m.scheduler.unsharedExamples()
-	s.Delay, s.Sustained = m.backlog.delays()
+	s.Delay, s.Sustained = m.backlog.currentAndSustainedDelay()
 	return s
 }
 
 // Active implements Mixer.
-func (m *mixer) Active() bool { return m.Presence.Has(m.activePath()) }
+func (m *mixer) Active() bool { return m.Presence.Has(m.ownActiveEntryPath()) }
 
 // setActive adds the node to the list of active nodes, or removes it. The returned channel is closed when that is done.
 func (m *mixer) setActive(active bool) <-chan struct{} {
 	if active {
-		return m.Presence.Keep(m.activePath(), nil)
+		return m.Presence.Keep(m.ownActiveEntryPath(), nil)
 	}
-	return m.Presence.Drop(m.activePath())
+	return m.Presence.Drop(m.ownActiveEntryPath())
 }
 
-func (m *mixer) activePath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
+func (m *mixer) ownActiveEntryPath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
 
 // withReadLock calls f with the model locked for reading.
 func (m *mixer) withReadLock(f func()) {
@@ -270,8 +270,8 @@ func (m *mixer) withReadLock(f func()) {
 	f()
 }
 
-// registerDoMix registers the method do_mix, which calls round and returns whether that has succeeded.
-func (m *mixer) registerDoMix(round func(ctx context.Context) error) {
+// registerManualMixMethod registers the method do_mix, which calls round and returns whether that has succeeded.
+func (m *mixer) registerManualMixMethod(round func(ctx context.Context) error) {
 	m.Server.HandleUnbounded("do_mix", func(ctx context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		m.Log.Info("forced to mix by user RPC")
 		ctx, cancel := context.WithCancel(ctx)

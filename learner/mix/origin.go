@@ -75,7 +75,7 @@ func readDiffOrigin(args *mpack.Reader, node coord.Identity) (from diffOrigin) {
 // It also returns the nodes in from whose diffs may be added to that model. These are the nodes that have the chosen
 // version, or report no version. Nodes without a journal are included even if they have missed a MIX, because they
 // could not replay their changes later, and a part of their diffs may still fit.
-func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelFilter) (model changes.Model, current []coord.Identity) {
+func chooseBaseModel(described map[coord.Identity]changes.Diff, from []coord.Identity, f modelVersionFilter) (model changes.Model, current []coord.Identity) {
 	// Start with a model of unknown version (Foreign), because every other model counts as newer.
 	model.Foreign = true
 
@@ -123,10 +123,10 @@ func diffVersionsOf(from []coord.Identity, described map[coord.Identity]changes.
 	return diffs
 }
 
-// resultVersionOf returns the version information for the result of adding diffs to model, or nil if there are no
+// newMixResultVersion returns the version information for the result of adding diffs to model, or nil if there are no
 // diffs. If the version of model is unknown (Foreign), the result is assumed to contain floor, the changes that the
 // cluster requires of every model.
-func resultVersionOf(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
+func newMixResultVersion(model changes.Model, diffs []changes.Diff, floor changes.Floor) *changes.Result {
 	if len(diffs) == 0 {
 		return nil
 	}

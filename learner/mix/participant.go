@@ -90,9 +90,9 @@ func (p *participant) registerMethods() {
 			return payload{}, p.receiveResult(diff, b, result, readDiffOrigin(&r, p.Self), working)
 		}},
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
-			return p.packedModel(p.ctx, bytes.Equal(format, compactDiff), working)
+			return p.packedModelCopy(p.ctx, bytes.Equal(format, compactDiff), working)
 		}},
-		"load_model":     {do: p.loadModel},
+		"load_model":     {do: p.handleLoadModel},
 		"get_checkpoint": {do: p.getCheckpoint},
 	}
 	for name, handle := range p.server.Protocol.Methods() {
@@ -114,7 +114,8 @@ func (p *participant) registerMethods() {
 	services["get_checkpoint"].mayRunLong.Store(true)
 
 	// Register the chunked methods (put_part and get_part) before the original Jubatus's methods.
-	// chunkedTransfers.fetchDiffOrModel relies on that order to distinguish a starting node from one that lacks them.
+	// chunkedTransfers.fetchVersionedDiffOrModel relies on that order to distinguish a starting node from one that
+	// lacks them.
 	p.transfers.registerChunkedMethods(p.Server, services)
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)
@@ -213,7 +214,7 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	if err := p.checkReady(); err != nil {
 		return err
 	}
-	parts, err := splitDiffs(whole, p.mixables)
+	parts, err := splitDiffByMixable(whole, p.mixables)
 	if err != nil {
 		return err
 	}
@@ -250,7 +251,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	var verdict changes.Verdict
 	p.changeModel(func() {
 		working()
-		switch verdict = p.decideHowToApplyResult(from); verdict {
+		switch verdict = p.verdictOnMixedDiff(from); verdict {
 		case changes.Ignore:
 			err = errDiffAlreadyApplied
 
@@ -260,7 +261,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 			fallthrough
 		case changes.AddOwn:
 			was := p.replica.Version()
-			p.replica.Mix(p.modelVersionAfterMix(from, verdict), func() bool {
+			p.replica.Mix(p.modelVersionWithMixedDiff(from, verdict), func() bool {
 				accepted, touched, err = applyDiffs(p.mixables, parts)
 				return touched
 			})
@@ -279,12 +280,12 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	}
 	p.sentIDs = nil
 	p.scheduler.requestRoundAfter(0)
-	p.stragglers.forgetUnlessLeadingRound()
-	examples, took := p.scheduler.noteMixed(verdict == changes.AddOwn)
+	p.stragglers.forgetIfOtherNodeLed()
+	examples, took := p.scheduler.noteMixEnded(verdict == changes.AddOwn)
 	if verdict == changes.AddOwn {
 		p.backlog.noteShared()
 	}
-	p.history.addRound(Round{
+	p.history.addReceivedRound(Round{
 		ID: crc32.Checksum(diff, castagnoli), At: time.Now(), Took: took,
 		Bytes: len(message), Version: slices.Max(vs), Examples: examples,
 	})
@@ -314,9 +315,9 @@ func needsAnotherMix(m engine.Mixable) bool {
 	return ok && s.Unsettled()
 }
 
-// decideHowToApplyResult decides whether and how to add a mixed diff to the model. The parameter from says whose diffs
+// verdictOnMixedDiff decides whether and how to add a mixed diff to the model. The parameter from says whose diffs
 // it contains. The caller must hold the model's lock.
-func (p *participant) decideHowToApplyResult(from diffOrigin) changes.Verdict {
+func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
 		verdict = p.replica.Version().Judge(*from.result, p.sentIDs)
@@ -338,9 +339,9 @@ func (p *participant) includesPreRestartDiff(from diffOrigin) bool {
 	return from.includesOwn && from.result != nil && len(p.sentIDs) == 0 && p.State != nil
 }
 
-// modelVersionAfterMix returns the version that the model has after adding the mixed diff that from describes. The
+// modelVersionWithMixedDiff returns the version that the model has after adding the mixed diff that from describes. The
 // caller must hold the model's lock.
-func (p *participant) modelVersionAfterMix(from diffOrigin, verdict changes.Verdict) changes.Model {
+func (p *participant) modelVersionWithMixedDiff(from diffOrigin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
 	}

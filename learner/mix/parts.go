@@ -190,7 +190,7 @@ func (t *chunkedTransfers) putPart(_ context.Context, req *rpc.Request, out []by
 	if !x.argument.isComplete() {
 		return mpack.AppendNil(out), t.storeOpenTransfer(id, x)
 	}
-	t.startMethod(x, s)
+	t.dispatchTransferredCall(x, s)
 	return t.appendNextPart(req, id, x, uint64(t.partSize), out)
 }
 
@@ -216,8 +216,9 @@ func (t *chunkedTransfers) getPart(_ context.Context, req *rpc.Request, out []by
 	return t.appendNextPart(req, id, x, size, out)
 }
 
-// startMethod runs the method s for x, whose argument is complete. A method that may take long runs in the background.
-func (t *chunkedTransfers) startMethod(x *chunkedTransfer, s *chunkedMethod) {
+// dispatchTransferredCall runs the method s for x, whose argument is complete. A method that may take long runs in the
+// background.
+func (t *chunkedTransfers) dispatchTransferredCall(x *chunkedTransfer, s *chunkedMethod) {
 	x.modelLocked, x.done = make(chan struct{}), make(chan struct{})
 	long := s.mayRunLong.Load() || len(x.argument.bytes) > t.partSize
 	run := func() {
@@ -432,10 +433,10 @@ func (t *chunkedTransfers) exchangeParts(ctx context.Context, pool *rpc.Pool, ad
 	}
 }
 
-// fetchDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its version.
-// Until turn is closed, it fetches only the first part. If the node does not support chunked calls, fetch uses the
-// original Jubatus's method, and passes the reply to parse.
-func (t *chunkedTransfers) fetchDiffOrModel(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
+// fetchVersionedDiffOrModel calls method, which is get_diff or get_model, and returns the payload together with its
+// version. Until turn is closed, it fetches only the first part. If the node does not support chunked calls, fetch uses
+// the original Jubatus's method, and passes the reply to parse.
+func (t *chunkedTransfers) fetchVersionedDiffOrModel(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
 	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		return b, err

@@ -44,7 +44,7 @@ func newPushMixer(s Settings, n Node, peers peerStrategy) (Mixer, error) {
 	m.Server.HandleUnbounded("get_pull_argument", m.getPullArgument)
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
-	m.registerDoMix(m.exchangeOnce)
+	m.registerManualMixMethod(m.exchangeOnce)
 	m.transfers.registerChunkedMethods(m.Server, map[string]*chunkedMethod{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
 			return payload{bytes: m.summarizeOwnRows(working)}, nil
@@ -164,7 +164,7 @@ func (m *pushMixer) exchangeWithChosenPeers(ctx context.Context) error {
 		}
 	}
 	m.Log.InfoContext(activity.Routine, fmt.Sprintf("%g time elapsed %d pulled  %d pushed", time.Since(start).Seconds(), pulled, pushed))
-	m.history.addRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
+	m.history.addReceivedRound(Round{At: time.Now(), Took: time.Since(start), Bytes: pulled + pushed})
 	m.history.countLedRound(nil)
 	return m.markNodeActive(ctx)
 }

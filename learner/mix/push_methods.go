@@ -92,7 +92,7 @@ func (m *pushMixer) summarizeOwnRows(working func()) []byte {
 
 // encodeRowsThatPeerLacks returns the rows that a peer lacks. argument is that peer's summary of its rows.
 func (m *pushMixer) encodeRowsThatPeerLacks(argument []byte, working func()) ([]byte, error) {
-	parts, err := splitArray(argument, len(m.pushers), errPullShape)
+	parts, err := splitMsgpackArray(argument, len(m.pushers), errPullShape)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (m *pushMixer) encodeRowsThatPeerLacks(argument []byte, working func()) ([]
 
 // addRows adds diff, the rows that a peer has sent, to the model.
 func (m *pushMixer) addRows(diff []byte, working func()) error {
-	parts, err := splitArray(diff, len(m.pushers), errPushShape)
+	parts, err := splitMsgpackArray(diff, len(m.pushers), errPushShape)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if err != nil {
 				return false, err
 			}
-			parts, err := splitDiffs(b, mixables)
+			parts, err := splitDiffByMixable(b, mixables)
 			if err != nil {
 				return false, err
 			}

@@ -46,8 +46,8 @@ func (r *roundRunner) isAlone(nodes []coord.Identity) bool {
 	return len(nodes) == 1 && nodes[0] == r.self
 }
 
-// modelFilter selects the models whose diffs a round may use.
-type modelFilter interface {
+// modelVersionFilter selects the models whose diffs a round may use.
+type modelVersionFilter interface {
 	// Check returns nil if a model with the version v may be used, and otherwise the reason.
 	Check(v changes.Model) error
 	// Strict reports whether a round must fail unless at least one diff comes from a model that passes Check.
@@ -58,7 +58,7 @@ type modelFilter interface {
 
 // roundPlan is the input of one round.
 type roundPlan struct {
-	modelFilter
+	modelVersionFilter
 	nodes []coord.Identity
 
 	// checkMaster returns an error unless this node is still the master.
@@ -90,23 +90,23 @@ var (
 	errOlderModel = errors.New("it belongs to an older model")
 )
 
-// run leads the round that p describes. Failures of single nodes are only logged. An error means that the round was
-// abandoned before any node got a result.
-func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err error) {
+// leadPlannedRound leads the round that p describes. Failures of single nodes are only logged. An error means that the
+// round was abandoned before any node got a result.
+func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := r.collectAndSumDiffs(ctx, p.nodes, described, p.modelFilter)
+	mixed, from, model := r.collectAndSumDiffs(ctx, p.nodes, described, p.modelVersionFilter)
 
 	// Collecting can take long. If the lock was lost meanwhile, another master may be distributing a result of its own.
 	if err := p.checkMaster(ctx); err != nil {
 		return o, err
 	}
 	if mixed == nil {
-		return o, noUsableDiffError(described, p.modelFilter)
+		return o, noUsableDiffError(described, p.modelVersionFilter)
 	}
 	o.contributors, o.diffs = from, diffVersionsOf(from, described)
 	var calls []engine.Change
-	if o.result = resultVersionOf(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
+	if o.result = newMixResultVersion(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
 		calls = p.seal(o)
 	}
 	origin := appendDiffOrigin(nil, from, o.result)
@@ -115,7 +115,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}
 	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
-	o.missed = r.distribute(ctx, p.nodes, described, sent)
+	o.missed = r.sendMixedDiffToNodes(ctx, p.nodes, described, sent)
 	r.logRoundMessage(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
@@ -123,7 +123,7 @@ func (r *roundRunner) run(ctx context.Context, p roundPlan) (o roundResult, err 
 
 // noUsableDiffError returns an error that says why the filter f rejects all diffs in described. errors.Is matches
 // each of the reasons.
-func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelFilter) error {
+func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelVersionFilter) error {
 	var reasons []error
 	for _, d := range described {
 		if err := f.Check(d.Of); err != nil && !slices.Contains(reasons, err) {
@@ -139,7 +139,7 @@ func noUsableDiffError(described map[coord.Identity]changes.Diff, f modelFilter)
 //
 // It stores the version information of each diff in described. Only the nodes that send such information support the
 // compact format.
-func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
+func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f modelVersionFilter) (mixed *diffAccumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.fetchDiffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
 		r.history.countMissingDiff()
@@ -234,7 +234,7 @@ func (r *roundRunner) fetchDiffs(ctx context.Context, nodes []coord.Identity, de
 
 // getDiffFrom fetches the diff of the node at addr. After the first part, it waits until turn is closed.
 func (r *roundRunner) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
-	return r.transfers.fetchDiffOrModel(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
+	return r.transfers.fetchVersionedDiffOrModel(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
 		raw := mpack.NewReader(reply)
 		return raw.Raw()
 	})
@@ -277,9 +277,9 @@ func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, c
 	return r
 }
 
-// distribute sends a mixed diff to all nodes in list, including those that have not contributed, because their models
-// must stay current. It returns the nodes that have not received it.
-func (r *roundRunner) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity) {
+// sendMixedDiffToNodes sends a mixed diff to all nodes in list, including those that have not contributed, because
+// their models must stay current. It returns the nodes that have not received it.
+func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity) {
 	pool := r.conns.acquire()
 	errs := make([]error, len(list))
 	var calls sync.WaitGroup

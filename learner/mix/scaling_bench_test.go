@@ -94,7 +94,7 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 				err = finite.Scan("classifier", received)
 			}
 			if err == nil {
-				_, err = all.add(received)
+				_, err = all.addNodeDiff(received)
 			}
 			if err != nil {
 				b.Fatal(err)
@@ -111,7 +111,7 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			parts, err := splitArray(received, len(model), errDiffShape)
+			parts, err := splitMsgpackArray(received, len(model), errDiffShape)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -94,9 +94,9 @@ func (c *mixScheduler) noteDiffSent(began time.Time) {
 	c.examples.sent = c.examples.all
 }
 
-// noteMixed records that a MIX has ended. includesOwnDiff is set if its result has this node's diff. It returns the
+// noteMixEnded records that a MIX has ended. includesOwnDiff is set if its result has this node's diff. It returns the
 // number of this node's examples in the MIX, and how long the MIX took.
-func (c *mixScheduler) noteMixed(includesOwnDiff bool) (examples uint64, took time.Duration) {
+func (c *mixScheduler) noteMixEnded(includesOwnDiff bool) (examples uint64, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if includesOwnDiff {

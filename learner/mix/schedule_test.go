@@ -82,7 +82,7 @@ func TestPromptCounter(t *testing.T) {
 		t.Error("not due at the first update")
 	}
 	c.noteDiffSent(time.Now())
-	c.noteMixed(true)
+	c.noteMixEnded(true)
 	<-c.wakeups
 	c.noteUpdate(1)
 	if len(c.wakeups) != 1 || c.isDue() || c.timeUntilCheck() <= 0 {
@@ -103,7 +103,7 @@ func TestYoungModelsMixSooner(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 				if due {
 					c.noteDiffSent(began)
-					c.noteMixed(true)
+					c.noteMixEnded(true)
 					c.noteLedRound(began)
 					n++
 				}
@@ -141,14 +141,14 @@ func TestCounter(t *testing.T) {
 	if len(c.wakeups) != 1 || !c.isDue() {
 		t.Error("three updates are not enough")
 	}
-	c.noteMixed(false)
+	c.noteMixEnded(false)
 	expect("a MIX without them", 3)
-	c.noteMixed(true)
+	c.noteMixEnded(true)
 	expect("a MIX with two", 1)
-	c.noteMixed(true)
+	c.noteMixEnded(true)
 	expect("it has come again", 1)
 	c.markUpdatesShared()
 	expect("a transfer", 0)
-	c.noteMixed(true)
+	c.noteMixEnded(true)
 	expect("a MIX after that", 0)
 }

@@ -35,8 +35,8 @@ type stragglers struct {
 	leadingRound bool
 }
 
-// beginRound is called before this node leads a round.
-func (s *stragglers) beginRound() {
+// noteLeadingRound is called before this node leads a round.
+func (s *stragglers) noteLeadingRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leadingRound = true
@@ -56,9 +56,9 @@ func (s *stragglers) endRound(sent bool, missed []coord.Identity) {
 	}
 }
 
-// forgetUnlessLeadingRound is called when this node receives a result. If another node has led that round, it is now
+// forgetIfOtherNodeLed is called when this node receives a result. If another node has led that round, it is now
 // responsible for the stragglers, so this node forgets them.
-func (s *stragglers) forgetUnlessLeadingRound() {
+func (s *stragglers) forgetIfOtherNodeLed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.leadingRound {

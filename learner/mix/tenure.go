@@ -75,7 +75,7 @@ func (m *linearMixer) leadRoundsWhileHoldingLock(ctx context.Context, t *lockTen
 			select {
 			case served := <-t.requests:
 				requested = append(requested, served)
-			case <-time.After(min(pause, facts.timeLeft())):
+			case <-time.After(min(pause, facts.timeUntilLockRelease())):
 				continue
 			case <-m.scheduler.wakeups:
 				continue
@@ -93,15 +93,15 @@ func (m *linearMixer) leadRoundsWhileHoldingLock(ctx context.Context, t *lockTen
 		}
 		// Also answer the requests that arrived during the round, because the servers that sent them took part in it.
 		// They ask again if they have later updates.
-		for _, served := range append(requested, t.pendingRequests()...) {
+		for _, served := range append(requested, t.drainRoundRequests()...) {
 			close(served)
 		}
 	}
 }
 
-// pendingRequests returns, without blocking, the requests for a round that other servers have sent and that have not
+// drainRoundRequests returns, without blocking, the requests for a round that other servers have sent and that have not
 // been received yet.
-func (t *lockTenure) pendingRequests() (pending []chan<- struct{}) {
+func (t *lockTenure) drainRoundRequests() (pending []chan<- struct{}) {
 	for {
 		select {
 		case served := <-t.requests:
@@ -114,18 +114,18 @@ func (t *lockTenure) pendingRequests() (pending []chan<- struct{}) {
 
 func (m *linearMixer) lockTenureState(t *lockTenure, lastRound time.Time) lockTenureState {
 	return lockTenureState{
-		needsLockOnlyForRounds: m.needsLockOnlyForRounds(),
-		allDiffsCurrent:        m.lastRoundComplete,
-		contested:              t.contested.Load() || m.master.contenders.Load() > 0,
-		idle:                   time.Since(lastRound),
-		age:                    time.Since(t.began),
+		needsLockOnlyToShareUpdates: m.needsLockOnlyToShareUpdates(),
+		allDiffsCurrent:             m.lastRoundComplete,
+		contested:                   t.contested.Load() || m.master.contenders.Load() > 0,
+		idle:                        time.Since(lastRound),
+		age:                         time.Since(t.began),
 	}
 }
 
-// needsLockOnlyForRounds reports whether this server needs the master lock only to share its updates. For that, it does
-// not matter which server leads the round. The result is false while the server must catch up, make a commit (see
+// needsLockOnlyToShareUpdates reports whether this server needs the master lock only to share its updates. For that, it
+// does not matter which server leads the round. The result is false while the server must catch up, make a commit (see
 // membership.Commit) or shut down, and always if Settings.Prompt is not set.
-func (m *linearMixer) needsLockOnlyForRounds() bool {
+func (m *linearMixer) needsLockOnlyToShareUpdates() bool {
 	s := m.server.Status.State()
 	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil
 	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()

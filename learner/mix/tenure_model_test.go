@@ -153,7 +153,7 @@ func (w lockWorld) tenureSteps(i int, rules lockRules) []lockWorld {
 			w.with(i, func(s *lockServer) { *s = lockServer{phase: crashed, marked: s.marked} }),
 			w.with(i, func(s *lockServer) { s.contested = len(w.queue) > 1 }),
 		}
-		facts := lockTenureState{needsLockOnlyForRounds: true, allDiffsCurrent: s.described || !rules.needsDescribed, contested: s.contested && rules.watches}
+		facts := lockTenureState{needsLockOnlyToShareUpdates: true, allDiffsCurrent: s.described || !rules.needsDescribed, contested: s.contested && rules.watches}
 		if facts.mayKeepLock() {
 			if s.contested || originalListed {
 				w.bypassed++

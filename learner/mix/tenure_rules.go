@@ -16,10 +16,10 @@ const (
 // lockTenureState is what a master knows after a round, from which it decides whether to keep its lock for the next
 // one. With the zero value, it releases the lock.
 type lockTenureState struct {
-	// needsLockOnlyForRounds is set if the server needs the master lock only for ordinary rounds. To make a commit (see
-	// membership.Commit) or copy a model, it must acquire the lock anew, because other servers may break a lock that is
-	// held across rounds.
-	needsLockOnlyForRounds bool
+	// needsLockOnlyToShareUpdates is set if the server needs the master lock only for ordinary rounds. To make a commit
+	// (see membership.Commit) or copy a model, it must acquire the lock anew, because other servers may break a lock
+	// that is held across rounds.
+	needsLockOnlyToShareUpdates bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
 	// of the original Jubatus and of the first release send no versions. They also do not queue for the master lock, so
 	// they could never get it if this server kept it.
@@ -34,10 +34,10 @@ type lockTenureState struct {
 
 // mayKeepLock reports whether the master may keep the lock for another round.
 func (f lockTenureState) mayKeepLock() bool {
-	return f.needsLockOnlyForRounds && f.allDiffsCurrent && !f.contested && f.timeLeft() > 0
+	return f.needsLockOnlyToShareUpdates && f.allDiffsCurrent && !f.contested && f.timeUntilLockRelease() > 0
 }
 
-// timeLeft returns how much longer the master may keep its lock if no further round takes place.
-func (f lockTenureState) timeLeft() time.Duration {
+// timeUntilLockRelease returns how much longer the master may keep its lock if no further round takes place.
+func (f lockTenureState) timeUntilLockRelease() time.Duration {
 	return min(maxTenureIdleTime-f.idle, maxTenure-f.age)
 }

@@ -37,11 +37,11 @@ func appendTrailingHeader(b []byte, n int) []byte {
 	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1+n), trailingMarker)
 }
 
-// splitDiffs splits payload into one diff for each of mixables. The diff of a trailingMixable is nil if payload lacks
-// it, which is the case if payload comes from an earlier release.
-func splitDiffs(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
+// splitDiffByMixable splits payload into one diff for each of mixables. The diff of a trailingMixable is nil if payload
+// lacks it, which is the case if payload comes from an earlier release.
+func splitDiffByMixable(payload []byte, mixables []engine.Mixable) ([][]byte, error) {
 	n := countLeadingMixables(mixables)
-	parts, err := splitArray(payload, n, errDiffShape)
+	parts, err := splitMsgpackArray(payload, n, errDiffShape)
 	if err != nil || n == len(mixables) {
 		return parts, err
 	}

@@ -19,14 +19,14 @@ func TestTrailingMixables(t *testing.T) {
 	for leader, want := range []uint64{1, 2, 2} {
 		all := newDiffAccumulator(nodes[leader])
 		for _, mixables := range nodes {
-			if _, err := all.add(appendDiffs(mixables, nil, true)); err != nil {
+			if _, err := all.addNodeDiff(appendDiffs(mixables, nil, true)); err != nil {
 				t.Fatal(err)
 			}
 		}
 
 		result := all.appendTrailingDiffs(appendDiffOrigin(all.append(nil, true), nil, nil))
 		for _, mixables := range nodes {
-			parts, err := splitDiffs(result, mixables)
+			parts, err := splitDiffByMixable(result, mixables)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -26,7 +26,7 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 	if err := skipIntegerArgument(req); err != nil {
 		return nil, err
 	}
-	model, err := p.packedModel(ctx, false, func() {})
+	model, err := p.packedModelCopy(ctx, false, func() {})
 	if err != nil {
 		return nil, err
 	}
@@ -43,9 +43,9 @@ func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte
 // made for another request, or while transfers to other nodes occupy all the copies that it may have.
 const copyTimeout = time.Minute
 
-// packedModel returns a packed copy of the model. If the flag described is set, the copy begins with the model's
+// packedModelCopy returns a packed copy of the model. If the flag described is set, the copy begins with the model's
 // version. Several nodes can receive the same copy.
-func (p *participant) packedModel(ctx context.Context, described bool, working func()) (payload, error) {
+func (p *participant) packedModelCopy(ctx context.Context, described bool, working func()) (payload, error) {
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
 	}
@@ -71,7 +71,7 @@ func (p *participant) packedModel(ctx context.Context, described bool, working f
 // if the node has a state directory. That takes longer, but hardly blocks the calls of clients.
 func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if p.State == nil {
-		return p.packedModel(p.ctx, false, working)
+		return p.packedModelCopy(p.ctx, false, working)
 	}
 	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
 		return payload{}, err
@@ -86,7 +86,7 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if err != nil {
 		return payload{}, err
 	}
-	return mappedModel(content, release)
+	return packedModelInMappedFile(content, release)
 }
 
 // getPreviousModel handles the method get_previous, which returns the model that was replaced last. argument is the
@@ -105,11 +105,12 @@ func (p *participant) getPreviousModel(argument []byte, working func()) (payload
 	if err != nil {
 		return payload{}, err
 	}
-	return mappedModel(content, release)
+	return packedModelInMappedFile(content, release)
 }
 
-// mappedModel returns the packed model in content, a model file that is mapped into memory. release unmaps it.
-func mappedModel(content []byte, release func()) (payload, error) {
+// packedModelInMappedFile returns the packed model in content, a model file that is mapped into memory. release unmaps
+// it.
+func packedModelInMappedFile(content []byte, release func()) (payload, error) {
 	var model mpack.Reader
 	f, err := modelfile.Parse(content)
 	if err == nil {
@@ -122,10 +123,10 @@ func mappedModel(content []byte, release func()) (payload, error) {
 	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
-// adoptModel installs another node's model by calling commit, unless that model lacks changes that the cluster requires
-// of every model. described is the model's version, or nil if that is not known. If this node has a journal, it then
-// replays those of its own changes that the new model lacks.
-func (p *participant) adoptModel(ctx context.Context, described *changes.Model, commit func()) error {
+// installPeerModel installs another node's model by calling commit, unless that model lacks changes that the cluster
+// requires of every model. described is the model's version, or nil if that is not known. If this node has a journal,
+// it then replays those of its own changes that the new model lacks.
+func (p *participant) installPeerModel(ctx context.Context, described *changes.Model, commit func()) error {
 	p.diffLock.Lock()
 	defer p.diffLock.Unlock()
 	if err := p.server.Floor.Adopt(ctx, described); err != nil {
@@ -177,9 +178,9 @@ func (p *participant) forgetUnsharedState() {
 	p.modelChanges.Add(1)
 }
 
-// loadModel handles the method load_model, whose argument is a version followed by a model file. It returns the
+// handleLoadModel handles the method load_model, whose argument is a version followed by a model file. It returns the
 // resulting version.
-func (p *participant) loadModel(argument []byte, working func()) (payload, error) {
+func (p *participant) handleLoadModel(argument []byte, working func()) (payload, error) {
 	r := mpack.NewReader(argument)
 	d := mpack.Decode(&r)
 	var as changes.Model
@@ -221,10 +222,10 @@ func (p *participant) loadAsNewEpoch(as changes.Model, file []byte) (changes.Mod
 // otherwise contribute the file's unshared changes to the next MIX. The caller must hold the model's lock for writing.
 func markAllShared(mixables []engine.Mixable) error {
 	all := newDiffAccumulator(mixables)
-	if _, err := all.add(appendDiffs(mixables, nil, false)); err != nil {
+	if _, err := all.addNodeDiff(appendDiffs(mixables, nil, false)); err != nil {
 		return err
 	}
-	parts, err := splitDiffs(all.appendTrailingDiffs(all.append(nil, false)), mixables)
+	parts, err := splitDiffByMixable(all.appendTrailingDiffs(all.append(nil, false)), mixables)
 	if err == nil {
 		_, _, err = applyDiffs(mixables, parts)
 	}

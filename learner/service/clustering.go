@@ -9,7 +9,7 @@ var clusteringService = &Service{
 	Methods: []Method{
 		anyServerWrite("push", "Adds points to the clusters.",
 			argSpecs{{"points", "[indexed_point]", "The points."}}, doneResult),
-		allowForQueryOnlyCallers(anyServerRead("get_revision", "Returns how many times the points have been clustered.", nil,
+		allowQueryRole(anyServerRead("get_revision", "Returns how many times the points have been clustered.", nil,
 			resultSpec{"revision", "uint32", "The number of times."})),
 		anyServerRead("get_core_members", "Returns the members of each cluster with their data.", nil,
 			resultSpec{"clusters", "[[weighted_datum]]", "For each cluster, its members."}),
@@ -17,16 +17,16 @@ var clusteringService = &Service{
 			resultSpec{"clusters", "[[weighted_index]]", "For each cluster, its members."}),
 		anyServerRead("get_k_center", "Returns the center of each cluster.", nil,
 			resultSpec{"centers", "[datum]", "The centers, in the order of the clusters."}),
-		allowForQueryOnlyCallers(anyServerRead("get_nearest_cluster", "Returns the number of the cluster nearest to a datum, and its distance.", argSpecs{pointArg},
+		allowQueryRole(anyServerRead("get_nearest_cluster", "Returns the number of the cluster nearest to a datum, and its distance.", argSpecs{pointArg},
 			resultSpec{"nearest", "cluster_distance", "The cluster and the distance."})),
 		anyServerRead("get_nearest_center", "Returns the cluster center nearest to a datum.", argSpecs{pointArg},
 			resultSpec{"center", "datum", "The center."}),
 		anyServerRead("get_nearest_members", "Returns the members of the cluster nearest to a datum, with their data.",
 			argSpecs{pointArg}, resultSpec{"members", "[weighted_datum]", "The members."}),
-		allowForQueryOnlyCallers(anyServerRead("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
+		allowQueryRole(anyServerRead("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
 			argSpecs{pointArg}, resultSpec{"members", "[weighted_index]", "The members."})),
 		getColumns,
-		clearMethod("Deletes all points and clusters."),
+		newClearMethod("Deletes all points and clusters."),
 	},
 }
 

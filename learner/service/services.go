@@ -13,11 +13,11 @@ var (
 	similarRows   = resultSpec{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
 	nearestRows   = resultSpec{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
 	getAllRows    = anyServerRead("get_all_rows", "Returns the ids of all rows.", nil, resultSpec{"ids", "[string]", "The ids."})
-	getColumns    = allowForQueryOnlyCallers(anyServerRead("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
+	getColumns    = allowQueryRole(anyServerRead("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		resultSpec{"columns", "[column]", "The columns in the order of their keys."}))
 	getExample = anyServerRead("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
 		nil, resultSpec{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
-	clearRow     = markDeleteOnly(keyedWrite("clear_row", 2, "Deletes a row.", argSpecs{rowID}, doneResult, AllAnd))
+	clearRow     = markAsOnlyDeletingData(writeRoutedByKey("clear_row", 2, "Deletes a row.", argSpecs{rowID}, doneResult, AllAnd))
 	predictionID = fieldSpec{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 

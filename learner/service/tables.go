@@ -68,17 +68,17 @@ func reliableBroadcastWrite(name, doc string, a argSpecs, r resultSpec, merge Ag
 	return m
 }
 
-// keyedRead returns a method that reads the data of the key in its first argument. Proxies send it to the key's owners
-// on the ring. copies is the number of owners.
-func keyedRead(name string, copies int, doc string, a argSpecs, r resultSpec) Method {
+// readRoutedByKey returns a method that reads the data of the key in its first argument. Proxies send it to the key's
+// owners on the ring. copies is the number of owners.
+func readRoutedByKey(name string, copies int, doc string, a argSpecs, r resultSpec) Method {
 	m := anyServerRead(name, doc, a, r)
 	m.Routing, m.Copies = Hashed, copies
 	return m
 }
 
-// keyedWrite returns a method that updates the data of the key in its first argument. Proxies send it to the key's
-// owners on the ring, and combine their results with merge. copies is the number of owners.
-func keyedWrite(name string, copies int, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
+// writeRoutedByKey returns a method that updates the data of the key in its first argument. Proxies send it to the
+// key's owners on the ring, and combine their results with merge. copies is the number of owners.
+func writeRoutedByKey(name string, copies int, doc string, a argSpecs, r resultSpec, merge Aggregation) Method {
 	m := anyServerWrite(name, doc, a, r)
 	m.Routing, m.Copies, m.Aggregation = Hashed, copies, merge
 	return m
@@ -92,9 +92,9 @@ func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
-// evaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
-func evaluationMethod(doc, typ string) Method {
-	m := allowForQueryOnlyCallers(anyServerRead("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
+// newGetEvaluationMethod returns the method get_evaluation, which all servers answer. typ names the type of its result.
+func newGetEvaluationMethod(doc, typ string) Method {
+	m := allowQueryRole(anyServerRead("get_evaluation", doc, nil, resultSpec{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
@@ -120,10 +120,10 @@ func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
-// allowForQueryOnlyCallers returns m, marked so that callers with the restricted role query may call it. Such callers
+// allowQueryRole returns m, marked so that callers with the restricted role query may call it. Such callers
 // must not see learned data, so the result of m must contain no values of learned rows, except for values that package
 // redact removes.
-func allowForQueryOnlyCallers(m Method) Method {
+func allowQueryRole(m Method) Method {
 	m.Query = true
 	return m
 }
@@ -134,8 +134,9 @@ func requireAdminRole(m Method) Method {
 	return m
 }
 
-// withOwnLocking returns m, marked so that its handler locks the model itself, only for the local part of its work.
-func withOwnLocking(m Method) Method {
+// markHandlerLocksModel returns m, marked so that its handler locks the model itself, only for the local part of its
+// work.
+func markHandlerLocksModel(m Method) Method {
 	m.Lock = None
 	return m
 }
@@ -148,8 +149,8 @@ func notCountedAsUpdate(m Method) Method {
 	return m
 }
 
-// markDeleteOnly returns m, marked as a method that only deletes data.
-func markDeleteOnly(m Method) Method {
+// markAsOnlyDeletingData returns m, marked as a method that only deletes data.
+func markAsOnlyDeletingData(m Method) Method {
 	m.Deletes = true
 	return m
 }
@@ -157,21 +158,21 @@ func markDeleteOnly(m Method) Method {
 // doneResult is the result of methods that either succeed or fail.
 var doneResult = resultSpec{"done", "bool", "True."}
 
-// clearMethod returns the method clear, which all services have.
-func clearMethod(doc string) Method {
-	return markDeleteOnly(requireAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
+// newClearMethod returns the method clear, which all services have.
+func newClearMethod(doc string) Method {
+	return markAsOnlyDeletingData(requireAdminRole(broadcastWrite("clear", doc, nil, doneResult, AllAnd)))
 }
 
 var commonMethods = []Method{
-	allowForQueryOnlyCallers(anyServerRead("get_config", "Returns the configuration.", nil,
+	allowQueryRole(anyServerRead("get_config", "Returns the configuration.", nil,
 		resultSpec{"config", "string", "The configuration's JSON text, as it was given."})),
 	requireAdminRole(broadcastRead("save", "Saves the model to a file on each server.",
 		argSpecs{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		resultSpec{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
-	requireAdminRole(withOwnLocking(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
+	requireAdminRole(markHandlerLocksModel(broadcastWrite("load", "Replaces the model by the one that was last saved with an id.",
 		argSpecs{{"id", "string", "The name given to save."}}, doneResult, AllAnd))),
-	allowForQueryOnlyCallers(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
+	allowQueryRole(broadcastRead("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
 		resultSpec{"status", "{string: {string: string}}", "For each server, its values by name."})),
 }
 

@@ -9,9 +9,9 @@ var weightService = &Service{
 	Methods: []Method{
 		notCountedAsUpdate(anyServerWrite("update", "Counts a datum as a document and returns its features.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
-		allowForQueryOnlyCallers(anyServerRead("calc_weight", "Returns the features of a datum without counting it.",
+		allowQueryRole(anyServerRead("calc_weight", "Returns the features of a datum without counting it.",
 			argSpecs{{"d", "datum", "The datum."}}, featuresResult)),
 		getColumns,
-		notCountedAsUpdate(clearMethod("Deletes all counts of documents.")),
+		notCountedAsUpdate(newClearMethod("Deletes all counts of documents.")),
 	},
 }

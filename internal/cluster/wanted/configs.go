@@ -175,9 +175,9 @@ func CheckReferences(machines []Machine) error {
 	return nil
 }
 
-// createConfigs creates the nodes for the configurations that do not fit into the Record. nodes has their texts by
-// path, as Encode returns them. stored is the Record's text before the change.
-func createConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
+// storeExternalizedConfigs creates the nodes for the configurations that do not fit into the Record. nodes has their
+// texts by path, as Encode returns them. stored is the Record's text before the change.
+func storeExternalizedConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
 	if len(nodes) == 0 {
 		return nil
 	}

@@ -147,7 +147,7 @@ func TestSweepConfigs(t *testing.T) {
 	node, err := readRecordNode(ctx, c)
 	succeed(t, err)
 	_, nodes, err := Record{Models: map[string]Model{"m": {NextConfig: next}, "other": {NextConfig: next}}}.Encode(node.Version)
-	succeed(t, errors.Join(err, createConfigs(ctx, c, nodes, node.Data)))
+	succeed(t, errors.Join(err, storeExternalizedConfigs(ctx, c, nodes, node.Data)))
 	sweep("while a command can still write the record", 3)
 
 	succeed(t, Update(ctx, c, func(r *Record) error { return setModel("m", Model{Fallback: r.Models["m"].Fallback})(r) }))

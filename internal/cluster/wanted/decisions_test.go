@@ -85,7 +85,7 @@ func TestPlaceKeepsWhatMayBeNeeded(t *testing.T) {
 			serverCounts{3, 3, nil}, "abcd",
 		},
 	} {
-		if got := placeServers(test.model, test.fleet, test.servers); !maps.Equal(got, placedOn(test.want)) {
+		if got := planServersPerMachine(test.model, test.fleet, test.servers); !maps.Equal(got, placedOn(test.want)) {
 			t.Errorf("%s: got %v, want %s", name, got, test.want)
 		}
 	}
@@ -157,12 +157,12 @@ func TestWhichServersAreGivenUp(t *testing.T) {
 	} {
 		h := holdings(2, test.members, "ab")
 		f := machineOverview{serverCount: placedOn("ab"), modelOwnsRows: test.ring, absentFor: away}
-		if got := shouldRemoveAbsentMembers(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
+		if got := shouldDropDisconnectedServers(Model{Servers: 1, Machines: placedOn("abc")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: an absent machine is given up: %t", name, got)
 		}
 
 		f.connected = []Machine{degraded}
-		if _, got := machineToEvict(Model{Servers: 1, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
+		if _, got := machineToEvictServersFrom(Model{Servers: 1, Machines: placedOn("ab")}, f, test.census, h); got != test.want {
 			t.Errorf("%s: a degraded machine is given up: %t", name, got)
 		}
 	}

@@ -82,19 +82,19 @@ func (h Holdings) Immovable(m Model, machine Machine) bool {
 	return neverWithdraw || !h.Dispensable(machine)
 }
 
-// machineToEvict returns a degraded machine whose faulty, unregistered servers of m should be removed from the model
-// now.
+// machineToEvictServersFrom returns a degraded machine whose faulty, unregistered servers of m should be removed from
+// the model now.
 //
 // That is only necessary if the machine is leaving, or if a surplus server cannot leave because it would have to hand
 // rows to the faulty servers. Otherwise, the faulty servers stay until the fault has ended, because only their health
 // reports keep new servers off the machine.
-func machineToEvict(m Model, f machineOverview, c serverCounts, h Holdings) (_ Machine, found bool) {
+func machineToEvictServersFrom(m Model, f machineOverview, c serverCounts, h Holdings) (_ Machine, found bool) {
 	if !f.canSpareSurplusServers(m, c) {
 		return Machine{}, false
 	}
 
 	for _, machine := range f.connected {
-		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.mustMoveRows(m))
+		inTheWay := machine.Degraded && (f.leaving[machine.Name] || f.hasSurplusServerWithRows(m))
 		hasServers := f.faultyServers[machine.Name] > 0 || len(h.offlineMembersOn(machine)) > 0
 		if inTheWay && hasServers && h.Dispensable(machine) {
 			return machine, true
@@ -103,10 +103,10 @@ func machineToEvict(m Model, f machineOverview, c serverCounts, h Holdings) (_ M
 	return Machine{}, false
 }
 
-// shouldRemoveAbsentMembers reports whether the servers of m on disconnected machines should be dropped from the
+// shouldDropDisconnectedServers reports whether the servers of m on disconnected machines should be dropped from the
 // model's manifest now. That is necessary when a surplus server has to leave: it must hand its rows to all members, and
 // cannot reach the disconnected ones. The dropped servers stay in m.Machines, and rejoin if their machines return.
-func shouldRemoveAbsentMembers(m Model, f machineOverview, c serverCounts, h Holdings) bool {
+func shouldDropDisconnectedServers(m Model, f machineOverview, c serverCounts, h Holdings) bool {
 	absent := 0
 	for name, duration := range f.absentFor {
 		if duration >= reconnectGrace {
@@ -114,11 +114,11 @@ func shouldRemoveAbsentMembers(m Model, f machineOverview, c serverCounts, h Hol
 		}
 	}
 	onlyAbsent := len(c.awayFor) > 0 && len(c.awayFor) <= absent
-	return onlyAbsent && f.canSpareSurplusServers(m, c) && f.mustMoveRows(m) && h.Manifest.Covered(h.Registered.Has)
+	return onlyAbsent && f.canSpareSurplusServers(m, c) && f.hasSurplusServerWithRows(m) && h.Manifest.Covered(h.Registered.Has)
 }
 
-// mustMoveRows reports whether m has a surplus server that must hand its rows to the others.
-func (f machineOverview) mustMoveRows(m Model) bool {
+// hasSurplusServerWithRows reports whether m has a surplus server that must hand its rows to the others.
+func (f machineOverview) hasSurplusServerWithRows(m Model) bool {
 	working, _ := f.countWorkingServers(m)
 	return f.modelOwnsRows && working > m.Servers
 }
@@ -132,7 +132,7 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 	since := p.evictionBeganAt[m.ID]
 	delete(p.evictionBeganAt, m.ID)
 
-	if shouldRemoveAbsentMembers(*m, f, c, h) {
+	if shouldDropDisconnectedServers(*m, f, c, h) {
 		return true, p.removeMembers(ctx, store, func(latest manifest.Manifest, registered manifest.Servers) []string {
 			// Check again with the latest manifest that every row is on a registered server, because another server may
 			// have failed since the cached manifest was read.
@@ -143,7 +143,7 @@ func (p *planner) advanceEviction(ctx context.Context, store manifest.Store, m *
 		})
 	}
 
-	machine, found := machineToEvict(*m, f, c, h)
+	machine, found := machineToEvictServersFrom(*m, f, c, h)
 	if !found {
 		return false, nil
 	}

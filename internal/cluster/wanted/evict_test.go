@@ -65,7 +65,7 @@ func TestOutwaited(t *testing.T) {
 		m := Model{Servers: test.wanted, Machines: counts{"a": 1, "b": 1, "c": 1}}
 		f := machineOverview{serverCount: counts{"a": 1, "b": 1}, absentFor: map[string]time.Duration{"c": test.absent}, modelOwnsRows: true}
 		c := serverCounts{2, 2, map[string]time.Duration{"C": test.absent}}
-		if got := shouldRemoveAbsentMembers(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
+		if got := shouldDropDisconnectedServers(m, f, c, Holdings{Manifest: test.manifest, Registered: servers[:2]}); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}
@@ -99,7 +99,7 @@ func TestSpared(t *testing.T) {
 		}
 		h := Holdings{Manifest: members.Found(test.copies), Registered: servers[:2]}
 
-		machine, found := machineToEvict(m, f, serverCounts{registered: 2, active: 2}, h)
+		machine, found := machineToEvictServersFrom(m, f, serverCounts{registered: 2, active: 2}, h)
 		if found != test.want || (machine.Name == "c") != test.want {
 			t.Errorf("%s: got %q and %t, want %t", name, machine.Name, found, test.want)
 		}

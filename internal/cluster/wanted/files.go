@@ -79,15 +79,15 @@ func (f Files) Link(file, path string) error {
 		return err
 	}
 
-	// A hard link has the modification time of the original file. Reset it, or deleteUnneeded could delete the file
-	// as abandoned.
+	// A hard link has the modification time of the original file. Reset it, or deleteUnneededFiles could delete the
+	// file as abandoned.
 	return os.Chtimes(f.Path(file), time.Time{}, time.Now())
 }
 
-// deleteUnneeded deletes the files that are not in the list needed. The list before has the files that were needed at
-// the previous call. A file in neither list may be a new upload that no model refers to yet, so it is kept for
+// deleteUnneededFiles deletes the files that are not in the list needed. The list before has the files that were needed
+// at the previous call. A file in neither list may be a new upload that no model refers to yet, so it is kept for
 // abandonedFileAge.
-func (f Files) deleteUnneeded(needed, before []string) {
+func (f Files) deleteUnneededFiles(needed, before []string) {
 	// The directory does not exist on most machines, and then there is nothing to delete.
 	entries, _ := os.ReadDir(string(f))
 	for _, e := range entries {

@@ -64,7 +64,7 @@ func TestSweepSparesNeededFiles(t *testing.T) {
 		succeed(t, os.Chtimes(version, time.Time{}, time.Now().Add(-abandonedFileAge)))
 		succeed(t, f.Link("LINKED", version))
 
-		f.deleteUnneeded([]string{"NEEDED"}, []string{"NEEDED", "LOADED"})
+		f.deleteUnneededFiles([]string{"NEEDED"}, []string{"NEEDED", "LOADED"})
 		if got, want := f.names(), []string{"LINKED", "NEEDED", "RECENT"}; !slices.Equal(got, want) {
 			t.Errorf("the files %v remain, want %v", got, want)
 		}

@@ -39,16 +39,16 @@ func (s recentlyDegraded) names() map[string]bool {
 	return names
 }
 
-// delayedStarts maps the id of a model to the time since which this machine, which was degraded recently, has put off
-// starting its servers of that model.
+// startDelayedSinceByModel maps the id of a model to the time since which this machine, which was degraded recently,
+// has put off starting its servers of that model.
 //
 // The first server of an empty model becomes its only member, so all later servers wait for that server, even if they
 // cannot reach it. The first server should therefore not run on an unreliable machine.
-type delayedStarts map[string]time.Time
+type startDelayedSinceByModel map[string]time.Time
 
 // shouldDelay reports whether machine should wait before it starts its servers of m. suspected says whether machine was
 // degraded recently, and active is the number of the model's active servers on all machines.
-func (l delayedStarts) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
+func (l startDelayedSinceByModel) shouldDelay(machine string, suspected bool, m Model, active int, now time.Time) bool {
 	alone := totalServers(m.Machines) == m.Machines[machine]
 	if suspected && !alone && active == 0 {
 		l[m.ID] = cmp.Or(l[m.ID], now)

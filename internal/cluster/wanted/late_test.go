@@ -24,7 +24,7 @@ func TestASuspectedMachineStartsLate(t *testing.T) {
 		s.observe([]Machine{{Name: "a"}}, began)
 
 		var waited time.Duration
-		for l := (delayedStarts{}); l.shouldDelay("a", s.names()["a"], test.model, test.active, began.Add(waited)); {
+		for l := (startDelayedSinceByModel{}); l.shouldDelay("a", s.names()["a"], test.model, test.active, began.Add(waited)); {
 			waited += time.Second
 		}
 		if waited != test.want {

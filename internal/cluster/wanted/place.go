@@ -130,11 +130,11 @@ func (f machineOverview) machineToRemoveServerFrom(m Model, ranked []string) str
 	return cmp.Or(leaving, degraded, fullest)
 }
 
-// chooseMachineToExport returns the machine that should export m to a file, so that the model's surplus servers can
-// stop. An export is only necessary if the servers cannot hand over their data; see Model.Fixed. A model has surplus
-// servers if some are on machines that are leaving, or are left over from a machine's removal that was canceled. The
-// result is "" if there is no surplus, or if not all servers are active yet.
-func chooseMachineToExport(m Model, f machineOverview, c serverCounts) (machine string) {
+// chooseMachineToExportModel returns the machine that should export m to a file, so that the model's surplus servers
+// can stop. An export is only necessary if the servers cannot hand over their data; see Model.Fixed. A model has
+// surplus servers if some are on machines that are leaving, or are left over from a machine's removal that was
+// canceled. The result is "" if there is no surplus, or if not all servers are active yet.
+func chooseMachineToExportModel(m Model, f machineOverview, c serverCounts) (machine string) {
 	connected, staying := f.countAssignedServers(m)
 	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.isAllActive(connected) {
 		return ""
@@ -163,7 +163,7 @@ func (m *Model) removeSurplusServers(leaving map[string]Departure) {
 	}
 }
 
-// placeServers returns how many servers of m each machine should run next.
+// planServersPerMachine returns how many servers of m each machine should run next.
 //
 // Missing servers are added at once. A server is removed only while all others that can run are active, so that it can
 // hand over its data. A server moves to another machine in two steps: one is added, and later the surplus one is
@@ -171,7 +171,7 @@ func (m *Model) removeSurplusServers(leaving map[string]Departure) {
 //
 // An absent machine whose servers were replaced elsewhere stays in the result until they have been dropped from the
 // model's manifest. If the machine returns before that, its servers may have the only copy of the model.
-func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
+func planServersPerMachine(m Model, f machineOverview, c serverCounts) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
 		next = map[string]int{}
@@ -185,7 +185,7 @@ func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 			expected += n
 		case len(c.awayFor) == 0 && c.active >= m.Servers:
 			delete(next, name)
-		case f.permanentlyLost[name] && (c.active >= m.Servers || f.awaitsAbsentMachine(m)):
+		case f.permanentlyLost[name] && (c.active >= m.Servers || f.usesAbsentMachineNotYetLost(m)):
 			// The operator has declared this machine permanently lost, so drop it even while servers on other machines
 			// are away. The machine's removal from the cluster still waits until no manifest lists its servers; see
 			// planner.areServersRemovedFromManifests.
@@ -239,9 +239,9 @@ func placeServers(m Model, f machineOverview, c serverCounts) map[string]int {
 	return next
 }
 
-// awaitsAbsentMachine reports whether m has servers on an absent machine that the operator has not declared permanently
-// lost.
-func (f machineOverview) awaitsAbsentMachine(m Model) bool {
+// usesAbsentMachineNotYetLost reports whether m has servers on an absent machine that the operator has not declared
+// permanently lost.
+func (f machineOverview) usesAbsentMachineNotYetLost(m Model) bool {
 	for name := range f.absentFor {
 		if m.Machines[name] > 0 && !f.permanentlyLost[name] {
 			return true
@@ -275,10 +275,10 @@ func (f machineOverview) shouldReplaceMachine(m Model, c serverCounts, absentFor
 	return false
 }
 
-// replacedMemberIDs returns the ids of the members that should be dropped from the manifest of m, because they have had
-// no session for at least minAway and other servers have taken their place. It returns none if the flag uncovered is
-// set, which means that the running servers may lack some of the model's data.
-func replacedMemberIDs(m Model, c serverCounts, uncovered bool, minAway time.Duration) (ids []string) {
+// supersededAbsentMemberIDs returns the ids of the members that should be dropped from the manifest of m, because they
+// have had no session for at least minAway and other servers have taken their place. It returns none if the flag
+// uncovered is set, which means that the running servers may lack some of the model's data.
+func supersededAbsentMemberIDs(m Model, c serverCounts, uncovered bool, minAway time.Duration) (ids []string) {
 	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil
 	}

@@ -67,7 +67,7 @@ func TestPlace(t *testing.T) {
 			f.newlyJoined = map[string]bool{test.novice: true}
 		}
 		before := maps.Clone(test.model.Machines)
-		if got := placeServers(test.model, f, test.servers); !maps.Equal(got, test.want) || !maps.Equal(before, test.model.Machines) {
+		if got := planServersPerMachine(test.model, f, test.servers); !maps.Equal(got, test.want) || !maps.Equal(before, test.model.Machines) {
 			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
 		}
 	}
@@ -82,13 +82,13 @@ func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
 		replaceAfter:    defaultReplaceAfter,
 	}
 	servers := serverCounts{registered: 1, active: 1, awayFor: map[string]time.Duration{"on c": time.Minute}}
-	if got, want := placeServers(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
+	if got, want := planServersPerMachine(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 
 	f.permanentlyLost["c"] = true
 	f.absentFor["c"] = absentForever
-	if got := placeServers(m, f, servers); got["b"] == 0 {
+	if got := planServersPerMachine(m, f, servers); got["b"] == 0 {
 		t.Errorf("the removal does not wait for the new servers: %v", got)
 	}
 }
@@ -102,7 +102,7 @@ func TestPlacementsConverge(t *testing.T) {
 		for range 30 {
 			running := total(m.Machines)
 			load := counts{"a": m.Machines["a"] + 5, "b": m.Machines["b"], "c": m.Machines["c"] + 1}
-			if m.Machines = placeServers(m, machineOverview{serverCount: load}, serverCounts{running, running, nil}); total(m.Machines) < max(least, running-1) {
+			if m.Machines = planServersPerMachine(m, machineOverview{serverCount: load}, serverCounts{running, running, nil}); total(m.Machines) < max(least, running-1) {
 				t.Fatalf("case %d: %d servers become %v", n, running, m.Machines)
 			}
 		}
@@ -129,7 +129,7 @@ func TestForgettable(t *testing.T) {
 		"perhaps both owners":    {"recommender", 2, two, true, nil},
 		"the only owner (stat)":  {"stat", 2, one, true, nil},
 	} {
-		got := replacedMemberIDs(Model{Type: test.typ, Servers: 2}, serverCounts{test.active, test.active, test.away}, test.uncovered, time.Minute)
+		got := supersededAbsentMemberIDs(Model{Type: test.typ, Servers: 2}, serverCounts{test.active, test.active, test.away}, test.uncovered, time.Minute)
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
@@ -185,14 +185,14 @@ func TestSteps(t *testing.T) {
 func TestFixedModelsMoveByExport(t *testing.T) {
 	m := Model{Type: "stat", Servers: 1, Machines: counts{"a": 1}}
 	f := machineOverview{serverCount: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
-	if m.Machines = placeServers(m, f, serverCounts{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
+	if m.Machines = planServersPerMachine(m, f, serverCounts{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
 		t.Fatal(m.Machines)
 	}
-	if early, then := chooseMachineToExport(m, f, serverCounts{2, 1, nil}), chooseMachineToExport(m, f, serverCounts{2, 2, nil}); early != "" || then != "b" {
+	if early, then := chooseMachineToExportModel(m, f, serverCounts{2, 1, nil}), chooseMachineToExportModel(m, f, serverCounts{2, 2, nil}); early != "" || then != "b" {
 		t.Errorf("the exporters are %q and %q", early, then)
 	}
 	cancelled := Model{Type: "stat", Servers: 2, Machines: counts{"a": 1, "b": 2}}
-	if machine := chooseMachineToExport(cancelled, machineOverview{serverCount: f.serverCount}, serverCounts{3, 3, nil}); machine != "b" {
+	if machine := chooseMachineToExportModel(cancelled, machineOverview{serverCount: f.serverCount}, serverCounts{3, 3, nil}); machine != "b" {
 		t.Errorf("after a cancelled removal, the exporter is %q", machine)
 	}
 	cancelled.removeSurplusServers(nil)
@@ -224,7 +224,7 @@ func TestReason(t *testing.T) {
 func TestEachMachineHasItsOwnCapacity(t *testing.T) {
 	machines := []Machine{{Name: "a"}, {Name: "b", MaxServers: 40}, {Name: "c", MaxServers: 2}}
 	p := &planner{Reconciler: &Reconciler{}}
-	got := placeServers(Model{Servers: 100}, p.observeMachines(Record{}, machines, time.Now()), serverCounts{})
+	got := planServersPerMachine(Model{Servers: 100}, p.observeMachines(Record{}, machines, time.Now()), serverCounts{})
 	if want := (counts{"a": 16, "b": 40, "c": 2}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -261,7 +261,7 @@ func TestShrinkingBesideAFault(t *testing.T) {
 			f.absentFor = map[string]time.Duration{"a": time.Minute}
 		}
 
-		if got := placeServers(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
+		if got := planServersPerMachine(Model{Servers: test.servers, Machines: three}, f, test.census); !maps.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
@@ -276,7 +276,7 @@ func TestShrinkingBesideAServerThatIsNoLongerPlaced(t *testing.T) {
 		f := machineOverview{serverCount: counts{"a": 0, "b": 1, "c": 1}, faultyOfflineMembers: h.countFaultyOfflineMembers([]Machine{degraded, healthy})}
 
 		m := Model{Servers: 1, Machines: counts{"b": 1, "c": 1}}
-		if got := placeServers(m, f, serverCounts{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
+		if got := planServersPerMachine(m, f, serverCounts{2, 2, map[string]time.Duration{"x": 0}}); !maps.Equal(got, want) {
 			t.Errorf("while the member at %s is away: got %v, want %v", address, got, want)
 		}
 	}
@@ -290,7 +290,7 @@ func TestNoRebalancingBesideAFault(t *testing.T) {
 		"absent":    {serverCount: counts{"a": 2, "b": 0}, absentFor: map[string]time.Duration{"c": time.Minute}, replaceAfter: defaultReplaceAfter},
 		"withdrawn": {serverCount: counts{"a": 2, "b": 0, "c": 1}, faultyServers: counts{"c": 1}},
 	} {
-		if got := placeServers(m, f, servers); !maps.Equal(got, m.Machines) {
+		if got := planServersPerMachine(m, f, servers); !maps.Equal(got, m.Machines) {
 			t.Errorf("while a server is %s, the model moves to %v", name, got)
 		}
 	}

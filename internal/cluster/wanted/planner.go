@@ -65,7 +65,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 		next, failed := p.advanceModel(ctx, r, name, f, now)
 		if failed == nil && (next == nil || !next.equal(m)) {
 			changes[name] = next
-			f.reserveCapacity(m, next)
+			f.addPlannedServersToCounts(m, next)
 		}
 
 		// errModelChanged is not a failure: the record has changed meanwhile, and that change starts another round of
@@ -90,9 +90,9 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 	return errors.Join(err, p.advanceDepartures(ctx, r, machines))
 }
 
-// reserveCapacity adds to f.serverCount the servers that next, the planned state of m, has in addition to those of m.
-// Servers that next removes still count, because the change may not be stored.
-func (f machineOverview) reserveCapacity(m Model, next *Model) {
+// addPlannedServersToCounts adds to f.serverCount the servers that next, the planned state of m, has in addition to
+// those of m. Servers that next removes still count, because the change may not be stored.
+func (f machineOverview) addPlannedServersToCounts(m Model, next *Model) {
 	if next == nil {
 		return
 	}
@@ -159,7 +159,7 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 	m := r.Models[name]
 	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
 	if m.Paused() {
-		if stopped, err := p.ensureStopped(ctx, store, m, f); !stopped {
+		if stopped, err := p.ensureModelServersStopped(ctx, store, m, f); !stopped {
 			return &m, err
 		}
 	}
@@ -176,11 +176,11 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 	case m.Deleted && slices.ContainsFunc(f.connected, erases):
 		return &m, nil
 	case m.Deleted:
-		return nil, p.doIfUnchanged(ctx, name, m, func() error {
+		return nil, p.doIfModelUnchanged(ctx, name, m, func() error {
 			return errors.Join(deleteTree(ctx, p.c, TalliesPath(name)), deleteCluster(ctx, p.c, m.Type, name))
 		})
 	case m.NextConfig != "":
-		err := p.doIfUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
+		err := p.doIfModelUnchanged(ctx, name, m, func() error { return storeNextConfig(ctx, store, m) })
 		m.NextConfig = ""
 
 		// The model starts over from a file, so its servers' present data are not needed. Remove the absent, leaving
@@ -209,7 +209,7 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 
 	table, _ := service.Lookup(m.Type)
 	divided := table == nil || table.Divided
-	if ids := replacedMemberIDs(m, c, divided && !known.areAllRowsOnRunningServers(), f.replaceAfter); len(ids) > 0 {
+	if ids := supersededAbsentMemberIDs(m, c, divided && !known.areAbsentMembersRowsCovered(), f.replaceAfter); len(ids) > 0 {
 		return &m, p.removeMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {
@@ -230,18 +230,18 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 	if done, failed := p.advanceEviction(ctx, store, &m, f, c, now); done {
 		return &m, errors.Join(err, failed)
 	}
-	if machine := chooseMachineToExport(m, f, c); machine != "" {
+	if machine := chooseMachineToExportModel(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}
 	}
-	m.Machines = placeServers(m, f, c)
+	m.Machines = planServersPerMachine(m, f, c)
 	return &m, err
 }
 
-// ensureStopped reports whether all servers of m, which is being deleted or reconfigured, have stopped.
+// ensureModelServersStopped reports whether all servers of m, which is being deleted or reconfigured, have stopped.
 //
 // An agent whose disk hangs cannot stop its servers, and an idle server does not notice the hung disk. So once only
-// such servers are left, ensureStopped deletes their coordination nodes, which makes them exit.
-func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Model, f machineOverview) (bool, error) {
+// such servers are left, ensureModelServersStopped deletes their coordination nodes, which makes them exit.
+func (p *planner) ensureModelServersStopped(ctx context.Context, store manifest.Store, m Model, f machineOverview) (bool, error) {
 	nodes, err := p.view.Nodes(ctx, coord.NodesPath(store.Type, store.Name))
 	stalled := slices.DeleteFunc(slices.Clone(f.connected), func(m Machine) bool { return !m.Stalled })
 	if err != nil || len(nodes) == 0 || len(stalled) == 0 {
@@ -256,7 +256,7 @@ func (p *planner) ensureStopped(ctx context.Context, store manifest.Store, m Mod
 		return false, err
 	}
 
-	err = p.doIfUnchanged(ctx, store.Name, m, func() (err error) {
+	err = p.doIfModelUnchanged(ctx, store.Name, m, func() (err error) {
 		for _, s := range registered {
 			err = errors.Join(err, p.c.Delete(ctx, coord.NodePath(store.Type, store.Name, s.Identity)))
 		}
@@ -293,9 +293,9 @@ func (p *planner) beginChallengerTrial(ctx context.Context, r Record, name strin
 // step was planned.
 var errModelChanged = errors.New("the model has just changed")
 
-// doIfUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged otherwise.
-// It guards destructive steps against an outdated cache.
-func (p *planner) doIfUnchanged(ctx context.Context, name string, m Model, do func() error) error {
+// doIfModelUnchanged calls do if the stored entry of the model name still equals m, and returns errModelChanged
+// otherwise. It guards destructive steps against an outdated cache.
+func (p *planner) doIfModelUnchanged(ctx context.Context, name string, m Model, do func() error) error {
 	r, err := Read(ctx, p.c)
 	if err != nil {
 		return err

@@ -174,14 +174,14 @@ func (rec *Reconciler) Run(ctx context.Context, c coord.Coordinator, view *coord
 	reread := make(chan struct{}, 1)
 	loading.Go(func() { rec.runFileLoads(ctx, c, view, reread) })
 	probes := cmp.Or(rec.Probes, make(DiskProbes))
-	loading.Go(func() { rec.watchDisk(ctx, presence, probes) })
+	loading.Go(func() { rec.serveDiskProbeRequests(ctx, presence, probes) })
 	if rec.History != nil {
 		loading.Go(func() { rec.History.Run(ctx, c, rec.cachedState) })
 	}
 
 	r := &reconcileLoop{
 		Reconciler: rec, c: c, view: view, agent: agent, recordReread: reread,
-		generations: map[string]modelGeneration{}, delayedStarts: delayedStarts{}, deletedModels: map[activity.Cluster]bool{},
+		generations: map[string]modelGeneration{}, delayedStarts: startDelayedSinceByModel{}, deletedModels: map[activity.Cluster]bool{},
 	}
 	r.planner = &planner{Reconciler: rec, c: c, view: view, rosters: &rosterCache{c: c, view: view}, recentlyDegraded: recentlyDegraded{}, evictionBeganAt: map[string]time.Time{}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
@@ -246,7 +246,7 @@ type reconcileLoop struct {
 	lastRecordVersion int64
 
 	// delayedStarts tracks the models that this machine lets other machines start first.
-	delayedStarts delayedStarts
+	delayedStarts startDelayedSinceByModel
 
 	// deletedModels is the set of the deleted models whose servers this machine has still run after the deletion. These
 	// servers may have recreated coordination nodes.
@@ -344,7 +344,7 @@ func (r *reconcileLoop) reconcileServers(ctx context.Context, record Record) err
 	}
 	unfinishedHandovers, err := r.findModelsWithUnfinishedHandover(ctx, record, localServers)
 	for i, s := range localServers {
-		localServers[i].Forgotten = r.isWithdrawnAndDropped(s, record.Models[s.Name])
+		localServers[i].Forgotten = r.isWithdrawnAndNotInManifest(s, record.Models[s.Name])
 	}
 	err = errors.Join(err, r.cleanUpDeletedModels(ctx, record, localServers))
 	if len(localServers) == 0 {
@@ -374,7 +374,7 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	// If s.Count is more than m assigns to this machine, the step restarts a server that was meant to leave, but exited
 	// before it had handed over its rows. The handover cannot finish while another server with rows is offline. In that
 	// case, assign the leaving server to this machine again.
-	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isServerWithRowsOffline(s.Name, m) {
+	if unfinished := s.Count > m.Machines[r.Machine.Name]; unfinished && r.isRemoteRowOwnerOffline(s.Name, m) {
 		return r.undoScaleDown(ctx, s, m)
 	}
 
@@ -389,9 +389,9 @@ func (r *reconcileLoop) startServers(ctx context.Context, s Step, m Model) error
 	return r.agent.Do(ctx, s)
 }
 
-// isServerWithRowsOffline reports whether a server on another machine that owns rows of m has no session. Until that
+// isRemoteRowOwnerOffline reports whether a server on another machine that owns rows of m has no session. Until that
 // server is back, no other can hand over its rows and leave.
-func (r *reconcileLoop) isServerWithRowsOffline(name string, m Model) bool {
+func (r *reconcileLoop) isRemoteRowOwnerOffline(name string, m Model) bool {
 	known := r.planner.rosters.byModelID[m.ID]
 	disks := r.Disks(m.Type, name)
 	elsewhere := func(id string) bool { return !slices.Contains(disks, id) }
@@ -460,9 +460,9 @@ func (r *reconcileLoop) fillInRegistrationState(ctx context.Context, s *Server) 
 	return err
 }
 
-// isWithdrawnAndDropped reports whether the server s has unregistered itself because of a fault, and the cached
+// isWithdrawnAndNotInManifest reports whether the server s has unregistered itself because of a fault, and the cached
 // manifest of m no longer lists it as a member.
-func (r *reconcileLoop) isWithdrawnAndDropped(s Server, m Model) bool {
+func (r *reconcileLoop) isWithdrawnAndNotInManifest(s Server, m Model) bool {
 	known, counted := r.planner.rosters.byModelID[m.ID]
 	return counted && slices.ContainsFunc(r.planner.reports.Withdrawn(), func(report health.Report) bool {
 		return report.Server.String() == s.ID && !known.manifest.Has(report.ID)

@@ -416,7 +416,7 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		}
 
 		// Create the configuration nodes first, so that no reader sees a record that refers to a missing node.
-		if err := createConfigs(ctx, c, configs, node.Data); err != nil {
+		if err := storeExternalizedConfigs(ctx, c, configs, node.Data); err != nil {
 			return err
 		}
 

@@ -54,8 +54,9 @@ func (rs *rosterCache) dropDeletedModels(r Record) {
 	maps.DeleteFunc(rs.byModelID, func(id string, _ cachedRoster) bool { return !exists[id] })
 }
 
-// rosterPollInterval returns how long a model's cached list of members stays valid while one of them has no session.
-func (rs *rosterCache) rosterPollInterval() time.Duration {
+// rosterTTLWhileMemberAway returns how long a model's cached list of members stays valid while one of them has no
+// session.
+func (rs *rosterCache) rosterTTLWhileMemberAway() time.Duration {
 	return rosterPollPeriod * time.Duration(max(len(rs.byModelID)/modelsPerRosterPoll, 1))
 }
 
@@ -72,7 +73,7 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	}
 	r, known := rs.byModelID[m.ID]
 	sameServers := slices.Equal(r.registered, registered) && slices.Equal(r.active, active)
-	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.rosterPollInterval()
+	expired := len(r.awaySince) > 0 && now.Sub(r.readAt) >= rs.rosterTTLWhileMemberAway()
 	if !known || !sameServers || expired {
 		servers, record, err := readRoster(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
@@ -95,9 +96,9 @@ func (rs *rosterCache) countServers(ctx context.Context, name string, m Model, n
 	return c, nil
 }
 
-// areAllRowsOnRunningServers reports whether every row of the absent members, those without a session, also has a copy
+// areAbsentMembersRowsCovered reports whether every row of the absent members, those without a session, also has a copy
 // on a running server.
-func (r cachedRoster) areAllRowsOnRunningServers() bool {
+func (r cachedRoster) areAbsentMembersRowsCovered() bool {
 	return r.manifest.Dispensable(r.manifest.Away(r.servers))
 }
 

@@ -92,7 +92,7 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 			}
 
 			store := manifest.Store{Coordinator: c, Type: m.Type, Name: name}
-			if waiting[m.ID].equal(m) && rec.isLoadWaitingForServers(ctx, view, store, m) {
+			if waiting[m.ID].equal(m) && rec.mustFileLoadAwaitServers(ctx, view, store, m) {
 				continue
 			}
 			delete(waiting, m.ID)
@@ -105,7 +105,7 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 				rec.Log.Warn(fmt.Sprintf("the data of the model %s cannot be transferred yet: %v", name, err))
 
 				// Store the error for the user's command. If that fails too, the log still has it.
-				_ = updateModelIfSameFileLoad(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
+				_ = updateModelIfSourceUnchanged(ctx, c, name, m, func(_ *Record, m *Model) { m.Source.Error = err.Error() })
 			}
 		}
 		if !slices.Equal(files, used) || time.Since(swept) >= abandonedFileAge {
@@ -114,7 +114,7 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 				clear(failed)
 				clear(waiting)
 			}
-			rec.Files.deleteUnneeded(files, used)
+			rec.Files.deleteUnneededFiles(files, used)
 			used, swept = files, time.Now()
 		}
 		if len(files) == 0 {
@@ -126,9 +126,9 @@ func (rec *Reconciler) runFileLoads(ctx context.Context, c coord.Coordinator, vi
 // errUnregistered means that a file cannot be loaded into a model yet, because some of its servers have not registered.
 var errUnregistered = errors.New("the servers have not registered yet")
 
-// isLoadWaitingForServers reports whether the file m.Source certainly cannot be loaded yet, because servers have not
+// mustFileLoadAwaitServers reports whether the file m.Source certainly cannot be loaded yet, because servers have not
 // registered. It uses the cached view, so that waiting for servers to start costs no requests.
-func (rec *Reconciler) isLoadWaitingForServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
+func (rec *Reconciler) mustFileLoadAwaitServers(ctx context.Context, view *coord.View, s manifest.Store, m Model) bool {
 	_, machines := rec.cachedState()
 	expected := 0
 	for _, machine := range machines {
@@ -202,7 +202,7 @@ func (rec *Reconciler) archiveFileToLoad(ctx context.Context, s manifest.Store, 
 		}
 	}
 
-	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSourceUnchanged(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Import = false
 		m.Source.Version = imported.Number
 	})
@@ -236,7 +236,7 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 		return err
 	}
 	var begun Model
-	err = updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	err = updateModelIfSourceUnchanged(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
 		if table, ok := service.Lookup(m.Type); ok && table.Divided && !now.Dispensable(now.Away(registered)) {
 			m.Source.NoUndo = "a server with a part of it is away. " + setAsideHint
@@ -303,7 +303,7 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 	if m.Source.Replace && failed == nil && undo.Lacking == "" {
 		undo = rec.archiveReplacedModel(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
 	}
-	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSourceUnchanged(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
 		m.Source.Epoch = now.Epoch.Number
 		m.recordLoadResult(failed)
@@ -313,7 +313,7 @@ func (rec *Reconciler) finishFileLoad(ctx context.Context, s manifest.Store, m M
 // requestRestartWithSourceFile changes the stored Record so that the servers of m restart without data, with the
 // configuration in m.Source, and then load its file. undo is the archived version that contains the replaced model.
 func requestRestartWithSourceFile(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
-	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+	return updateModelIfSourceUnchanged(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
 		m.Source = &Source{
@@ -413,7 +413,7 @@ func (rec *Reconciler) exportModel(ctx context.Context, s manifest.Store, m Mode
 	if err != nil {
 		return errors.Join(err, compareAndSwapHold(ctx, s, file, "", false))
 	}
-	return updateModelIfSameFileLoad(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
+	return updateModelIfSourceUnchanged(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
 		m.removeSurplusServers(r.Leaving)
 	})
@@ -448,9 +448,9 @@ func (rec *Reconciler) awaitCallSuspension(ctx context.Context, s manifest.Store
 	return err
 }
 
-// updateModelIfSameFileLoad applies change to the model called name in the stored record. It changes nothing if that
+// updateModelIfSourceUnchanged applies change to the model called name in the stored record. It changes nothing if that
 // model's ID or source differs from those in before, the entry that the caller has worked from.
-func updateModelIfSameFileLoad(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
+func updateModelIfSourceUnchanged(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
 	// If ctx has ended, the caller's load or export may be incomplete, so its result must not be recorded.
 	if err := ctx.Err(); err != nil {
 		return err

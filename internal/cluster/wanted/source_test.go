@@ -196,7 +196,7 @@ func TestEarlierSourceChangesNothing(t *testing.T) {
 	}
 
 	for _, earlier := range []Model{{ID: "earlier", Source: m.Source}, {ID: m.ID, Source: &Source{File: "earlier"}}} {
-		succeed(t, updateModelIfSameFileLoad(ctx, store.Coordinator, store.Name, earlier, func(*Record, *Model) {
+		succeed(t, updateModelIfSourceUnchanged(ctx, store.Coordinator, store.Name, earlier, func(*Record, *Model) {
 			t.Errorf("the source %s of the model %s changes the record", earlier.Source.File, earlier.ID)
 		}))
 	}

@@ -45,21 +45,21 @@ func (p DiskProbes) Await(ctx context.Context) {
 	}
 }
 
-// watchDisk probes the disk once for each request, until ctx is done.
-func (rec *Reconciler) watchDisk(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
+// serveDiskProbeRequests probes the disk once for each request, until ctx is done.
+func (rec *Reconciler) serveDiskProbeRequests(ctx context.Context, presence *coord.Presence, requests DiskProbes) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case ended := <-requests:
-			rec.probeDisk(presence)
+			rec.probeDiskAndReportHang(presence)
 			close(ended)
 		}
 	}
 }
 
-// probeDisk writes a file to the disk, and publishes a health report for as long as that write hangs.
-func (rec *Reconciler) probeDisk(presence *coord.Presence) {
+// probeDiskAndReportHang writes a file to the disk, and publishes a health report for as long as that write hangs.
+func (rec *Reconciler) probeDiskAndReportHang(presence *coord.Presence) {
 	// Name the report's node HOST_PORT, like that of a server, because readers ignore other names.
 	host, port, _ := net.SplitHostPort(rec.Machine.Agent)
 	path := health.Path + "/" + host + "_" + port
