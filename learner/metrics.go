@@ -59,9 +59,9 @@ var modelSizes = []struct {
 	{"predictions_expired", predictionsExpired},
 	{"predictions_displaced", predictionsDisplaced},
 	{"num_rows", modelRows},
-	{"data", modelRows},          // the key of nearest_neighbor
-	{"num_id", modelRows},        // the key of anomaly's light_lof
-	{"num_id_master", modelRows}, // the key of anomaly's lof
+	{"data", modelRows},          // the status key under which nearest_neighbor reports its rows
+	{"num_id", modelRows},        // the status key under which anomaly's method light_lof reports its rows
+	{"num_id_master", modelRows}, // the status key under which anomaly's method lof reports its rows
 	{"num_id_diff", modelRows},
 	{"local_node_num", modelNodes},
 	{"local_edge_num", modelEdges},

@@ -99,9 +99,9 @@ type backend struct {
 	noProbeBefore       time.Time
 }
 
-// conditionForUse returns the server's condition for a call that may use it. If the server is not healthy, it also
+// healthForRouting returns the server's condition for a call that may use it. If the server is not healthy, it also
 // marks it as still needed, so that it continues to be probed.
-func (b *backend) conditionForUse() serverCondition {
+func (b *backend) healthForRouting() serverCondition {
 	if b.withdrawn.Load() {
 		return unreachable
 	}
@@ -212,7 +212,7 @@ func (s *backendSet) countOtherUnhealthyHosts(own string) int {
 
 	hosts := map[string]bool{}
 	for id, b := range s.byID {
-		if id.Host != own && !b.withdrawn.Load() && b.conditionForUse() != healthy {
+		if id.Host != own && !b.withdrawn.Load() && b.healthForRouting() != healthy {
 			hosts[id.Host] = true
 		}
 	}

@@ -11,14 +11,14 @@ func chooseRandom(actives, tried []*backend) *backend {
 	if len(tried) == 0 {
 		i, j := pickTwoIndexes(len(actives), rand.Uint64())
 		b := lessLoaded(actives[i], actives[j])
-		if b.conditionForUse() == healthy {
+		if b.healthForRouting() == healthy {
 			return b
 		}
 	}
 	states := make([]serverCondition, len(actives))
 	excluded := make([]bool, len(actives))
 	for i, b := range actives {
-		states[i] = b.conditionForUse()
+		states[i] = b.healthForRouting()
 		excluded[i] = slices.Contains(tried, b)
 	}
 	i := pickRandom(states, excluded, rand.IntN)
@@ -47,7 +47,7 @@ func chooseByKeyOrRandom(key []byte, actives []*backend) *backend {
 // chooseWritable returns a healthy server in actives that can journal updates, or fallback if there is none.
 func chooseWritable(actives []*backend, fallback *backend) *backend {
 	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.isReadOnly() })
-	if b := chooseRandom(actives, readOnly); b != nil && b.conditionForUse() == healthy {
+	if b := chooseRandom(actives, readOnly); b != nil && b.healthForRouting() == healthy {
 		return b
 	}
 	return fallback
@@ -55,7 +55,7 @@ func chooseWritable(actives []*backend, fallback *backend) *backend {
 
 // lessLoaded returns the one of a and b that is healthy, or else the one with fewer calls in flight.
 func lessLoaded(a, b *backend) *backend {
-	if isSecondServerBetter(a.conditionForUse(), b.conditionForUse(), a.flight.load.Load(), b.flight.load.Load()) {
+	if isSecondServerBetter(a.healthForRouting(), b.healthForRouting(), a.flight.load.Load(), b.flight.load.Load()) {
 		return b
 	}
 	return a

@@ -82,7 +82,7 @@ func TestFrozenServers(t *testing.T) {
 		}
 		for i, s := range servers[:2] {
 			thaw[i]()
-			poll.Until(t, "the server answers again", func() bool { return p.backends.get(s.id).conditionForUse() == healthy })
+			poll.Until(t, "the server answers again", func() bool { return p.backends.get(s.id).healthForRouting() == healthy })
 			s.called()
 			poll.Until(t, "it gets updates", func() bool {
 				answers(t, c, 0, "train", "c", []any{})
@@ -102,8 +102,8 @@ func TestLongCallIsNoFailure(t *testing.T) {
 		servers[0].does(func(string, []byte) ([]byte, error) {
 			before := b.flight.lastAnswer.Load()
 			time.Sleep(20 * silenceBeforeProbe(0))
-			if b.conditionForUse() == unreachable || b.flight.lastAnswer.Load() == before {
-				t.Errorf("the server is %v and was last heard at %v", b.conditionForUse(), before)
+			if b.healthForRouting() == unreachable || b.flight.lastAnswer.Load() == before {
+				t.Errorf("the server is %v and was last heard at %v", b.healthForRouting(), before)
 			}
 			return []byte{0xc3}, nil
 		})
@@ -124,7 +124,7 @@ func TestFrozenReplica(t *testing.T) {
 		thaw := order[0].accept.freeze()
 		defer thaw()
 		answers(t, c, hedging, "decode_row", "c", "key")
-		poll.Until(t, "the server is unreachable", func() bool { return p.backends.get(order[0].id).conditionForUse() == unreachable })
+		poll.Until(t, "the server is unreachable", func() bool { return p.backends.get(order[0].id).healthForRouting() == unreachable })
 		order[2].called()
 		answers(t, c, 0, "update_row", "c", "key", 0)
 		if n := order[2].called(); n != 1 {
@@ -132,7 +132,7 @@ func TestFrozenReplica(t *testing.T) {
 		}
 		// If all have stopped, a call that they have received goes to the next one.
 		thaw()
-		poll.Until(t, "the server is healthy", func() bool { return p.backends.get(order[0].id).conditionForUse() == healthy })
+		poll.Until(t, "the server is healthy", func() bool { return p.backends.get(order[0].id).healthForRouting() == healthy })
 		for _, s := range order[:2] {
 			defer s.accept.freeze()()
 		}

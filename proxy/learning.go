@@ -100,7 +100,7 @@ func (c *cluster) learningServer(class workload.Class, tried []*backend) *backen
 func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) bool {
 	// Queries also avoid a server that cannot journal updates, because they should go to the server that has the latest
 	// updates.
-	if b.conditionForUse() != healthy || b.isReadOnly() {
+	if b.healthForRouting() != healthy || b.isReadOnly() {
 		return false
 	}
 

@@ -35,7 +35,7 @@ func TestLeavingServerFailsNoUpdate(t *testing.T) {
 			if servers[1].called() == 0 {
 				t.Error("the server that leaves was not called")
 			}
-			if got := p.backends.get(servers[1].id).conditionForUse(); got != healthy {
+			if got := p.backends.get(servers[1].id).healthForRouting(); got != healthy {
 				t.Errorf("the server that leaves is thought %v", got)
 			}
 		})

@@ -194,7 +194,7 @@ func chooseHealthyByHash(id []byte, servers []*backend) (best *backend) {
 		h := fnv.New64a()
 		h.Write([]byte(server.addr))
 		h.Write(id)
-		if rank := h.Sum64(); server.conditionForUse() == healthy && rank >= highest {
+		if rank := h.Sum64(); server.healthForRouting() == healthy && rank >= highest {
 			best, highest = server, rank
 		}
 	}

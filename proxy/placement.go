@@ -46,7 +46,7 @@ func (c *cluster) refreshPlacement(ctx context.Context, routedBy *manifest.Place
 		if time.Since(c.manifestPolledAt) < manifestFetchPause || len(actives) == 0 {
 			return
 		}
-		if from = chooseRandom(actives, nil); from.conditionForUse() != healthy {
+		if from = chooseRandom(actives, nil); from.healthForRouting() != healthy {
 			return
 		}
 		c.manifestPolledAt = time.Now()

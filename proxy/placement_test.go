@@ -168,7 +168,7 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			time.Sleep(time.Millisecond) // until its first probe has failed
 
 			c.adoptPlacement(c.placement.Load(), test.next(x).Placement())
-			if got := owner.conditionForUse() == healthy; got != test.returned || owner.hasUnreportedMissedUpdates() == test.returned {
+			if got := owner.healthForRouting() == healthy; got != test.returned || owner.hasUnreportedMissedUpdates() == test.returned {
 				x.Errorf("it is healthy: %t; it is behind: %t", got, owner.hasUnreportedMissedUpdates())
 			}
 		})

@@ -55,7 +55,7 @@ func TestRefusedUpdates(t *testing.T) {
 							t.Fatalf("executed %d times after the refusal: %v", executed, err)
 						}
 					}
-					if got := p.backends.get(servers[0].id).conditionForUse(); refused == 0 || got != healthy {
+					if got := p.backends.get(servers[0].id).healthForRouting(); refused == 0 || got != healthy {
 						t.Errorf("the server has refused %d calls, and its condition is %v", refused, got)
 					}
 				})

@@ -35,7 +35,7 @@ func (p *Proxy) gatherColumnSkew(ctx context.Context, b *rpc.Batch, r outgoingCa
 
 	var servers []*backend
 	for _, server := range to.activeBackends(ctx, b) {
-		if server.conditionForUse() == healthy {
+		if server.healthForRouting() == healthy {
 			servers = append(servers, server)
 		}
 	}

@@ -126,7 +126,7 @@ func (p *Proxy) fetchLoadReports(servers []*backend) map[*backend]workload.Repor
 	var asking sync.WaitGroup
 	reports := map[*backend]workload.Report{}
 	for _, server := range servers {
-		if server.conditionForUse() != healthy {
+		if server.healthForRouting() != healthy {
 			continue
 		}
 		asking.Go(func() {

@@ -315,7 +315,7 @@ func (c *call) chooseHedgeServer() *backend {
 	switch c.m.Routing {
 	case service.Random:
 		c.initTriedServersFromAttempts()
-		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.conditionForUse() == healthy {
+		if b := c.chooseUntried(c.cluster.lastActives.Load().backends); b != nil && b.healthForRouting() == healthy {
 			return b
 		}
 	case service.Hashed:

@@ -99,7 +99,7 @@ func (p *Proxy) canServeAsLastResort(r health.Report) bool {
 // local server that is not in tried and can still answer although it has unregistered itself; see canServeAsLastResort.
 // If there is none, it returns chosen.
 func (c *cluster) fallBackToWithdrawnServer(chosen *backend, tried []*backend) *backend {
-	if chosen != nil && chosen.conditionForUse() != unreachable {
+	if chosen != nil && chosen.healthForRouting() != unreachable {
 		return chosen
 	}
 

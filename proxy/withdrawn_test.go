@@ -26,8 +26,8 @@ func TestProxyFollowsWithdrawals(t *testing.T) {
 			t.Helper()
 			synctest.Wait()
 			withdrawn, reporting := p.backends.get(servers[0].id), p.backends.get(servers[1].id)
-			if err != nil || withdrawn.conditionForUse() != want || reporting.conditionForUse() != healthy {
-				t.Errorf("%s, the conditions are %v and %v: %v", when, withdrawn.conditionForUse(), reporting.conditionForUse(), err)
+			if err != nil || withdrawn.healthForRouting() != want || reporting.healthForRouting() != healthy {
+				t.Errorf("%s, the conditions are %v and %v: %v", when, withdrawn.healthForRouting(), reporting.healthForRouting(), err)
 			}
 		}
 		publish := func(s *server, r health.Report) error {

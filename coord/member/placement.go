@@ -100,8 +100,8 @@ func (s observedState) nextDesiredMembership(e *Ensemble) desiredMembership {
 	case size < len(wanted):
 		i := slices.IndexFunc(wanted, func(w string) bool { return w != s.self && slices.Contains(s.offeredSlots, w) })
 		if i < 0 {
-			// No voter can be removed. A voter is only removed automatically if its machine has volunteered, and the
-			// local voter never is.
+			// No voter can be removed. A voter is only removed automatically if its machine lets the ensemble choose
+			// its members (see Config.Offer), and the local voter never is.
 			return now
 		}
 		wanted = slices.Delete(wanted, i, i+1)

@@ -20,9 +20,9 @@ type lockTenureState struct {
 	// (see membership.Commit) or copy a model, it must acquire the lock anew, because other servers may break a lock
 	// that is held across rounds.
 	needsLockOnlyToShareUpdates bool
-	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. Servers
-	// of the original Jubatus and of the first release send no versions. They also do not queue for the master lock, so
-	// they could never get it if this server kept it.
+	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. The
+	// master only keeps its lock between rounds if this is set. A diff without a version comes from the original
+	// Jubatus or the first release, whose servers do not queue for the lock, and so could never get one that is kept.
 	allDiffsCurrent bool
 	// contested is set if another process or another task of this one waits for the lock.
 	contested bool

@@ -25,13 +25,13 @@ var (
 // clients have sent them.
 var (
 	clearsArg = fieldSpec{"clears", "uint64", "How often the caller's model was cleared or replaced."}
-	listRows  = internalRead("list_rows_here", "Returns digests of rows on this server.",
+	listRows  = internalReadMethod("list_rows_here", "Returns digests of rows on this server.",
 		argSpecs{clearsArg, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
 		resultSpec{"rows", "string", "The number of all rows and the digests of this part, encoded."})
-	getRows = internalRead("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
+	getRows = internalReadMethod("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
 		argSpecs{{"ids", "[string]", "The ids of the rows."}},
 		resultSpec{"rows", "[string]", "The rows, encoded; those at the end can be left out."})
-	putRows = internalWrite("put_rows_here", "Merges rows of another server into those of this one.",
+	putRows = internalWriteMethod("put_rows_here", "Merges rows of another server into those of this one.",
 		argSpecs{clearsArg, {"rows", "[string]", "The rows, encoded."}}, doneResult)
 )
 

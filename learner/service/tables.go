@@ -106,15 +106,15 @@ func writeRoutedByID(name, doc string, a argSpecs, r resultSpec) Method {
 	return m
 }
 
-// internalWrite returns a method that updates the model, and that only servers call on each other.
-func internalWrite(name, doc string, a argSpecs, r resultSpec) Method {
+// internalWriteMethod returns a method that updates the model, and that only servers call on each other.
+func internalWriteMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	m := anyServerWrite(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
 }
 
-// internalRead returns a method that only reads the model, and that only servers call on each other.
-func internalRead(name, doc string, a argSpecs, r resultSpec) Method {
+// internalReadMethod returns a method that only reads the model, and that only servers call on each other.
+func internalReadMethod(name, doc string, a argSpecs, r resultSpec) Method {
 	m := anyServerRead(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
 	return m
