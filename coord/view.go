@@ -349,8 +349,8 @@ func (s *dirSnapshot) unionWith(old *dirSnapshot) *dirSnapshot {
 
 // updateOutageGracePeriod records now as the current state of the session, and returns how much of the grace period
 // remains. During the grace period, nodes that have left the tree stay in the view. The period starts when this
-// process's session is lost or invalid, and starts anew when the session recovers. Such trouble probably means that the
-// service was unavailable to all processes, and they need time to register again.
+// process's session is lost or invalid, and starts again when the session recovers. A lost session probably means that
+// the service was unavailable to all processes, and they need time to register again.
 func (v *View) updateOutageGracePeriod(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()

@@ -38,7 +38,11 @@ func (n *Node) registerMethods() {
 	}
 	for i := range n.service.Methods {
 		m := &n.service.Methods[i]
-		register(m, n.mayEngineCallPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
+
+		// A call that waits for other servers must not occupy a thread, because they may be waiting for this server.
+		changesAllServers := m.Name == "clear" || m.Commits
+		waitsForCluster := n.cluster != nil && changesAllServers
+		register(m, n.mayEngineCallPeers() || waitsForCluster)
 	}
 	for _, m := range positions.Methods(n.service) {
 		// get_positions does not occupy one of the server's threads, because it may wait for the coordination service.

@@ -111,8 +111,12 @@ func (d *stateDirectory) takeOverUnusedDir(swap bool) {
 	}
 	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
 	for _, info := range all {
-		r := ranks[info.Name()]
-		if (r == member.Enrolled || r == member.Former && !swap) && d.takeOverDirIfUnlocked(filepath.Join(folder, info.Name()), swap) {
+		// A former member's directory is better than none, but no better than the one that a swap would give up.
+		rank := ranks[info.Name()]
+		replacesMissingDir := rank == member.Former && !swap
+		suitable := rank == member.Enrolled || replacesMissingDir
+
+		if suitable && d.takeOverDirIfUnlocked(filepath.Join(folder, info.Name()), swap) {
 			d.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
 			return
 		}

@@ -243,7 +243,7 @@ func (m *linearMixer) commitMixOrCatchUpIfDue(ctx context.Context) error {
 			return m.holdLockAcrossRounds(ctx, began)
 		}
 		// Return the error, with one exception: if all models lack changes that the cluster requires (ErrFloor), and
-		// this node's model is not the latest, go on to catchUp below.
+		// this node's model is not the latest, continue with catchUp below.
 		if err != nil && (m.isModelCurrent() || !errors.Is(err, membership.ErrFloor)) {
 			return err
 		}

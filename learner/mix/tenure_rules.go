@@ -17,8 +17,8 @@ const (
 // one. With the zero value, it releases the lock.
 type lockTenureState struct {
 	// needsLockOnlyToShareUpdates is set if the server needs the master lock only for ordinary rounds. To make a commit
-	// (see membership.Commit) or copy a model, it must acquire the lock anew, because other servers may break a lock
-	// that is held across rounds.
+	// (see membership.Commit) or copy a model, it must release the lock and acquire it again, because other servers may
+	// break a lock that is held across rounds.
 	needsLockOnlyToShareUpdates bool
 	// allDiffsCurrent is set if every registered server has sent a diff with the version of the current model. The
 	// master only keeps its lock between rounds if this is set. A diff without a version comes from the original

@@ -400,7 +400,7 @@ func (r *reconcileLoop) isRemoteRowOwnerOffline(name string, m Model) bool {
 
 // undoScaleDown raises the number of servers that m assigns to this machine back to s.Count, after a fault has kept one
 // of them from leaving. Without this, that server would be started and told to leave over and over until the fault
-// ends. The planner then decides anew which server leaves, and this time knows of the fault.
+// ends. The planner then decides again which server leaves, and this time knows of the fault.
 func (r *reconcileLoop) undoScaleDown(ctx context.Context, s Step, m Model) error {
 	return Update(ctx, r.c, func(record *Record) error {
 		if now := record.Models[s.Name]; now.equal(m) && now.Machines != nil {
