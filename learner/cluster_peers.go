@@ -54,7 +54,7 @@ func (c *cluster) lookUpOwners(ctx context.Context, key []byte, n int) ([]engine
 }
 
 // ServerID returns the id of the node's state directory, or "" if the node supports no manifests. The clustering engine
-// uses it to name this node's points.
+// uses it to name this node's points, and the graph to say whose records it sends.
 func (c *cluster) ServerID() string { return c.member.Server().ID }
 
 // Recorded implements owning.Ring. It reports whether the cluster's manifest contains the hash ring.

@@ -10,6 +10,15 @@ import (
 
 var _ owning.Roster = (*cluster)(nil)
 
+// MemberAt implements owning.Roster. It returns the id of the member that the manifest lists at the given server's
+// address, or "" if the manifest has no ring.
+func (c *cluster) MemberAt(server engine.Peer) string {
+	if p := c.handover.Placement(); p != nil {
+		return p.MemberAt(server.Addr)
+	}
+	return ""
+}
+
 // Members implements owning.Roster. It returns the number of servers that the manifest lists, including those that are
 // down, or 0 if the manifest has no ring.
 func (c *cluster) Members() int {

@@ -150,6 +150,7 @@ type page struct {
 	end     cursor
 	more    bool
 	records []record
+	server  string // the id of the server that has sent it; empty if that is unknown
 }
 
 // size returns about how many bytes a record has in a message.
@@ -184,13 +185,25 @@ func (l *ledger) since(from cursor) page {
 	return p
 }
 
-// append appends [log, position, more, [record…]].
+// append appends [log, position, more, [record…]], and then the server's id. The id is outside the array, where
+// releases up to 1.8.0 ignore it.
 func (p *page) append(b []byte) []byte {
 	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 4), p.end.log), p.end.position)
-	return appendRecords(mpack.AppendBool(b, p.more), p.records)
+	b = appendRecords(mpack.AppendBool(b, p.more), p.records)
+	return mpack.AppendRaw(b, []byte(p.server))
 }
 
 func readPage(d *mpack.Decoder) page {
 	d.ArrayOf(4)
-	return page{cursor{d.Uint64(), d.Uint64()}, d.Bool(), readRecords(d)}
+	p := page{end: cursor{d.Uint64(), d.Uint64()}, more: d.Bool(), records: readRecords(d)}
+	p.server = mpack.Read(d, readOptionalString)
+	return p
+}
+
+// readOptionalString returns "" at the end of the input.
+func readOptionalString(r *mpack.Reader) (string, error) {
+	if r.Len() == 0 {
+		return "", nil
+	}
+	return r.String()
 }

@@ -55,7 +55,9 @@ func (m *member) getRecords(c *engine.Call) error {
 	if err := d.Err(); err != nil {
 		return err
 	}
+
 	p := m.ownPage(c, from)
+	p.server = owning.ServerID(m.env.Peers)
 	c.Out = mpack.AppendRaw(c.Out, p.append(nil))
 	return nil
 }

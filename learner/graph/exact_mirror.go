@@ -165,5 +165,17 @@ func (m *member) page(c *engine.Call, from engine.Peer, at cursor) (page, error)
 	if from.Self {
 		return m.ownPage(c, at), nil
 	}
-	return fetchPage(at, func(args ...[]byte) ([]byte, error) { return m.peers.call(c.Context, from, getRecords, args...) })
+
+	p, err := fetchPage(at, func(args ...[]byte) ([]byte, error) { return m.peers.call(c.Context, from, getRecords, args...) })
+	if err != nil {
+		return page{}, err
+	}
+
+	// A server whose disk was replaced answers at the address of its predecessor, but lacks that member's records.
+	member := owning.MemberAt(m.env.Peers, from)
+	bothKnown := member != "" && p.server != ""
+	if bothKnown && p.server != member {
+		return page{}, fmt.Errorf("%s: a new server has this address, and has not joined yet", from.Addr)
+	}
+	return p, nil
 }

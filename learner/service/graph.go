@@ -59,7 +59,7 @@ var graphService = &Service{
 				{"stored", "[uint64]", "The ids and digests of nodes that this server can delete, because others store them."}}, doneResult),
 		internalReadMethod("get_records_here", "Returns the nodes and edges of edition 2 that have changed on this server.",
 			argSpecs{{"log", "uint64", "The log in the last answer, or 0."}, {"position", "uint64", "The position in the last answer."}},
-			resultSpec{"page", "string", "The log, the position, whether more follows, and the records, encoded."}),
+			resultSpec{"page", "string", "The log, the position, whether more follows, the records, and the server's id, encoded."}),
 		internalWriteMethod("put_records_here", "Merges nodes and edges of edition 2 into those of this server.",
 			argSpecs{{"merged", "string", "The records, encoded."},
 				{"released", "string", "Records that this server can delete, because others store them."}}, doneResult),

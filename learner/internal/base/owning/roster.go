@@ -4,6 +4,10 @@ import "github.com/jubatus/jubatus-go/learner/engine"
 
 // Roster is an optional interface of engine.Peers, for engines that count the copies of their data.
 type Roster interface {
+	// ServerID returns this server's id, or "" if it supports no manifests.
+	ServerID() string
+	// MemberAt returns the id of the member with a server's address, or "" if the ring is not recorded.
+	MemberAt(server engine.Peer) string
 	// Members returns the number of servers in the manifest's roster, including those that are
 	// away, or 0 if the ring is not recorded.
 	Members() int
@@ -15,6 +19,22 @@ type Roster interface {
 	// Direct reports whether a call with a cluster's name is known to come from a client that
 	// calls only this server.
 	Direct(name []byte) bool
+}
+
+// ServerID is like Roster.ServerID for any peers.
+func ServerID(peers engine.Peers) string {
+	if r, ok := peers.(Roster); ok {
+		return r.ServerID()
+	}
+	return ""
+}
+
+// MemberAt is like Roster.MemberAt for any peers.
+func MemberAt(peers engine.Peers, server engine.Peer) string {
+	if r, ok := peers.(Roster); ok {
+		return r.MemberAt(server)
+	}
+	return ""
 }
 
 // Members is like Roster.Members for any peers.
