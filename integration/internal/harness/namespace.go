@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -55,11 +54,30 @@ func OwnNetwork(t testing.TB) bool {
 			t.Error(err)
 		}
 	case err != nil:
-		t.Errorf("%v\n%s", err, regexp.MustCompile(`(?m)^=== .*\n`).ReplaceAll(out, nil)) // the reason comes first
+		t.Errorf("%v\n%s", err, withoutPassedTests(string(out)))
 	case strings.Contains(string(out), "--- SKIP: "+t.Name()+" "):
 		t.Skip(string(out))
 	default:
 		t.Logf("%s", out)
 	}
 	return false
+}
+
+// withoutPassedTests removes from the output of go test -v what the tests that have passed have logged. The reason
+// for a failure is then among the first lines, which are all that the summary of CI shows.
+func withoutPassedTests(out string) string {
+	var kept strings.Builder
+	passed := false
+	for line := range strings.Lines(out) {
+		// Lines such as "=== RUN   name" and "=== NAME  name" say which test the following ones belong to.
+		if fields := strings.Fields(line); len(fields) == 3 && fields[0] == "===" {
+			passed = strings.Contains(out, "--- PASS: "+fields[2]+" ")
+			continue
+		}
+
+		if !passed || strings.HasPrefix(strings.TrimSpace(line), "--- ") {
+			kept.WriteString(line)
+		}
+	}
+	return kept.String()
 }
