@@ -183,7 +183,7 @@ func (c *Client) CheckSession(ctx context.Context) error {
 	defer cancel()
 	lease, err := c.session.current()
 	if err == nil {
-		err = c.session.renew(ctx, lease)
+		err = c.endpoints.probe(ctx, c.session.renewal(lease))
 	}
 	if err != nil {
 		return c.failure("check", "session", c.leaseError(err))

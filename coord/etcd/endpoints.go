@@ -238,6 +238,21 @@ func (e *endpoints) probe(ctx context.Context, f attempt) error {
 	return e.retry(ctx, func(context.Context) (func(), error) { return func() {}, nil }, f)
 }
 
+// probeWithin is like probe, but gives up after limit.
+func (e *endpoints) probeWithin(ctx context.Context, limit time.Duration, f attempt) error {
+	ep, _ := e.use()
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := e.probe(limited, f)
+
+	// With a limit below firstAttempt, no attempt has timed out, so the endpoint is still in use. Staying with one
+	// that is down would let a short session expire while the other members work.
+	if errors.Is(err, context.DeadlineExceeded) && !ep.progress.recent() {
+		e.failed(ep)
+	}
+	return err
+}
+
 // admit waits until a request may be sent, after which the caller must call release. If ctx ends during an
 // outage, it returns the cause of that.
 func (e *endpoints) admit(ctx context.Context) (release func(), cause error) {

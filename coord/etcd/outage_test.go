@@ -44,6 +44,34 @@ func threeEndpoints(t *testing.T) *endpoints {
 	return e
 }
 
+// The keepalives of a short session give up before an attempt would time out. The next one must still use another
+// endpoint, unless the present one is only busy.
+func TestKeepalivesLeaveASilentEndpoint(t *testing.T) {
+	for _, limit := range []time.Duration{time.Second, firstAttempt, 3 * time.Second} {
+		for _, busy := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				e := threeEndpoints(t)
+				first := e.current
+				keepalive := func(ctx context.Context, c *clientv3.Client, _ bool) error {
+					if c != first.client {
+						return nil
+					}
+					<-ctx.Done()
+					if busy { // it has just answered another call
+						first.progress.answered.Store(new(time.Now()))
+					}
+					return ctx.Err()
+				}
+
+				err := e.probeWithin(t.Context(), limit, keepalive)
+				if stays := e.current == first; stays != busy {
+					t.Errorf("limit %v, busy %t: the endpoint stays in use: %t; %v", limit, busy, stays, err)
+				}
+			})
+		}
+	}
+}
+
 // During a long outage, the session tries rarely, and calls hardly at all. They continue as soon as it is answered.
 func TestCallsWaitForTheEndOfAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -161,9 +161,8 @@ func (s *session) run() {
 		}
 		lease, err := s.current()
 		if err == nil {
-			limited, cancel := context.WithTimeout(ctx, max(s.period(), time.Second, 2*s.c.endpoints.congestion.timeout()))
-			err = s.renew(limited, lease)
-			cancel()
+			limit := max(s.period(), time.Second, 2*s.c.endpoints.congestion.timeout())
+			err = s.c.endpoints.probeWithin(ctx, limit, s.renewal(lease))
 		}
 		switch {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
@@ -217,9 +216,9 @@ func (s *session) reopen(ctx context.Context) error {
 	return nil
 }
 
-// renew renews the lease.
-func (s *session) renew(ctx context.Context, lease clientv3.LeaseID) error {
-	return s.c.endpoints.probe(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
+// renewal returns an attempt that renews the lease.
+func (s *session) renewal(lease clientv3.LeaseID) attempt {
+	return func(ctx context.Context, c *clientv3.Client, _ bool) error {
 		sent := time.Now()
 		ttl, err := s.keepAlive(ctx, c, lease)
 		if err != nil {
@@ -227,7 +226,7 @@ func (s *session) renew(ctx context.Context, lease clientv3.LeaseID) error {
 		}
 		s.confirm(lease, ttl, sent)
 		return nil
-	})
+	}
 }
 
 // keepAlive makes one attempt to renew a lease, and returns its time to live. It
