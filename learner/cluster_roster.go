@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -10,13 +11,16 @@ import (
 
 var _ owning.Roster = (*cluster)(nil)
 
-// MemberAt implements owning.Roster. It returns the id of the member that the manifest lists at the given server's
-// address, or "" if the manifest has no ring.
-func (c *cluster) MemberAt(server engine.Peer) string {
-	if p := c.handover.Placement(); p != nil {
-		return p.MemberAt(server.Addr)
+// Identify implements owning.Roster. It prefers the id that a server has stated to the member at its address, because
+// a server whose disk was replaced has the address of its predecessor, but lacks that member's data.
+func (c *cluster) Identify(server engine.Peer, stated string) (id string, listed bool) {
+	p := c.handover.Placement()
+	if p == nil {
+		return stated, true
 	}
-	return ""
+
+	id = cmp.Or(stated, p.MemberAt(server.Addr))
+	return id, p.Has(id)
 }
 
 // Members implements owning.Roster. It returns the number of servers that the manifest lists, including those that are
@@ -28,15 +32,11 @@ func (c *cluster) Members() int {
 	return 0
 }
 
-// Covered implements owning.Roster. It reports whether this server and the servers in others together have copies of
-// the data of all other servers in the manifest.
-func (c *cluster) Covered(others []engine.Peer) bool {
+// Covered implements owning.Roster. It reports whether this server and the members whose ids are in others together
+// have copies of the data of all other servers in the manifest.
+func (c *cluster) Covered(others []string) bool {
 	p := c.handover.Placement()
-	return p == nil || p.Covered(func(id string) bool {
-		// Identify members by id, not by address: a new member may have the address of one that is down, but lacks its
-		// data.
-		return id == c.ServerID() || slices.ContainsFunc(others, func(o engine.Peer) bool { return p.MemberAt(o.Addr) == id })
-	})
+	return p == nil || p.Covered(func(id string) bool { return id == c.ServerID() || slices.Contains(others, id) })
 }
 
 // Machine implements owning.Roster. It returns the name of the machine on which the given server runs, or "" if the

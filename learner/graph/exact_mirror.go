@@ -95,11 +95,12 @@ func (m *member) refresh(c *engine.Call) (err error) {
 // fetchAll is one attempt of refresh. It reads this server first and last to notice a clear in between.
 func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	self := engine.Peer{Self: true}
-	if err := m.fetch(c, self); err != nil {
+	if _, err := m.fetch(c, self); err != nil {
 		return err
 	}
 	running, members := 1+len(others), owning.Members(m.env.Peers)
 	answered := []engine.Peer{self}
+	var answeredIDs []string // of the other servers, as in the roster
 	enough := func() bool {
 		if len(answered) >= max(members, running) {
 			return true
@@ -107,7 +108,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 
 		machines := owning.Machines(m.env.Peers, answered...)
 		quorum := enoughAnswers(len(answered), running, members) || enoughMachines(machines, len(answered) == running)
-		return quorum && owning.Covered(m.env.Peers, answered[1:])
+		return quorum && owning.Covered(m.env.Peers, answeredIDs)
 	}
 	var failure error
 	for left := slices.Clone(others); len(left) > 0; {
@@ -122,9 +123,10 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 		p := left[next]
 		left = slices.Delete(left, next, next+1)
 
-		switch err := m.fetch(c, p); {
+		switch id, err := m.fetch(c, p); {
 		case err == nil:
 			answered = append(answered, p)
+			answeredIDs = append(answeredIDs, id)
 		case errors.Is(err, errRestarted), c.Context.Err() != nil:
 			return err
 		default:
@@ -138,29 +140,35 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	if len(m.mirror.cursors) > len(answered) {
 		return errRestarted
 	}
-	return m.fetch(c, self)
+	_, err := m.fetch(c, self)
+	return err
 }
 
-// fetch adds what has changed on a server to the mirror.
-func (m *member) fetch(c *engine.Call, from engine.Peer) error {
+// fetch adds what has changed on a server to the mirror. It returns the server's id in the roster, unless it is this one.
+func (m *member) fetch(c *engine.Call, from engine.Peer) (id string, err error) {
 	x := &m.mirror
 	for more := true; more; {
 		at, known := x.cursors[from.ID]
 		p, err := m.page(c, from, at)
 		if err != nil {
-			return err
+			return "", err
 		}
 		if known && p.end.log != at.log {
-			return errRestarted
+			return "", errRestarted
 		}
+
 		for i := range p.records {
 			x.graph.merge(&p.records[i])
 		}
-		x.cursors[from.ID], more = p.end, p.more
+		x.cursors[from.ID] = p.end
+		id = p.server
+		more = p.more
 	}
-	return nil
+	return id, nil
 }
 
+// page returns the records of a server after a cursor. It fails for a server that is no member, whose answer must not
+// count as that of the member which had its address.
 func (m *member) page(c *engine.Call, from engine.Peer, at cursor) (page, error) {
 	if from.Self {
 		return m.ownPage(c, at), nil
@@ -171,11 +179,10 @@ func (m *member) page(c *engine.Call, from engine.Peer, at cursor) (page, error)
 		return page{}, err
 	}
 
-	// A server whose disk was replaced answers at the address of its predecessor, but lacks that member's records.
-	member := owning.MemberAt(m.env.Peers, from)
-	bothKnown := member != "" && p.server != ""
-	if bothKnown && p.server != member {
-		return page{}, fmt.Errorf("%s: a new server has this address, and has not joined yet", from.Addr)
+	id, listed := owning.Identify(m.env.Peers, from, p.server)
+	if !listed {
+		return page{}, fmt.Errorf("%s: the server at this address has not joined yet", from.Addr)
 	}
+	p.server = id
 	return p, nil
 }

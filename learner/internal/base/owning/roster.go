@@ -6,14 +6,16 @@ import "github.com/jubatus/jubatus-go/learner/engine"
 type Roster interface {
 	// ServerID returns this server's id, or "" if it supports no manifests.
 	ServerID() string
-	// MemberAt returns the id of the member with a server's address, or "" if the ring is not recorded.
-	MemberAt(server engine.Peer) string
+	// Identify returns the id of a server that has answered, and whether the roster lists it. stated is the id in
+	// its answer. If that is empty, the server is taken for the member with its address. listed is true if the ring
+	// is not recorded.
+	Identify(server engine.Peer, stated string) (id string, listed bool)
 	// Members returns the number of servers in the manifest's roster, including those that are
 	// away, or 0 if the ring is not recorded.
 	Members() int
-	// Covered reports whether this server and some others have copies of the data of all remaining
-	// members. It is true if the ring is not recorded.
-	Covered(others []engine.Peer) bool
+	// Covered reports whether this server and the members with some ids have copies of the data of all
+	// remaining members. It is true if the ring is not recorded.
+	Covered(others []string) bool
 	// Machine returns the name of a server's machine, or "" if the ring does not record it.
 	Machine(of engine.Peer) string
 	// Direct reports whether a call with a cluster's name is known to come from a client that
@@ -29,12 +31,12 @@ func ServerID(peers engine.Peers) string {
 	return ""
 }
 
-// MemberAt is like Roster.MemberAt for any peers.
-func MemberAt(peers engine.Peers, server engine.Peer) string {
+// Identify is like Roster.Identify for any peers.
+func Identify(peers engine.Peers, server engine.Peer, stated string) (id string, listed bool) {
 	if r, ok := peers.(Roster); ok {
-		return r.MemberAt(server)
+		return r.Identify(server, stated)
 	}
-	return ""
+	return stated, true
 }
 
 // Members is like Roster.Members for any peers.
@@ -46,7 +48,7 @@ func Members(peers engine.Peers) int {
 }
 
 // Covered is like Roster.Covered for any peers.
-func Covered(peers engine.Peers, others []engine.Peer) bool {
+func Covered(peers engine.Peers, others []string) bool {
 	r, ok := peers.(Roster)
 	return !ok || r.Covered(others)
 }
