@@ -79,12 +79,7 @@ func TestReadsWithoutAnOwnerFail(t *testing.T) {
 		s.kill(s.machines[0])
 		s.wantAll()
 		s.kill(s.machines[1])
-		for range 2 { // before and after their sessions have ended
-			if s.failures(proxyAddr) == 0 {
-				s.t.Error("one of three servers has answered for all rows")
-			}
-			time.Sleep(2 * coordtest.FakeTimeout)
-		}
+		s.wantFailures()
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 )
 
 // Every server shares its points as a set with a name. The original and release e1f43a6 use the
@@ -20,13 +21,6 @@ const (
 	formerPrefix = "was:" // followed by one under which other servers may still have them
 )
 
-// identified is an engine.Peers that knows the id of its server's state directory.
-type identified interface {
-	// ServerID returns nothing if the server does not support manifests. It must not change while
-	// the server runs: its journal is replayed with the name in the last checkpoint.
-	ServerID() string
-}
-
 // lasting reports whether a set is kept while its server is absent.
 func lasting(name string) bool { return strings.HasPrefix(name, idPrefix) }
 
@@ -40,8 +34,8 @@ type names struct {
 // continues with that in the checkpoint.
 func (m *model) names() names {
 	n := m.loaded
-	if p, ok := m.env.Peers.(identified); ok && p.ServerID() != "" {
-		n = n.renamed(idPrefix + p.ServerID())
+	if id := owning.ServerID(m.env.Peers); id != "" {
+		n = n.renamed(idPrefix + id)
 	} else if _, tool := m.env.Peers.(engine.Alone); m.env.Peers != nil && !tool {
 		n = n.renamed("")
 	}

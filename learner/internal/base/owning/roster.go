@@ -4,8 +4,6 @@ import "github.com/jubatus/jubatus-go/learner/engine"
 
 // Roster is an optional interface of engine.Peers, for engines that count the copies of their data.
 type Roster interface {
-	// ServerID returns this server's id, or "" if it supports no manifests.
-	ServerID() string
 	// Identify returns the id of a server that has answered, and whether the roster lists it. stated is the id in
 	// its answer. If that is empty, the server is taken for the member with its address. listed is true if the ring
 	// is not recorded.
@@ -23,10 +21,11 @@ type Roster interface {
 	Direct(name []byte) bool
 }
 
-// ServerID is like Roster.ServerID for any peers.
+// ServerID returns the id of this server's state directory, or "" if the server supports no manifests. The id must not
+// change while the server runs, because a clustering's journal is replayed with the one in the last checkpoint.
 func ServerID(peers engine.Peers) string {
-	if r, ok := peers.(Roster); ok {
-		return r.ServerID()
+	if p, ok := peers.(interface{ ServerID() string }); ok {
+		return p.ServerID()
 	}
 	return ""
 }
