@@ -1,6 +1,6 @@
 package compat
 
-// This file opens the models that formats 7 and 8 have added or changed.
+// This file opens the models that formats 7 to 9 have added or changed.
 
 import (
 	"path/filepath"
@@ -14,6 +14,9 @@ const statusFile = "status.json"
 
 // A program that ignored the notation of a column would read its dates as texts.
 func TestNotations(t *testing.T) { eachFormat(t, "notations", expectStatesAndFiles) }
+
+// The same holds for months and quarters.
+func TestPeriods(t *testing.T) { eachFormat(t, "periods", expectStatesAndFiles) }
 
 // The detector has more than 10,000 series, and its journal adds more than its limit of that time allowed. A replay
 // keeps the same ones only with the history of the index, and with the limit in the journal.

@@ -1,12 +1,15 @@
 package compat
 
-// This file opens the records in etcd that format 8 has added.
+// This file opens the records in etcd that formats 8 and 9 have added.
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -31,14 +34,7 @@ func TestRecordOfSaves(t *testing.T) {
 }
 
 func (p program) expectLatestSave(t testing.TB, dir string) {
-	p.home = filepath.Join(dir, savedDir)
-	port := porttest.Reserve(t, savers)
-	ports := portMap{}
-	for i := range savers {
-		ports[storedServer+i] = port + i
-	}
-	e := p.resumeEnsemble(t, dir, ports)
-	servers := e.startSavers(t, port)
+	e, servers := p.resumeSavers(t, dir, "recommender", savers)
 	proxy := e.proxy(t, "recommender").ready(t)
 	awaitServerCount(t, proxy, savers)
 
@@ -58,10 +54,75 @@ func (p program) expectLatestSave(t testing.TB, dir string) {
 	}
 }
 
-// startSavers starts the servers of the fixture "saves" at successive ports, and waits until all are active.
-func (e *ensemble) startSavers(t testing.TB, port int) (servers []*process) {
-	for i := range savers {
-		servers = append(servers, e.server(t, "recommender", clusterName, port+i))
+// A new server has a file of an earlier save. Unless the record calls it superseded, it counts as one that a user has put there.
+func TestSupersededFiles(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "superseded", func(t *testing.T, dir string) { current(t).expectLatestLabels(t, dir) })
+}
+
+func (p program) expectLatestLabels(t testing.TB, dir string) {
+	e, servers := p.resumeSavers(t, dir, "classifier", savers)
+	e.renameRecordedFiles(t, servers)
+	c := dial(t, servers[savers-1].addr)
+	call[bool](t, c, "clear", clusterName)
+	call[bool](t, c, "load", clusterName, saveID)
+	mix(t, servers...)
+
+	want := map[string]int{"earlier": 1, "latest": 1}
+	if got := call[map[string]int](t, c, "get_labels", clusterName); !maps.Equal(got, want) {
+		t.Errorf("the labels are %v, want %v", got, want)
+	}
+}
+
+// renameRecordedFiles gives the files in a classifier's record of saves the names that they have with the servers' present ports.
+func (e *ensemble) renameRecordedFiles(t testing.TB, servers []*process) {
+	tree, path := e.tree(t), coord.ClusterPath("classifier", clusterName)+"/saves"
+	node, err := tree.Get(t.Context(), path)
+	check(t, err)
+
+	text := string(node.Data)
+	for i, s := range servers {
+		text = strings.ReplaceAll(text, fmt.Sprint(host, "_", storedServer+i), strings.Replace(s.addr, ":", "_", 1))
+	}
+	_, err = tree.Replace(t.Context(), path, []byte(text), node.Version)
+	check(t, err)
+}
+
+// Only the record says that two files have different results of MIX. Servers that loaded both would never agree.
+func TestDivergedFiles(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "diverged", func(t *testing.T, dir string) { current(t).expectAgreement(t, dir) })
+}
+
+func (p program) expectAgreement(t testing.TB, dir string) {
+	_, servers := p.resumeSavers(t, dir, "classifier", 2)
+	call[bool](t, dial(t, servers[0].addr), "clear", clusterName)
+	call[bool](t, dial(t, servers[0].addr), "load", clusterName, saveID)
+	mix(t, servers...)
+
+	first := call[map[string]int](t, dial(t, servers[0].addr), "get_labels", clusterName)
+	second := call[map[string]int](t, dial(t, servers[1].addr), "get_labels", clusterName)
+	if len(first) == 0 || !maps.Equal(first, second) {
+		t.Errorf("the servers have the labels %v and %v, want the same ones", first, second)
+	}
+}
+
+// resumeSavers starts the ensemble and the n servers of a fixture with saved files.
+func (p program) resumeSavers(t testing.TB, dir, engine string, n int) (*ensemble, []*process) {
+	p.home = filepath.Join(dir, savedDir)
+	port := porttest.Reserve(t, n)
+	ports := portMap{}
+	for i := range n {
+		ports[storedServer+i] = port + i
+	}
+	e := p.resumeEnsemble(t, dir, ports)
+	return e, e.startSavers(t, engine, port, n)
+}
+
+// startSavers starts n servers at successive ports, and waits until all are active.
+func (e *ensemble) startSavers(t testing.TB, engine string, port, n int) (servers []*process) {
+	for i := range n {
+		servers = append(servers, e.server(t, engine, clusterName, port+i))
 	}
 	mix(t, servers...)
 	return servers

@@ -33,6 +33,7 @@ var releases = []release{
 	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.7.0", "77ec528f", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 	{"1.8.0", "a828ab2a", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.9.0", "4312b875", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
 // firstInCI is the earliest release whose program runs in each CI. Building and running the earlier ones takes

@@ -56,3 +56,27 @@ func (w writer) cleared(t *testing.T, dir string) {
 		t.Fatalf("the replayed model lacks the zone %s: %s", laterZone, calls)
 	}
 }
+
+// periods writes a regression whose target depends on a month and on a quarter. The queries spell them in other ways.
+func (w writer) periods(t *testing.T, dir string) {
+	const config = `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}, "columns": {
+	"month": {"kind": "time", "notation": "period"}, "quarter": {"kind": "time", "notation": "period"}}}`
+
+	var examples [][]any
+	for i := range 300 {
+		random := newStep(i)
+		month, quarter := 1+random.IntN(12), 1+random.IntN(4)
+		row := map[string]any{"month": fmt.Sprintf("2025-%02d", month), "quarter": fmt.Sprint("2024Q", quarter)}
+		examples = append(examples, []any{float64(month+10*quarter) + 0.5, datum(row)})
+	}
+	queries := []any{
+		datum(map[string]any{"month": "Feb 2025", "quarter": "Q1 2024"}),
+		datum(map[string]any{"month": "2025/11", "quarter": "Q1 2024"}),
+		datum(map[string]any{"month": "2025-02", "quarter": "2024-Q4"}),
+	}
+
+	a := addition{sample: sample{"regression", "periods", config}}
+	a.checkpointed = []exchange{newExchange(t, "train", "", examples)}
+	a.reads = []exchange{newExchange(t, "get_columns", ""), newExchange(t, "estimate", "", queries)}
+	w.writeAddition(t, a, dir)
+}

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/saverecord"
 )
 
 // saves writes a recommender whose last server has missed the latest save, and still has its file of an earlier one with
@@ -19,7 +22,7 @@ func (w writer) saves(t *testing.T, dir string) {
 	e := w.found(t, t.TempDir())
 	e.configure(t, w.sample(t, "recommender/inverted_index"), dir)
 
-	servers := e.startSavers(t, storedServer)
+	servers := e.startSavers(t, "recommender", storedServer, savers)
 	proxy := e.proxy(t, "recommender").ready(t)
 	awaitServerCount(t, proxy, len(servers))
 	c := dial(t, proxy.addr)
@@ -80,4 +83,98 @@ func (w writer) references(t *testing.T, dir string) {
 		return bytes.Contains(readFile(t, log), []byte(`"next_config": "/jubatus/model_configs/`))
 	})
 	keepEnsemble(t, machine, filepath.Join(dir, machineDir))
+}
+
+// startLabelers starts a classifier whose servers save their files in the fixture.
+func (w writer) startLabelers(t *testing.T, dir string, n int) (*ensemble, []*process) {
+	w.home = filepath.Join(dir, savedDir)
+	check(t, os.Mkdir(w.home, 0o700))
+	e := w.found(t, t.TempDir())
+	e.configure(t, w.sample(t, "classifier/arow"), dir)
+
+	var servers []*process
+	for i := range n {
+		servers = append(servers, e.startLabeler(t, i))
+		mix(t, servers...)
+	}
+	return e, servers
+}
+
+// startLabeler starts one of these servers. The successor of a killed one waits for its session to expire, which takes
+// longest for the first.
+func (e *ensemble) startLabeler(t *testing.T, i int) *process {
+	seconds := 5
+	if i == 0 {
+		seconds = 25
+	}
+	return e.server(t, "classifier", clusterName, storedServer+i, "--zookeeper_timeout", seconds)
+}
+
+// superseded writes a classifier whose last server has missed the latest save, and has then lost its state directory. It
+// still has its file of an earlier save with the same id.
+func (w writer) superseded(t *testing.T, dir string) {
+	e, servers := w.startLabelers(t, dir, savers)
+	proxy := e.proxy(t, "classifier").ready(t)
+	save := func(label string, servers []*process) {
+		awaitServerCount(t, proxy, len(servers))
+		check(t, train(t.Context(), proxy.addr, label))
+		mix(t, servers...)
+		call[map[string]string](t, dial(t, proxy.addr), "save", clusterName, saveID)
+	}
+
+	save("earlier", servers)
+	last := len(servers) - 1
+	servers[last].stop(t, syscall.SIGTERM)
+	stopped := time.Now().Unix()
+	waitUntil(t, "the files will not pass for one save", func() bool { return !saverecord.Near(stopped, time.Now().Unix()) })
+	save("latest", servers[:last])
+
+	for _, s := range servers[:last] {
+		s.stop(t, syscall.SIGTERM)
+	}
+	keepEnsemble(t, e.dir, filepath.Join(dir, coordDir))
+	check(t, os.RemoveAll(glob(t, dir, coordDir, "servers", "*", fmt.Sprint(host, "_", storedServer+last))[0]))
+	w.expectLatestLabels(t, copyDir(t, dir))
+}
+
+// diverged writes a classifier that was saved after each of its two servers had completed a MIX without the other.
+func (w writer) diverged(t *testing.T, dir string) {
+	e, servers := w.startLabelers(t, dir, 2)
+	for i, s := range servers {
+		check(t, train(t.Context(), s.addr, fmt.Sprint("server", i)))
+	}
+	store := saverecord.Store{Coordinator: e.tree(t), Type: "classifier", Name: clusterName}
+	saveAfter := func(s *process, mixes uint64) {
+		c := dial(t, s.ready(t).addr)
+		waitUntil(t, fmt.Sprint("the model has ", mixes, " rounds of MIX"), func() bool {
+			call[bool](t, c, "do_mix", []any{}...)
+			call[map[string]string](t, c, "save", clusterName, "probe")
+			probe, err := store.Latest(t.Context(), "probe")
+			check(t, err)
+			return probe.Parts[len(probe.Parts)-1].Mixes >= mixes
+		})
+		call[map[string]string](t, c, "save", clusterName, saveID)
+	}
+
+	// A killed server stays registered for a while, like one that cannot be reached.
+	const mixes = 30
+	servers[1].stop(t, syscall.SIGKILL)
+	saveAfter(servers[0], mixes)
+	servers[0].stop(t, syscall.SIGKILL)
+	servers[1] = e.startLabeler(t, 1)
+	saveAfter(servers[1], mixes)
+
+	servers[0] = e.startLabeler(t, 0)
+	mix(t, servers[1], servers[0])
+	for _, s := range servers {
+		s.stop(t, syscall.SIGTERM)
+	}
+
+	save, err := store.Latest(t.Context(), saveID)
+	check(t, err)
+	if p := save.Parts; len(p) != 2 || p[0].Mixes != p[1].Mixes || p[0].Model == p[1].Model {
+		t.Fatalf("the parts are %+v, want two that differ only in their models", p)
+	}
+	keepEnsemble(t, e.dir, filepath.Join(dir, coordDir))
+	w.expectAgreement(t, copyDir(t, dir))
 }

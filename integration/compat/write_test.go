@@ -37,6 +37,8 @@ func TestWriteFixtures(t *testing.T) {
 		"supplements": w.supplements, "notes": w.notes, "machines": w.machines,
 		"notations": w.notations, "series": w.series, "legacy": w.legacy, "tables": w.tables, "agent": w.agent,
 		"ngrams": w.ngrams, "cleared": w.cleared, "saves": w.saves, "references": w.references,
+		"rings": w.rings, "corrections": w.corrections, "fresh": w.fresh, "periods": w.periods,
+		"superseded": w.superseded, "diverged": w.diverged,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers
