@@ -10,7 +10,7 @@ import (
 // Program is the version of this program, as in CHANGELOG.md. It is a constant
 // because builds from a checkout without tags, or from an archive, have no
 // version in their build information.
-const Program = "1.9.0"
+const Program = "1.10.0"
 
 // Protocol is the version of the original Jubatus whose protocol, files and
 // options this program has. Clients and scripts find it where the original
