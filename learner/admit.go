@@ -137,10 +137,6 @@ func (n *Node) refusalError(m *service.Method, s *lifecycle.State) error {
 		return errReplacing
 	case progress != nil:
 		return lifecycle.Refusal(progress.Error())
-	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
-		// Proxies of release 1.2.0 (commit e1f43a6) may send calls to this node although it is not ready. ErrLeaving is
-		// the only error after which they retry.
-		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }

@@ -110,6 +110,10 @@ type Options struct {
 	// have no effect apart from being reported.
 	Connect func(ctx context.Context) (coord.Coordinator, error)
 
+	// AwaitPeers waits until the node may run beside the other processes of its cluster, and passes each reason why it
+	// may not to refused. The node calls it once it is connected, before it changes anything. It may be nil.
+	AwaitPeers func(ctx context.Context, c coord.Coordinator, refused func(error)) error
+
 	// Coordinator and ZooKeeperTimeout are the coordination service's hosts and its session timeout in seconds. They
 	// are only used in messages.
 	Coordinator      string

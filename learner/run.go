@@ -114,6 +114,9 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.awaitPeers(ctx); err != nil {
+		return err
+	}
 	r.stopFuncs = append(r.stopFuncs, r.names.watchOtherModels(ctx, c.coordinator))
 	if offline {
 		err = r.verifyOfflineStart(ctx)
@@ -145,6 +148,25 @@ func (r *nodeRunner) startInCluster(ctx context.Context) error {
 		r.stopFuncs = append(r.stopFuncs, r.startAntiEntropy(ctx))
 	}
 	return nil
+}
+
+// awaitPeers calls Options.AwaitPeers. Meanwhile the node refuses calls with the reason, even if it has begun to serve
+// its stored model without the coordination service.
+func (r *nodeRunner) awaitPeers(ctx context.Context) error {
+	if r.opts.AwaitPeers == nil {
+		return nil
+	}
+
+	before, waited := *r.life.State(), false
+	refused := func(reason error) {
+		waited = true
+		r.life.Set(lifecycle.State{Phase: min(before.Phase, lifecycle.Restoring), Reason: reason.Error()})
+	}
+	err := r.opts.AwaitPeers(ctx, r.cluster.coordinator, refused)
+	if err == nil && waited {
+		r.life.Set(before)
+	}
+	return err
 }
 
 // syncEpochAndRegister brings the restored model into the cluster's epoch, and registers the node.

@@ -70,10 +70,7 @@ func mayHaveExecuted(err error) bool {
 
 // markMaybeExecuted returns err with a text that tells the client that its call may have been executed.
 func markMaybeExecuted(err error) error {
-	// Leave an error unchanged if it already says that the call may have been executed. ResultBusy is such an error,
-	// but gets the suffix outcome.Partial anyway: without it, clients of earlier releases take ResultBusy to mean that
-	// the call was not executed.
-	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
+	if outcome.OfText(err.Error()).Effect == outcome.UnknownEffect { // it already says so
 		return err
 	}
 	return errors.New(err.Error() + outcome.Partial)

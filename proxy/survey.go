@@ -148,7 +148,7 @@ func (p *Proxy) fetchLoadReport(server *backend) (workload.Report, bool) {
 	result, err := p.probePool.Call(ctx, server.addr, 0, workload.Method, nil)
 	switch {
 	case isRemoteError(err):
-		// The server does not know the method, so it runs the original C++ Jubatus or an earlier release.
+		// The server does not know the method, so it runs the original C++ Jubatus.
 		return workload.Report{AlwaysSpread: true}, true
 	case err != nil:
 		// Probe the server, because it may get no calls that would reveal its failure. Otherwise, it would still seem

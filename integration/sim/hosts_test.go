@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -86,27 +84,6 @@ func TestRowsSurviveAHostAfterScaling(t *testing.T) {
 
 		time.Sleep(2 * coordtest.FakeTimeout)
 		s.writeRows(20)
-		s.wantAll()
-	})
-}
-
-// Gateways route by the layout, so it must not change while one of them could not read it.
-func TestRowsMoveAfterTheLastUpgrade(t *testing.T) {
-	withRows(t, func(s *schedule) {
-		gateway := coord.ProxyPath(activity.Gateway, coord.Identity{Host: "127.0.0.1", Port: 1})
-		check(s.t, coord.CreateDirs(s.t.Context(), s.admin, coord.ProxiesPath(activity.Gateway)))
-		_, err := s.admin.Create(s.t.Context(), gateway, []byte(`{"manifest":1}`), coord.Persistent)
-		check(s.t, err)
-
-		s.addServers("aabc")
-		s.writeRows(40)
-		if s.manifest().Ring.Located() {
-			s.t.Fatal("the ring was located beside a gateway of release 1.5.0")
-		}
-
-		check(s.t, s.admin.Delete(s.t.Context(), gateway))
-		time.Sleep(10 * time.Second)
-		s.killHost("a")
 		s.wantAll()
 	})
 }

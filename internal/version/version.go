@@ -3,6 +3,8 @@
 package version
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -16,6 +18,24 @@ const Program = "1.10.0"
 // options this program has. Clients and scripts find it where the original
 // reports its own version.
 const Protocol = "1.1.1"
+
+// OldestPeer is the earliest release that can run in one cluster with Program.
+const OldestPeer = "1.9.0"
+
+// TooOldRemedy says how to upgrade a cluster that has a release before OldestPeer.
+const TooOldRemedy = "upgrade the running cluster to " + OldestPeer + " first, or stop all its nodes and start them with " + Program
+
+// ErrTooOld is the kind of the errors of CheckPeer.
+var ErrTooOld = errors.New("this release, " + Program + ", can only run beside " + OldestPeer + " or later")
+
+// CheckPeer returns an error that says what to do if a release precedes OldestPeer. So does one that is missing.
+// peer names what runs it, such as "the machine NAME".
+func CheckPeer(peer, release string) error {
+	if !Before(release, OldestPeer) {
+		return nil
+	}
+	return fmt.Errorf("%s runs %s, and %w: %s", peer, cmp.Or(release, "an earlier release"), ErrTooOld, TooOldRemedy)
+}
 
 // Earlier reports whether a version precedes Program. So does one that is missing.
 func Earlier(v string) bool { return Before(v, Program) }

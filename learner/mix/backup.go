@@ -78,7 +78,7 @@ func (c *Client) Mix(ctx context.Context, addr string) error {
 }
 
 // Missed returns the addresses of the nodes that have missed the latest MIX. It asks the node at addr, which only knows
-// them if it has led that MIX. Nodes before release 1.9.0 report none.
+// them if it has led that MIX.
 func (c *Client) Missed(ctx context.Context, addr string) (missed []string, err error) {
 	result, err := c.pool.Call(ctx, addr, 0, "get_status", mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
 	if err != nil {
@@ -137,8 +137,7 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 }
 
 // Stage sends file to the node at addr ahead of a Load, while the node still answers calls with its old model. That
-// Load then needs no file. Stage only works in a cluster with a manifest. For nodes before release 1.5.0, it returns
-// ErrMixer.
+// Load then needs no file. Stage only works in a cluster with a manifest.
 func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
 	_, err := c.sendFile(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
 	return err

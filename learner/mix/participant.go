@@ -106,7 +106,6 @@ func (p *participant) registerMethods() {
 		services["get_previous"] = &chunkedMethod{do: p.getPreviousModel}
 		services["get_previous"].mayRunLong.Store(true)
 		services["stage_backup"].mayRunLong.Store(true)
-		services["stage_model"].mayRunLong.Store(true)
 		services["stage_saved"].mayRunLong.Store(true)
 		services["sync_model"].mayRunLong.Store(true)
 	}

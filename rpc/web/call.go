@@ -6,7 +6,6 @@ import (
 	"mime"
 	"net"
 	"net/http"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -19,8 +18,7 @@ import (
 type target struct {
 	*service.Method
 	cluster string
-	named   bool   // the cluster's name is the first argument
-	release string // from whose OpenAPI document the caller was generated, if that is known
+	named   bool // the cluster's name is the first argument
 }
 
 // appendHead appends the beginning of a call's params; the arguments follow.
@@ -28,13 +26,13 @@ func (t target) appendHead(b []byte) []byte {
 	if !t.named {
 		return mpack.AppendArrayHeader(b, len(t.Args))
 	}
-	n := 1 + len(t.Args) + optional.FlagsFor(t.Method, t.release)
+	n := 1 + len(t.Args) + optional.Flags(t.Method)
 	return mpack.AppendRaw(mpack.AppendArrayHeader(b, n), t.cluster)
 }
 
 // appendTail appends what follows the arguments: the request for the optional fields of the result.
 func (t target) appendTail(b []byte) []byte {
-	for range optional.FlagsFor(t.Method, t.release) {
+	for range optional.Flags(t.Method) {
 		b = mpack.AppendBool(b, true)
 	}
 	return b
@@ -105,17 +103,7 @@ func (s *site) target(r *http.Request) (target, error) {
 		return target{}, &callError{status: http.StatusNotFound, Code: "no_cluster",
 			Message: "a proxy needs the name of a cluster: " + s.path(name)}
 	}
-	return target{Method: m, cluster: cluster, named: true, release: generatedFrom(r.UserAgent())}, nil
-}
-
-// generatedFrom returns the version in a user agent such as "OpenAPI-Generator/1.5.0/java", or "" for other clients.
-func generatedFrom(agent string) string {
-	rest, generated := strings.CutPrefix(agent, "OpenAPI-Generator/")
-	if !generated {
-		return ""
-	}
-	release, _, _ := strings.Cut(rest, "/")
-	return release
+	return target{Method: m, cluster: cluster, named: true}, nil
 }
 
 // allowed checks the HTTP method. GET cannot call methods that change anything,

@@ -17,7 +17,7 @@ import (
 
 // storage is what an agent says about the state directories of its servers.
 type storage struct {
-	unsupported bool   // it is the original's agent, or that of an earlier release
+	unsupported bool   // it is the original's agent
 	problem     string // why servers cannot use them; empty if nothing is known
 }
 
@@ -71,7 +71,7 @@ func causeOfLoss(agent storage, status map[string]string) string {
 	case status["mixer"] != visor.DefaultStartOptions().Mixer:
 		return "servers with " + status["mixer"] + " have no state directory"
 	case agent.unsupported && status["state"] == "":
-		return "its agent runs an earlier release, and gives it no state directory"
+		return "its agent is that of Jubatus 1.1, and gives it no state directory"
 	default:
 		return ""
 	}

@@ -21,8 +21,8 @@ func TestWarningsOfLosses(t *testing.T) {
 		{"upgrade", agentWith(""), "linear_mixer", "", ""},
 		{"unwritable", agentWith("read-only"), "linear_mixer", "/state", "read-only"},
 		{"push mixer", agentWith(""), "skip_mixer", "", "skip_mixer"},
-		{"earlier agent", nil, "linear_mixer", "", "earlier release"},
-		{"earlier agent with etcd", nil, "linear_mixer", "/state", ""},
+		{"original agent", nil, "linear_mixer", "", "Jubatus 1.1"},
+		{"original agent with etcd", nil, "linear_mixer", "/state", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(t)

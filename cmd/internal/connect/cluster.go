@@ -84,12 +84,16 @@ func ZooKeeper(c *cli.Context, hosts string) Cluster {
 }
 
 // With connects to the coordination service, calls f and disconnects. Each request has a time limit.
-// An audited command is recorded first.
+// An audited command changes the cluster. So it is refused beside a release that is too old, and otherwise recorded first.
 func (c Cluster) With(ctx context.Context, f func(coord.Coordinator) error) error {
 	return c.Read(ctx, func(coordinator coord.Coordinator) error {
-		if c.auditing != nil {
-			c.auditing.begin(ctx, coordinator)
+		if c.auditing == nil {
+			return f(coordinator)
 		}
+		if err := fleet.CheckMachines(ctx, coordinator, ""); err != nil {
+			return err
+		}
+		c.auditing.begin(ctx, coordinator)
 		return f(coordinator)
 	})
 }

@@ -123,6 +123,9 @@ func (r *proxyServer) serve(ctx context.Context) (err error) {
 			r.logger.Warn("the session was not closed: " + closing.Error())
 		}
 	}()
+	if err := r.awaitPeers(ctx, coordinator, r.service.Type, "", func(error) {}); err != nil {
+		return r.failed(err)
+	}
 	if err := coord.Prepare(ctx, coordinator, r.service.Type, ""); err != nil {
 		return r.failed(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner"
@@ -250,6 +251,9 @@ func (r *server) node() (*learner.Node, error) {
 	if !r.location.IsZero() {
 		// A test reads from the cluster but does not join it.
 		o.Connect = r.connect
+		o.AwaitPeers = func(ctx context.Context, c coord.Coordinator, refused func(error)) error {
+			return r.awaitPeers(ctx, c, r.typ, r.name, refused)
+		}
 	}
 	r.addVersions(&o)
 	return learner.New(o, r.factory)

@@ -46,6 +46,7 @@ type Up struct {
 	Secret  string    // as in enroll.Options
 	Gateway int       // its port; 0 for none
 	Joined  time.Time // when the machine became a part of the cluster
+	New     bool      // whether it has joined another machine's cluster, and has never had a member of etcd
 	Models  string    // the directory in which the servers of wanted models save files
 	Sources wanted.Files
 

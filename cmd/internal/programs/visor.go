@@ -180,7 +180,7 @@ func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 
 	deadline := time.Now().Add(connectLimit)
 	for {
-		c, err := r.open(ctx, true)
+		c, err := r.openAndAwaitMachines(ctx)
 		switch {
 		case err == nil || ctx.Err() != nil || errors.Is(err, member.ErrInsecure):
 			return c, err

@@ -109,7 +109,7 @@ type stager interface {
 }
 
 // Stage gives each server its part of the model in a backup, while the present one answers. It stages nothing if the
-// cluster has no manifest, or a server of an earlier release.
+// cluster has no manifest.
 func (s *Servers) Stage(ctx context.Context, a *Archive, c Cluster) (Staged, error) {
 	models, err := a.modelsOf(c)
 	if err != nil {
@@ -130,9 +130,7 @@ func (s *Servers) Stage(ctx context.Context, a *Archive, c Cluster) (Staged, err
 			return Staged{}, err
 		}
 		addr := server.Identity.Addr()
-		if err := client.Stage(ctx, addr, p.as, file, size); errors.Is(err, mix.ErrMixer) {
-			return Staged{}, nil
-		} else if err != nil {
+		if err := client.Stage(ctx, addr, p.as, file, size); err != nil {
 			return Staged{}, fmt.Errorf("%s: %w", addr, err)
 		}
 	}

@@ -143,7 +143,6 @@ func TestStagedLoad(t *testing.T) {
 	}{
 		"nothing changes":          {func(*script) {}, staged + " mix1", nil},
 		"a server has restarted":   {func(s *script) { s.fail("switch2", errInjected) }, staged + " load2 mix1", nil},
-		"a server cannot stage":    {func(s *script) { s.fail("stage2", mix.ErrMixer) }, "stage1 stage2 load1 load2 mix1", nil},
 		"a server refuses a part":  {func(s *script) { s.fail("stage2", errInjected) }, "stage1 stage2", errInjected},
 		"the first MIX fails":      {func(s *script) { s.fail("mix1", errInjected) }, staged + " mix1 mix1", nil},
 		"the old model is mixed":   {func(s *script) { s.edit(replacing) }, "stage1 stage2 mix1 switch1 switch2 mix1", nil},

@@ -17,7 +17,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -97,14 +96,8 @@ func (c Checker) outbound(ctx context.Context, agent coord.Identity) []failure {
 		return failures
 	}
 
-	failures, err := c.call(ctx, agent, methodCheck, []coord.Identity{c.Self})
-	if !errors.As(err, new(*rpc.RemoteError)) {
-		return failures
-	}
-
-	// An agent of a release before 1.7.0 does not listen on idle ports, so a refusal means nothing.
-	failures = c.dialAll(ctx, addresses(agent.Host, ServerPorts(agent.Port, wanted.DefaultMaxServers)))
-	return slices.DeleteFunc(failures, func(f failure) bool { return f.Refused })
+	failures, _ := c.call(ctx, agent, methodCheck, []coord.Identity{c.Self}) // an error says nothing about ports
+	return failures
 }
 
 // inbound returns the failures of other machines' connections to this one. A refusal at a used port counts only if
@@ -118,7 +111,7 @@ func (c Checker) inbound(ctx context.Context, agents []coord.Identity, idle, use
 			return failures
 		}
 		return collect(slices.Collect(slices.Chunk(targets, maxAddresses)), func(chunk []coord.Identity) []failure {
-			failures, _ := c.call(ctx, agent, methodDial, chunk) // releases before 1.7.0 lack the method
+			failures, _ := c.call(ctx, agent, methodDial, chunk) // an error says nothing about ports
 			return failures
 		})
 	})

@@ -60,18 +60,15 @@ func checkerOn(self string, machines map[string]*machine, r rule) Checker {
 // The machine b joins a.
 func TestCheck(t *testing.T) {
 	for name, test := range map[string]struct {
-		rule    rule
-		earlier bool // a runs a release without the methods
-		want    []string
-		took    time.Duration
+		rule rule
+		want []string
+		took time.Duration
 	}{
 		"open":              {},
-		"inbound, rejected": {rule{"b", 9199, 9214, false}, false, []string{"a cannot reach b:9199-9200,9202-9214 (connection refused)"}, 0},
-		"outbound, one":     {rule{"a", 9214, 9214, false}, false, []string{"b cannot reach a:9214 (connection refused)"}, 0},
-		"inbound, all":      {rule{"b", 1, 65535, true}, false, []string{"a cannot reach b:9198-9298 (timeout)"}, dialLimit},
-		"outbound, all":     {rule{"a", 1, 65535, true}, false, []string{"b cannot reach a:9198 (timeout)"}, dialLimit},
-		"earlier, open":     {earlier: true},
-		"earlier, dropped":  {rule{"a", 9199, 9214, true}, true, []string{"b cannot reach a:9199-9214 (timeout)"}, dialLimit},
+		"inbound, rejected": {rule{"b", 9199, 9214, false}, []string{"a cannot reach b:9199-9200,9202-9214 (connection refused)"}, 0},
+		"outbound, one":     {rule{"a", 9214, 9214, false}, []string{"b cannot reach a:9214 (connection refused)"}, 0},
+		"inbound, all":      {rule{"b", 1, 65535, true}, []string{"a cannot reach b:9198-9298 (timeout)"}, dialLimit},
+		"outbound, all":     {rule{"a", 1, 65535, true}, []string{"b cannot reach a:9198 (timeout)"}, dialLimit},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -79,9 +76,7 @@ func TestCheck(t *testing.T) {
 				for host, m := range machines {
 					m.server = rpc.NewServer(rpc.Options{})
 					defer m.server.Shutdown(t.Context()) //nolint:errcheck // no call is pending
-					if host == "b" || !test.earlier {
-						checkerOn(host, machines, test.rule).Handle(m.server, m.reserve)
-					}
+					checkerOn(host, machines, test.rule).Handle(m.server, m.reserve)
 				}
 
 				start := time.Now()

@@ -98,7 +98,7 @@ func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, re
 	return result, reused, err
 }
 
-// levelOf decodes the result of a ping. Servers and gateways before 1.6.0 lack the method, so they return none.
+// levelOf decodes the result of a ping. The original's programs lack the method, so they return none.
 func levelOf(result []byte) standing.Level {
 	r := mpack.NewReader(result)
 	level, err := r.Uint64()

@@ -12,9 +12,7 @@ import (
 func (r Ring) Located() bool { return len(r.Machines) > 0 }
 
 // Locate records the machines of all members, and begins a layout if keys must move for that reason.
-// The caller ensures that all proxies and agents can read such a layout.
-//
-// It changes nothing while a member is away or runs a release before 1.6.0, because its machine is unknown.
+// It changes nothing while the machine of a member is unknown, as when that member is away.
 func (m Manifest) Locate(registered Servers) Manifest {
 	if m.Ring.Copies < 2 {
 		return m

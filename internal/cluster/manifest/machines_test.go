@@ -76,7 +76,7 @@ func TestLocateWaitsForAllMembers(t *testing.T) {
 
 	servers[0].Machine = ""
 	if m.Locate(servers).Ring.Located() {
-		t.Error("the ring was located while a member runs an earlier release")
+		t.Error("the ring was located while the machine of a member is unknown")
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/version"
 )
 
 // Server is a registered server. Those of release e1f43a6 and of the original have no ID.
@@ -17,10 +17,12 @@ type Server struct {
 	Identity coord.Identity `json:"-"`
 	ID       string         `json:"id"`
 	Disk     bool           `json:"disk"`
-	// Machine is equal for servers that fail together. It is empty for releases before 1.6.0.
+	// Machine is equal for servers that fail together.
 	Machine string `json:"machine,omitempty"`
-	// RecordsSaves is set if the server takes part in the protocol of package saverecord, as releases after 1.7.0 do.
+	// RecordsSaves is only read by release 1.9.0, which takes a server without it for one that lacks package saverecord.
 	RecordsSaves bool `json:"saves,omitempty"`
+	// Release is the version of the server's program. It is empty up to release 1.9.0.
+	Release string `json:"release,omitempty"`
 }
 
 // Member returns the server's entry in the roster.
@@ -76,47 +78,6 @@ func (s Store) Registered(ctx context.Context) (Servers, error) {
 	return list, nil
 }
 
-// ProxyEntry is the data of the ephemeral node of a proxy that retries calls which a server
-// refuses because it is not ready. The number is the latest version of the manifest that it can read.
-const ProxyEntry = `{"manifest":2}`
-
-// ProxiesReadMachines reports whether all gateways, and all proxies of the cluster's type, can route by
-// a layout with machines.
-func (s Store) ProxiesReadMachines(ctx context.Context) (bool, error) {
-	for _, typ := range []string{s.Type, activity.Gateway} {
-		path := coord.ProxiesPath(typ)
-		proxies, err := s.Coordinator.List(ctx, path, nil)
-		if err != nil {
-			return false, fmt.Errorf("listing %s: %w", path, err)
-		}
-
-		for _, p := range proxies {
-			var entry struct{ Manifest uint64 }
-			if json.Unmarshal(p.Data, &entry) != nil || entry.Manifest < machinesVersion {
-				return false, nil
-			}
-		}
-	}
-	return true, nil
-}
-
-// Outdated returns the addresses of the servers and proxies that do not support manifests. While
-// there are any, a legacy record is not replaced.
-func (s Store) Outdated(ctx context.Context, registered Servers) (addresses []string, err error) {
-	for _, server := range registered {
-		if server.ID == "" {
-			addresses = append(addresses, server.Identity.Addr())
-		}
-	}
-	path := coord.ProxiesPath(s.Type)
-	proxies, err := s.Coordinator.List(ctx, path, nil)
-	if err != nil {
-		return nil, fmt.Errorf("listing %s: %w", path, err)
-	}
-	for _, p := range proxies {
-		if id, err := coord.ParseIdentity(p.Name); err == nil && len(p.Data) == 0 {
-			addresses = append(addresses, id.Addr())
-		}
-	}
-	return addresses, nil
-}
+// ProxyEntry is the data of a proxy's ephemeral node. Release 1.9.0 reads "manifest", the latest version of the
+// manifest that the proxy knows.
+const ProxyEntry = `{"manifest":2,"release":"` + version.Program + `"}`

@@ -97,22 +97,16 @@ func TestLaterVersionIsNotOverwritten(t *testing.T) {
 	}
 }
 
-func TestRegisteredAndOutdated(t *testing.T) {
+func TestRegistered(t *testing.T) {
 	s, _ := newStore(t)
 	old, damaged := Server{Identity: b.Identity}, Server{Identity: v.Identity}
 	create(t, s, coord.NodePath(s.Type, s.Name, a.Identity), string(a.Entry()))
 	create(t, s, coord.NodePath(s.Type, s.Name, old.Identity), string(old.Entry()))
 	create(t, s, coord.NodePath(s.Type, s.Name, damaged.Identity), `{"id":"v","disk":1}`)
 	create(t, s, coord.NodesPath(s.Type, s.Name)+"/junk", "")
-	create(t, s, coord.ProxiesPath(s.Type)+"/10.0.0.8_8", ProxyEntry)
-	create(t, s, coord.ProxiesPath(s.Type)+"/10.0.0.9_9", "")
 
 	registered, err := s.Registered(t.Context())
 	if !slices.Equal(registered, Servers{a, old, damaged}) || err != nil {
 		t.Errorf("registered: %+v, %v", registered, err)
-	}
-	outdated, err := s.Outdated(t.Context(), registered)
-	if !slices.Equal(outdated, []string{"10.0.0.2:2", "10.0.0.3:3", "10.0.0.9:9"}) || err != nil {
-		t.Errorf("outdated: %q, %v", outdated, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // Holder is a registered server, and the file that it has for an id.
 type Holder struct {
 	manifest.Server
-	File File  // zero if there is an error, or if the server runs a release that does not report its files
+	File File  // zero if there is an error
 	Err  error // why it has no usable file
 }
 
@@ -31,9 +31,8 @@ type Load struct {
 // Plan says which servers load their files. The others get the model from them.
 type Plan struct {
 	Holders []Holder
-	// Time is that of the save. A server that does not report its files compares its own with it.
-	Time int64
 
+	time     int64 // of the save
 	load     Load
 	recorded bool            // whether the files are those of load.Save
 	parts    map[string]Part // that the holders have, by their ids
@@ -42,8 +41,9 @@ type Plan struct {
 // tolerance is the number of seconds within which servers write the files of one save.
 const tolerance = 10
 
-// Near reports whether two times of files suggest one save. That only matters for files that no record has.
-func Near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
+// near reports whether two files were written so close in time that they probably belong to one save. That only matters
+// for files that no record has.
+func near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
 
 // Plan chooses the files of the latest save.
 func (l Load) Plan() Plan {
@@ -71,7 +71,7 @@ func (l Load) prefers(changed []Holder, recorded Plan) bool {
 		return false
 	}
 
-	newer := slices.ContainsFunc(changed, func(h Holder) bool { return h.File.Time >= recorded.Time })
+	newer := slices.ContainsFunc(changed, func(h Holder) bool { return h.File.Time >= recorded.time })
 	called := !l.Relayed && !l.Divided && changed[0].ID == l.Holders[0].ID
 	gone := recorded.Check(func(string) error { return nil }) != nil
 	return newer || called || gone
@@ -92,7 +92,7 @@ func (s Save) isOverwritten(h Holder) bool {
 		return s.Parts[i].File != File{}
 	}
 
-	// A member without a part has missed the save. Its file may be from an earlier release, unless the record knows another
+	// A member without a part has missed the save. Its file may be older than the record, unless the record knows another
 	// file that it has kept.
 	_, wasMember := s.Roster[h.ID]
 	keptAnother := slices.ContainsFunc(s.Superseded, func(f File) bool { return f.Name == h.File.Name })
@@ -101,7 +101,7 @@ func (s Save) isOverwritten(h Holder) bool {
 
 // recordedPlan finds a holder for as many parts of the save as possible.
 func (l Load) recordedPlan() Plan {
-	plan := Plan{Time: l.Save.time(), load: l, recorded: true, parts: map[string]Part{}}
+	plan := Plan{time: l.Save.time(), load: l, recorded: true, parts: map[string]Part{}}
 	wanted := l.Save.loadable(l.Divided)
 	assign := func(has func(Holder, Part) bool) {
 		for _, h := range l.Holders {
@@ -114,7 +114,7 @@ func (l Load) recordedPlan() Plan {
 		}
 	}
 	assign(func(h Holder, p Part) bool { return h.ID == p.Server && plan.isOwnPart(h, p) })
-	assign(func(h Holder, p Part) bool { return h.hasFile() && h.File.sameContent(p.File) }) // files move with their folders
+	assign(func(h Holder, p Part) bool { return h.File.sameContent(p.File) }) // files move with their folders
 
 	// A file of the whole model has what the others had shared before its last MIX, and their later updates do not fit it.
 	base := basePart(slices.Collect(maps.Values(plan.parts)))
@@ -149,11 +149,8 @@ func basePart(parts []Part) Part {
 
 // isOwnPart reports whether a server still has the file that it has written for a part.
 func (p Plan) isOwnPart(h Holder, part Part) bool {
-	switch {
-	case !h.hasFile(): // it runs an earlier release, and checks the time itself
-		return true
-	case part.File == File{}: // it ran one then
-		return p.load.Divided || Near(h.File.Time, p.Time)
+	if part.File == (File{}) {
+		return p.load.Divided || near(h.File.Time, p.time)
 	}
 	return h.File.sameContent(part.File)
 }
@@ -166,13 +163,13 @@ func (l Load) planAround(candidates []Holder) Plan {
 		first = called
 	}
 
-	plan := Plan{load: l, Time: first.File.Time}
+	plan := Plan{load: l, time: first.File.Time}
 	if !first.hasFile() {
 		return plan
 	}
 	plan.Holders = []Holder{first}
 	for _, h := range l.Holders {
-		fits := h.Err == nil && (!h.hasFile() || Near(h.File.Time, plan.Time))
+		fits := h.Err == nil && near(h.File.Time, plan.time)
 		if fits && !plan.uses(h) {
 			plan.Holders = append(plan.Holders, h)
 		}
@@ -188,7 +185,7 @@ func (l Load) planForAll(changed []Holder) Plan {
 	plan := Plan{load: l}
 	for _, h := range l.Holders {
 		contemporary := func(other Holder) bool { return other.File.Time <= h.File.Time+tolerance }
-		outdated := h.hasFile() && len(changed) > 1 && !slices.ContainsFunc(changed, contemporary)
+		outdated := len(changed) > 1 && !slices.ContainsFunc(changed, contemporary)
 		if h.Err == nil && !outdated && !plan.uses(h) {
 			plan.Holders = append(plan.Holders, h)
 		}
@@ -199,7 +196,7 @@ func (l Load) planForAll(changed []Holder) Plan {
 // uses reports whether the plan has a server or its file. Servers that share a folder can find the same file.
 func (p Plan) uses(h Holder) bool {
 	return slices.ContainsFunc(p.Holders, func(other Holder) bool {
-		return other.ID == h.ID || h.hasFile() && other.File.Name == h.File.Name
+		return other.ID == h.ID || other.File.Name == h.File.Name
 	})
 }
 

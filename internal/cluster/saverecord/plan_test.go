@@ -18,7 +18,6 @@ type cluster struct {
 	divided  bool
 	manifest manifest.Manifest
 	running  string
-	earlier  string // the servers whose release records no saves
 	files    map[string]File
 	days     map[File]string // on which they were written
 	archived File
@@ -44,7 +43,7 @@ func newCluster(copies int, divided bool) *cluster {
 func (c *cluster) servers(names string) (list manifest.Servers) {
 	for _, id := range strings.Split(names, "") {
 		identity := coord.Identity{Host: id, Port: 1}
-		list = append(list, manifest.Server{Identity: identity, ID: id, Disk: true, RecordsSaves: !strings.Contains(c.earlier, id)})
+		list = append(list, manifest.Server{Identity: identity, ID: id, Disk: true})
 	}
 	return list
 }
@@ -62,12 +61,10 @@ func (c *cluster) saveOn(servers string, number uint64) {
 		if strings.Contains(c.apart, s.ID) {
 			model += 1000
 		}
-		if s.RecordsSaves {
-			c.save = c.save.Add(Call{
-				Server: s.ID, File: f, Number: number, Epoch: c.epoch, Mixes: c.mixes, Model: model,
-				Manifest: c.manifest, Running: c.servers(c.running), Divided: c.divided,
-			})
-		}
+		c.save = c.save.Add(Call{
+			Server: s.ID, File: f, Number: number, Epoch: c.epoch, Mixes: c.mixes, Model: model,
+			Manifest: c.manifest, Running: c.servers(c.running), Divided: c.divided,
+		})
 	}
 }
 
@@ -93,8 +90,10 @@ func (c *cluster) step(verb, argument string) {
 		c.mixes = 0
 	case "running":
 		c.running = argument
-	case "earlier":
-		c.earlier = argument
+	case "fileless": // the record has parts without files for these servers, whose release recorded no saves
+		for _, id := range strings.Split(argument, "") {
+			c.save.Parts = append(c.save.Parts, Part{Server: id, Layout: c.manifest.Ring.Layout().Since})
+		}
 	case "leave":
 		c.running = strings.ReplaceAll(c.running, argument, "")
 		c.manifest = c.manifest.Forget(argument)
@@ -148,11 +147,9 @@ func (c *cluster) step(verb, argument string) {
 func (c *cluster) load(on string, relayed bool) string {
 	l := Load{Save: c.save, Manifest: c.manifest, Divided: c.divided, Relayed: relayed}
 	for _, s := range c.servers(on + strings.ReplaceAll(c.running, on, "")) {
-		h := Holder{Server: s}
-		if _, exists := c.files[s.ID]; s.RecordsSaves && !exists {
+		h := Holder{Server: s, File: c.files[s.ID]}
+		if !h.hasFile() {
 			h.Err = errors.New("no such file")
-		} else if s.RecordsSaves {
-			h.File = c.files[s.ID]
 		}
 		l.Holders = append(l.Holders, h)
 	}
@@ -217,10 +214,9 @@ func TestPlan(t *testing.T) {
 		"its script":                {"unrecorded a, day Tue, unrecorded bc", "bTue cTue", "aMon bTue cTue", "aMon bTue cTue"},
 		"and a server is away":      {"unrecorded abc, running ab", "aMon bMon", "c" + away, "c" + away},
 		"its file is outdated":      {"unrecorded abc, day Tue, running ab, all ab, running abc", "aTue bTue", "aTue bTue", "c" + otherSave},
-		"half upgraded":             {"earlier bc, all abc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
-		"upgraded since":            {"earlier bc, all abc, earlier", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
-		"an earlier one was away":   {"earlier c, all abc, day Tue, running ab, all ab, running abc", "aTue bTue", "aTue bTue", "c" + otherSave},
-		"an earlier one has failed": {"earlier c, unrecorded c, day Tue, all ab, earlier", "aTue bTue", "aTue bTue cMon", "aTue bTue cMon"},
+		"upgraded since":            {"unrecorded bc, all a, fileless bc", "aMon bMon cMon", "aMon bMon cMon", "aMon bMon cMon"},
+		"an earlier one was away":   {"unrecorded c, all ab, fileless c, day Tue, running ab, all ab, running abc", "aTue bTue", "aTue bTue", "c" + otherSave},
+		"an earlier one has failed": {"unrecorded c, day Tue, all ab, fileless c", "aTue bTue", "aTue bTue cMon", "aTue bTue cMon"},
 		"coordination was down":     {"all abc, day Tue, unrecorded abc", "aTue bTue cTue", "aTue bTue cTue", "aTue bTue cTue"},
 		"and a server was, too":     {"all abc, day Tue, unrecorded ab", "aTue bTue", "c" + otherSave, "c" + otherSave},
 		"a user puts files back":    {"all abc, put abc", "aOld bOld cOld", "aOld bOld cOld", "aOld bOld cOld"},
@@ -231,7 +227,7 @@ func TestPlan(t *testing.T) {
 			c := newCluster(copies, copies > 0)
 			c.run("day Mon, " + test.steps)
 			for _, s := range c.servers(c.running) {
-				if got := c.load(s.ID, true); s.RecordsSaves && got != want {
+				if got := c.load(s.ID, true); got != want {
 					t.Errorf("%s, %d copies, on %s: %q, want %q", name, copies, s.ID, got, want)
 				}
 			}
@@ -260,15 +256,15 @@ func TestDirectLoad(t *testing.T) {
 		"all abc, day Tue, all bc, put a":  "aOld",
 		"leave a, all bc, join a, put a":   "aOld",
 		"unrecorded abc, day Tue, all bc":  "bTue cTue",
-		"earlier a, all abc, earlier":      "aMon bMon cMon",
+		"unrecorded a, all bc, fileless a": "aMon bMon cMon",
 		"all abc, day Tue, all bc, late a": "bTue cTue",
 
 		"all abc, day Tue, leave a, all bc, join a":                        "bTue cTue",
 		"all abc, day Tue, leave a, all bc, day Wed, all bc, join a":       "bWed cWed",
 		"leave a, all bc, archive b, day Tue, all bc, join a, unarchive a": "aMon",
-		"earlier a, unrecorded a, day Tue, all bc, earlier":                "bTue cTue",
+		"unrecorded a, day Tue, all bc, fileless a":                        "bTue cTue",
 		"all abc, archive a, day Tue, all abc, unarchive a":                "aMon",
-		"all abc, day Tue, earlier a, all abc, earlier":                    "aTue bTue cTue",
+		"all abc, day Tue, unrecorded a, all bc, fileless a":               "aTue bTue cTue",
 	} {
 		c := newCluster(0, false)
 		c.run("day Mon, " + steps)

@@ -29,7 +29,7 @@ func (f File) sameContent(other File) bool { return f.Time == other.Time && f.Su
 // Part is the file of one server in a save.
 type Part struct {
 	Server string `json:"server"` // its id in the roster
-	// File is zero if the server runs a release that records no saves. Any file of that server then counts.
+	// File is zero if the server ran a release before 1.8.0, which recorded no saves. Any file of that server then counts.
 	File   File   `json:"file,omitzero"`
 	Mixes  uint64 `json:"mixes,omitempty"`  // of the server's model in its epoch
 	Layout uint64 `json:"layout,omitempty"` // the ring's version at which the server's layout began
@@ -85,12 +85,6 @@ func (s Save) Add(c Call) Save {
 		Server: c.Server, File: c.File, Mixes: c.Mixes, Model: c.Model,
 		Layout: c.Manifest.Ring.Layout().Since, Numbered: c.Number != 0,
 	})
-	for _, other := range c.Running {
-		listed := slices.ContainsFunc(s.Parts, func(p Part) bool { return p.Server == other.ID })
-		if !other.RecordsSaves && !listed {
-			s.Parts = append(s.Parts, Part{Server: other.ID, Layout: c.Manifest.Ring.Layout().Since})
-		}
-	}
 
 	s.Number = max(s.Number, c.Number)
 	s.Epoch = c.Epoch

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	releases "github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -163,34 +162,12 @@ func (r Record) dropOldestLineageEntries() bool {
 	return true
 }
 
-// CheckReferences returns an error if any of machines runs a release before 1.8.0, which cannot read a Record whose
-// configurations are stored in separate nodes.
-func CheckReferences(machines []Machine) error {
-	for _, m := range machines {
-		if releases.Before(m.Release, "1.8.0") {
-			return fmt.Errorf("the configurations together are %w while the machine %s runs a release before 1.8.0: upgrade all machines first",
-				errTooLarge, m.Name)
-		}
-	}
-	return nil
-}
-
 // storeExternalizedConfigs creates the nodes for the configurations that do not fit into the Record. nodes has their
-// texts by path, as Encode returns them. stored is the Record's text before the change.
-func storeExternalizedConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte, stored []byte) error {
+// texts by path, as Encode returns them.
+func storeExternalizedConfigs(ctx context.Context, c coord.Coordinator, nodes map[string][]byte) error {
 	if len(nodes) == 0 {
 		return nil
 	}
-	if isUsableByOldReleases(stored) {
-		machines, err := Machines(ctx, c)
-		if err != nil {
-			return err
-		}
-		if err := CheckReferences(machines); err != nil {
-			return err
-		}
-	}
-
 	if err := coord.CreateDirs(ctx, c, coord.Root, configsPath); err != nil {
 		return err
 	}
@@ -210,17 +187,6 @@ func storeExternalizedConfigs(ctx context.Context, c coord.Coordinator, nodes ma
 		}
 	}
 	return nil
-}
-
-// isUsableByOldReleases reports whether releases before 1.8.0 can still read and change the Record whose text is
-// stored. If so, its configurations must not move to separate nodes until all machines are upgraded.
-//
-// The result is false for a Record that is too large to change, which a restore by such a release can leave behind.
-// Moving its configurations is then the only way to make the cluster usable again.
-func isUsableByOldReleases(stored []byte) bool {
-	// The caller has already parsed stored, so this cannot fail.
-	r, _ := Parse(stored)
-	return len(stored) <= maxRecordBytes && r.Version < configRefsFormatVersion
 }
 
 // configSweepPause is the minimum time between two calls of deleteUnreferencedConfigs.

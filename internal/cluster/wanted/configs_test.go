@@ -93,39 +93,16 @@ func TestAnyConfigurationsCanBeRecorded(t *testing.T) {
 	}
 }
 
-func TestRefusedConfigurations(t *testing.T) {
-	half := sizedConfig("{}", maxRecordBytes/2)
-	for _, test := range []struct {
-		release string
-		model   Model
-		want    string
-	}{
-		{"1.7.0", Model{NextConfig: half, Fallback: &Fallback{Config: half}}, "upgrade all machines"},
-		{"1.8.0", Model{NextConfig: strings.Repeat("\n", maxRecordBytes/2)}, "as a JSON string"},
-	} {
-		c, ctx := openFake(t), t.Context()
-		succeed(t, coord.CreateDirs(ctx, c, coord.Root, machinesPath))
-		_, err := c.Create(ctx, machinesPath+"/a", fmt.Appendf(nil, `{"release":%q}`, test.release), coord.Ephemeral)
-		succeed(t, err)
+func TestRefusedConfiguration(t *testing.T) {
+	c, ctx := openFake(t), t.Context()
+	succeed(t, coord.CreateDirs(ctx, c, coord.Root))
 
-		err = Change(ctx, c, setModel("m", test.model))
-		if !errors.Is(err, errTooLarge) || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "may have been recorded") {
-			t.Errorf("with release %s: %v", test.release, err)
-		}
-		if r, _ := Read(ctx, c); len(r.Models) > 0 || len(storedConfigs(t, c)) > 0 {
-			t.Errorf("with release %s, the refused change has left data", test.release)
-		}
+	err := Change(ctx, c, setModel("m", Model{NextConfig: strings.Repeat("\n", maxRecordBytes/2)}))
+	if !errors.Is(err, errTooLarge) || !strings.Contains(err.Error(), "as a JSON string") || strings.Contains(err.Error(), "may have been recorded") {
+		t.Errorf("got %v", err)
 	}
-}
-
-// A record that earlier releases cannot change anyway gets references even beside their machines.
-func TestUsableBefore180(t *testing.T) {
-	for want, configs := range map[bool][]string{true: {"", "{}"}, false: {sizedConfig("{}", maxRecordBytes), configsPath + "/0-a"}} {
-		for _, config := range configs {
-			if r := (Record{Models: map[string]Model{"m": {NextConfig: config}}}); isUsableByOldReleases(r.Text()) != want {
-				t.Errorf("with the configuration %.40q, want %v", config, want)
-			}
-		}
+	if r, _ := Read(ctx, c); len(r.Models) > 0 || len(storedConfigs(t, c)) > 0 {
+		t.Error("the refused change has left data")
 	}
 }
 
@@ -147,7 +124,7 @@ func TestSweepConfigs(t *testing.T) {
 	node, err := readRecordNode(ctx, c)
 	succeed(t, err)
 	_, nodes, err := Record{Models: map[string]Model{"m": {NextConfig: next}, "other": {NextConfig: next}}}.Encode(node.Version)
-	succeed(t, errors.Join(err, storeExternalizedConfigs(ctx, c, nodes, node.Data)))
+	succeed(t, errors.Join(err, storeExternalizedConfigs(ctx, c, nodes)))
 	sweep("while a command can still write the record", 3)
 
 	succeed(t, Update(ctx, c, func(r *Record) error { return setModel("m", Model{Fallback: r.Models["m"].Fallback})(r) }))

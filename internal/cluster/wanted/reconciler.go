@@ -291,6 +291,10 @@ func (r *reconcileLoop) reconcile(ctx context.Context) error {
 		r.planner.rosters.dropDeletedModels(record)
 	}
 	record, machines := r.cachedState()
+	// The agent has checked this at its start, but a machine with an earlier release may have connected since.
+	if err := CheckReleases(machines, r.Machine.Name); err != nil {
+		return err
+	}
 	r.drainOrResumeGateway(*record)
 	r.planner.recentlyDegraded.observe(machines, time.Now())
 	return errors.Join(r.reconcileServers(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
@@ -305,9 +309,7 @@ func (rec *Reconciler) assignSaveDirs(record Record) {
 			continue
 		}
 
-		// For a cluster NAME@2, call assignSaveDir even if the directory already belongs to the model. Servers of
-		// release 1.4.0 write that cluster's saves to another directory, in which new files may have appeared.
-		done := rec.claimedFamilies[name] == m.FamilyID() && Side(name) == 0
+		done := rec.claimedFamilies[name] == m.FamilyID()
 		if done || rec.assignSaveDir(name, m) {
 			claimed[name] = m.FamilyID()
 		}

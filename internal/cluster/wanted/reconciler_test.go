@@ -334,19 +334,6 @@ func TestLateEraseSparesTheSuccessor(t *testing.T) {
 	})
 }
 
-// The saves of a name's second cluster are claimed again each time, because servers of release 1.4.0 may have added some.
-func TestSavesOfASecondClusterAreClaimedAgain(t *testing.T) {
-	saves := new(countedClaims)
-	k := &Reconciler{Saves: saves}
-	for range 2 {
-		k.assignSaveDirs(Record{Models: map[string]Model{"m@2": {ID: "a"}}})
-	}
-
-	if saves.n != 2 {
-		t.Errorf("%d claims, want 2", saves.n)
-	}
-}
-
 // A machine is drained only if it is leaving, and has neither a running server nor a placed one.
 func TestReconcilerReportsDrained(t *testing.T) {
 	leaving := map[string]Departure{"b": {Host: "b"}}
@@ -371,6 +358,24 @@ func TestReconcilerReportsDrained(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A machine with a release that is too old may connect after this one.
+func TestReconcilerRestsBesideAnOldMachine(t *testing.T) {
+	onSite(t, "", "b", situation{leaving: map[string]Departure{"b": {Host: "b"}}}, func(x *site) {
+		x.create(machinesPath+"/old", []byte(`{"release": "1.8.0"}`))
+		x.runReconciler()
+		pass(time.Minute)
+		if x.record().Leaving["b"].Drained {
+			x.Fatal("the record has changed beside the old machine")
+		}
+
+		x.must(x.c.Delete(x.Context(), machinesPath+"/old"))
+		pass(reconcilePeriod)
+		if !x.record().Leaving["b"].Drained {
+			x.Error("the reconciler does not continue")
+		}
+	})
 }
 
 // A reconciler knows the wanted models by their clusters and by their names, once it has read the record.

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/format"
+	releases "github.com/jubatus/jubatus-go/internal/version"
 )
 
 const (
@@ -416,7 +417,7 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		}
 
 		// Create the configuration nodes first, so that no reader sees a record that refers to a missing node.
-		if err := storeExternalizedConfigs(ctx, c, configs, node.Data); err != nil {
+		if err := storeExternalizedConfigs(ctx, c, configs); err != nil {
 			return err
 		}
 
@@ -454,7 +455,7 @@ type Machine struct {
 
 	// Joined is when the machine joined the cluster.
 	Joined time.Time `json:"joined"`
-	// Release is the version of Jubatus that the machine runs. Release 1.3.0 does not record it.
+	// Release is the version of Jubatus that the machine runs.
 	Release string `json:"release,omitempty"`
 
 	// Slot is the host:port at which the machine offers to run an etcd member.
@@ -494,12 +495,13 @@ func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err erro
 	return all, err
 }
 
-// CheckReleases returns an error if any of machines runs release 1.3.0, which cannot read version 2 of the Record's
-// format.
-func CheckReleases(machines []Machine) error {
+// CheckReleases returns an error if any of machines runs a release that cannot be in one cluster with this one. It
+// ignores the machine with the name except.
+func CheckReleases(machines []Machine, except string) error {
 	for _, m := range machines {
-		if m.Release == "" {
-			return fmt.Errorf("the machine %s runs release 1.3.0, which cannot do this: upgrade all machines first. jubatus machine list shows them", m.Name)
+		err := releases.CheckPeer("the machine "+m.Name, m.Release)
+		if err != nil && m.Name != except {
+			return err
 		}
 	}
 	return nil

@@ -74,15 +74,6 @@ func TestRefuseAfterAPromotion(t *testing.T) {
 	}
 }
 
-// Commands that need a later format of the record are refused while a machine of release 1.3.0 is connected.
-func TestCheckReleases(t *testing.T) {
-	for release, valid := range map[string]bool{"": false, "1.4.0": true} {
-		if err := CheckReleases([]Machine{{Release: "1.8.0"}, {Release: release}}); (err == nil) != valid {
-			t.Errorf("release %q: got %v", release, err)
-		}
-	}
-}
-
 // Release 1.3.0 cannot read a record with versions or a challenger, which it would drop.
 func TestHistoriesAndChallengersNeedALaterFormat(t *testing.T) {
 	versioned := Record{Models: map[string]Model{"m": {Versions: Versions{ID: "H"}}}}

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	releases "github.com/jubatus/jubatus-go/internal/version"
 )
 
 // site is a coordination service with the model "m", and the reconciler of one machine.
@@ -75,7 +76,9 @@ func onSite(t *testing.T, name, machine string, s situation, test func(*site)) {
 	})
 }
 
-func machineNamed(name string) Machine { return Machine{Name: name, Agent: name + ":9198"} }
+func machineNamed(name string) Machine {
+	return Machine{Name: name, Agent: name + ":9198", Release: releases.Program}
+}
 
 func serverOn(machine string) manifest.Server {
 	return manifest.Server{Identity: coord.Identity{Host: machine, Port: 9199}, ID: machine, Machine: machine, Disk: true}
@@ -148,7 +151,7 @@ func (x *site) register(machine string) { x.create(x.nodePath(machine), serverOn
 // connect registers machines.
 func (x *site) connect(machines string) {
 	for _, name := range letters(machines) {
-		x.create(machinesPath+"/"+name, fmt.Appendf(nil, `{"agent": %q}`, machineNamed(name).Agent))
+		x.create(machinesPath+"/"+name, fmt.Appendf(nil, `{"agent": %q, "release": %q}`, machineNamed(name).Agent, releases.Program))
 	}
 }
 

@@ -90,7 +90,7 @@ func (o *Outbox) next(to Destination, n int) []ID {
 	return nil
 }
 
-// sendPatiently repeats a call until it has a final answer, and reports whether it has got one. Earlier releases refuse it.
+// sendPatiently repeats a call until it has a final answer, and reports whether it has got one.
 func (o *Outbox) sendPatiently(to Destination, batch []ID) (answered bool) {
 	ctx, cancel := context.WithTimeout(o.ctx, patience)
 	defer cancel()

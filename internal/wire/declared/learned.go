@@ -19,9 +19,6 @@ func Compatible(a, b *config.Value) bool {
 	})
 }
 
-// CompatibleBefore180 is Compatible for the servers of releases before 1.8.0, which accept no other guesses.
-func CompatibleBefore180(a, b *config.Value) bool { return allPairs(a, b, differInTimes) }
-
 // Same reports whether two configurations have the same columns.
 func Same(a, b *config.Value) bool { return len(Differences(a, b)) == 0 }
 

@@ -35,26 +35,26 @@ const (
 
 func TestCompatible(t *testing.T) {
 	for _, test := range []struct {
-		a, b        string
-		now, before bool
+		a, b string
+		now  bool
 	}{
-		{guessedText, guessedDMY, true, true},
-		{`"ignored"`, plainDMY, true, true},
-		{"", plainDMY, true, true},
-		{guessedISO, guessedUTC, true, true},
-		{guessedText, guessedNumber, true, false},
-		{"", guessedNumber, true, false},
-		{guessedISO, plainUTC, true, false},
-		{guessedISO, `{"kind": "time", "missing": ["-"]}`, false, false},
-		{guessedText, `"text"`, false, false},
-		{`"category"`, `"text"`, false, false},
-		{"", `"weight"`, false, false},
-		{"", `{"kind": "ignored", "target": true}`, false, false},
-		{"", `{"kind": "unheard of", "guessed": true}`, false, false},
+		{guessedText, guessedDMY, true},
+		{`"ignored"`, plainDMY, true},
+		{"", plainDMY, true},
+		{guessedISO, guessedUTC, true},
+		{guessedText, guessedNumber, true},
+		{"", guessedNumber, true},
+		{guessedISO, plainUTC, true},
+		{guessedISO, `{"kind": "time", "missing": ["-"]}`, false},
+		{guessedText, `"text"`, false},
+		{`"category"`, `"text"`, false},
+		{"", `"weight"`, false},
+		{"", `{"kind": "ignored", "target": true}`, false},
+		{"", `{"kind": "unheard of", "guessed": true}`, false},
 	} {
 		a, b := declaring(t, test.a), declaring(t, test.b)
-		if Compatible(a, b) != test.now || Compatible(b, a) != test.now || CompatibleBefore180(a, b) != test.before {
-			t.Errorf("%s and %s: want %t, and %t in earlier releases", test.a, test.b, test.now, test.before)
+		if Compatible(a, b) != test.now || Compatible(b, a) != test.now {
+			t.Errorf("%s and %s: want %t", test.a, test.b, test.now)
 		}
 	}
 }

@@ -110,7 +110,7 @@ func forgetServers(ctx context.Context, s manifest.Store, names []string) (repor
 // resolve returns the members that a user has named by id or by address.
 func resolve(m manifest.Manifest, registered manifest.Servers, names []string) (roster, error) {
 	if m.Legacy {
-		return nil, errors.New("this cluster has no roster: it has never had a server, uses a push mixer, or has processes of an earlier release")
+		return nil, errors.New("this cluster has no roster: it has never had a server, or uses a push mixer")
 	}
 	named := make(roster)
 	for _, name := range names {

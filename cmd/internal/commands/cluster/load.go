@@ -126,7 +126,7 @@ func (l *loading) prepare(clusters []backup.Cluster, named bool) error {
 	if err != nil {
 		return err
 	}
-	agents := len(machines) > 0 && wanted.CheckReleases(machines) == nil
+	agents := len(machines) > 0
 	var fit []backup.Cluster
 	for _, c := range clusters {
 		managed := record.Has(c.Type, record.Cluster(c.Type, c.Name))

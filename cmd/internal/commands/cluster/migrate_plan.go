@@ -71,10 +71,8 @@ func planMigration(deployments map[backup.Cluster]backup.Deployment, to destinat
 			plan.configure = append(plan.configure, c)
 		}
 	}
-	if err := plan.fit(max(to.record.Room(to.machines), 0), to.machines); err != nil {
-		return plan, err
-	}
-	return plan, wanted.CheckReleases(to.machines)
+	err := plan.fit(max(to.record.Room(to.machines), 0), to.machines)
+	return plan, err
 }
 
 // fit takes servers from the largest of the new models until there is room for all.

@@ -13,7 +13,7 @@ import (
 func TestPlanMigration(t *testing.T) {
 	to := destination{
 		record:   wanted.Record{Models: map[string]wanted.Model{"mail@2": {ID: "1", Type: "classifier", Servers: 12}}},
-		machines: []wanted.Machine{{Name: "m", Release: "1.4.0"}},
+		machines: []wanted.Machine{{Name: "m"}},
 		configs:  []coord.StoredConfig{{Type: "stat", Name: "own"}},
 	}
 	for _, test := range []struct {

@@ -25,6 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/version"
 )
 
 // restoreOptions are the options of "cluster restore".
@@ -79,6 +80,10 @@ func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 	}
 	defer os.Remove(database) //nolint:errcheck // the system removes it later
 	before, own := r.look(), r.ownMachine()
+	if err := r.checkReleases(before); err != nil {
+		return err
+	}
+
 	var restored map[string]wanted.Model
 	var source wanted.Source
 	if own != nil {
@@ -116,6 +121,19 @@ func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 		return nil
 	}
 	return r.awaitRestored(restored, o.wait)
+}
+
+// checkReleases returns an error if a machine is known to run a release that is too old. Other errors do not count,
+// because a restore also repairs a service that has failed.
+func (r *run) checkReleases(now *member.Survey) error {
+	if now.Ensemble == nil {
+		return nil
+	}
+	err := r.cluster.Read(r.ctx, func(c coord.Coordinator) error { return fleet.CheckMachines(r.ctx, c, "") })
+	if errors.Is(err, version.ErrTooOld) {
+		return err
+	}
+	return nil
 }
 
 // keepPresent keeps a version of each wanted model that a restore with --force is about to replace, and returns their
@@ -164,7 +182,7 @@ func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey, present wanted.Record,
 	o *restoreOptions,
 ) (restored map[string]wanted.Model, err error) {
-	var foreign, refers bool
+	var foreign bool
 	err = backup.EditKeys(r.ctx, database, func(get func(string) []byte) (map[string][]byte, error) {
 		record, err := wanted.Parse(get(wanted.Path))
 		foreign = record.Authority != "" && record.Authority != r.cluster.TLS.Cluster()
@@ -186,7 +204,6 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		}
 
 		text, referenced, err := record.Encode(0) // no other process writes to this database
-		refers = len(referenced) > 0
 		keys := map[string][]byte{wanted.Path: text}
 		maps.Copy(keys, referenced)
 		return keys, err
@@ -194,22 +211,7 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 	if err == nil && foreign {
 		err = backup.DeleteChildren(database, cert.CertificatesPath)
 	}
-	if err != nil || len(restored) == 0 || now.Ensemble == nil {
-		return restored, err
-	}
-	return restored, r.withCoordinator(func(c coord.Coordinator) error {
-		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
-		defer cancel()
-		machines, _ := wanted.Machines(ctx, c) // a service that does not answer is being replaced
-		err := wanted.CheckReleases(machines)
-		if err == nil && refers {
-			err = wanted.CheckReferences(machines)
-		}
-		if err != nil {
-			return fmt.Errorf("%w. Or use --no_models, and then jubatus cluster load", err)
-		}
-		return nil
-	})
+	return restored, err
 }
 
 // awaitRestored waits for some seconds until some models answer.

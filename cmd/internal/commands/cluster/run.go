@@ -42,7 +42,6 @@ type action[O options] func(*cli.Context, O) error
 // subcommand returns a command that parses its options, and then acts.
 func subcommand[O options](s command.Spec, o O, act action[O]) *cli.Command {
 	s.Flags = o.flags()
-	s.DashedArgs = true // releases accepted files whose names begin with a dash
 	s.Run = func(c *cli.Context, args []string) error {
 		if err := o.parse(args); err != nil {
 			return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"time"
 
@@ -22,7 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
-	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -224,12 +222,8 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 	if err := r.network.CheckConfig(r.ctx, r.c, m.Model, string(text)); err != nil {
 		return err
 	}
-	machines, err := wanted.Machines(r.ctx, r.c)
-	if err != nil {
-		return err
-	}
 	learned := r.learnedWith(m, string(before))
-	kept := keepsModel(m.Type, learned, next, machines)
+	kept := durable.Keeps(m.Type, learned, next)
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
 		if present, _ := config.Parse(before); !declared.Same(present, next) {
@@ -283,22 +277,7 @@ func describeConflicts(typ, learned string, next *config.Value) string {
 	}
 
 	keys := durable.Conflicts(typ, before, next)
-	if len(keys) == 0 { // so they only conflict for the servers of an earlier release
-		for _, key := range declared.Differences(before, next) {
-			keys = append(keys, "columns."+key)
-		}
-	}
 	return fmt.Sprintf("It differs in %s. To keep the model, edit the configuration that its method get_config returns.\n", display.Some(keys))
-}
-
-// keepsModel reports whether the servers on any of some machines keep a model if its configuration changes.
-func keepsModel(typ, learned string, next *config.Value, machines []wanted.Machine) bool {
-	if !durable.Keeps(typ, learned, next) {
-		return false
-	}
-	before, _ := config.Parse([]byte(learned)) // Keeps has checked it
-	earlier := slices.ContainsFunc(machines, func(m wanted.Machine) bool { return version.Before(m.Release, "1.8.0") })
-	return !earlier || declared.CompatibleBefore180(before, next)
 }
 
 // overtaken reports whether replaceConfig is known to fail, because another command has changed the model.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,7 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	wire "github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -90,10 +88,7 @@ func (r *run) tallies(pair wanted.Pair) (_ []paired.Tally, pending uint64, err e
 		pending += status.Pending
 		calls.Go(func() {
 			tally, err := r.tallyOf(ctx, addr, pair)
-			if errors.Is(err, rpc.ErrMethodNotFound) { // release 1.4.0 only counts its copies
-				tally = paired.Tally{Run: addr}
-				tally.Calls[wanted.Side(pair.Challenger)] = paired.Calls{Copied: status.Copied, Missed: status.Missed}
-			} else if err != nil {
+			if err != nil {
 				return // what it has recorded counts
 			}
 			mu.Lock()

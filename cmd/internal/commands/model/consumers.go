@@ -22,7 +22,7 @@ import (
 // positionsLimit is how long a rollback waits for the positions of a model that may be broken.
 const positionsLimit = 2 * time.Second
 
-// readPositions returns those of a server, and closes the client. A server of another type or release has none.
+// readPositions returns those of a server, and closes the client. Only some types of servers have any.
 func (r *run) readPositions(c *rpc.Client, limit time.Duration) (positions.Map, error) {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(r.ctx, limit)

@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
@@ -99,9 +98,6 @@ func (r *run) create(o *createOptions) error {
 		return err
 	}
 	before, machines, err := r.machines()
-	if err == nil {
-		err = fleet.CheckEdition(machines, m.NextConfig)
-	}
 	if err != nil {
 		return err
 	}
@@ -109,18 +105,12 @@ func (r *run) create(o *createOptions) error {
 	if !o.servers.Given {
 		m.Servers = min(len(before.Staying(machines)), usualServers)
 	}
-	switch outdated := wanted.CheckReleases(machines); {
-	case !policy.Keeps():
-	case outdated == nil:
+	if policy.Keeps() {
 		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}
-	case o.keep.given():
-		return outdated
-	default:
-		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
 	}
 
 	created := recorded{Model: m, name: name, cluster: name}
-	err = r.add(created, first, func(record wanted.Record, _ []wanted.Machine) error {
+	err = r.add(created, first, func(record wanted.Record) error {
 		return available(record, name, wanted.Rival(name))
 	})
 	if err == nil {
@@ -153,7 +143,7 @@ func (r *run) upload(record wanted.Record, content []byte) (*wanted.Source, erro
 }
 
 // add records a new model, unless check fails. first is the model with which it begins, or nil.
-func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []wanted.Machine) error) error {
+func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record) error) error {
 	r.warnOfIgnored([]byte(m.NextConfig))
 	before, machines, err := r.machines()
 	if err != nil {
@@ -167,7 +157,7 @@ func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []
 		if record.Models[m.cluster].ID == m.ID {
 			return nil
 		}
-		if err := cmp.Or(check(*record, machines), available(*record, m.name, m.cluster)); err != nil {
+		if err := cmp.Or(check(*record), available(*record, m.name, m.cluster)); err != nil {
 			return err
 		}
 		if taken != "" {
@@ -177,7 +167,7 @@ func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []
 		return cmp.Or(checkRoom(*record, m.cluster, m.Servers, machines), record.CheckSource(m.Source))
 	}
 	if first != nil {
-		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
+		if err = add(&before); err == nil { // before the file is sent in vain
 			m.Source, err = r.upload(before, first.Content)
 		}
 		if err == nil && m.Versions.Keeps() {

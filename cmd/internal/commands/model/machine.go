@@ -76,7 +76,7 @@ func (s site) machines() []machine {
 	}
 	for _, c := range s.connected {
 		m := byName[c.Name]
-		m.Address, m.Release, m.agent, m.slot = host(c.Agent), cmp.Or(c.Release, "1.3.0"), c.Agent, c.Slot
+		m.Address, m.Release, m.agent, m.slot = host(c.Agent), c.Release, c.Agent, c.Slot
 		m.faulty = c.Degraded
 		byName[c.Name] = m
 	}

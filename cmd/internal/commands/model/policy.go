@@ -45,13 +45,7 @@ func (r *run) setPolicy(o *updateOptions) error {
 	if err != nil {
 		return err
 	}
-	_, machines, err := r.machines()
-	if err == nil && policy.Keeps() {
-		err = wanted.CheckReleases(machines)
-	}
-	if err == nil {
-		err = r.confirmPolicy(m.Versions.Policy, policy, o.dryRun)
-	}
+	err = r.confirmPolicy(m.Versions.Policy, policy, o.dryRun)
 	if id := versions.NewID(r.args[0]); err == nil && !o.dryRun {
 		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
 			if now.Versions.ID != "" || policy.Keeps() {

@@ -71,11 +71,6 @@ func (r *run) removeMachine(o *removeOptions) error {
 			return err
 		}
 	}
-	if gone && m.expired { // agents of releases up to 1.5.0 revoke only valid certificates
-		if err := enroll.Revoke(r.ctx, r.c, m.Name); err != nil {
-			return err
-		}
-	}
 	if err := r.awaitRemoval(m); err != nil {
 		return err
 	}
@@ -225,7 +220,7 @@ func checkStaying(record wanted.Record, connected []wanted.Machine, name string)
 	case record.Room(others) < 0:
 		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale or jubatus up --max_servers", backup.Count(servers))
 	}
-	return wanted.CheckReleases(connected)
+	return nil
 }
 
 // recordRemoval records a departure, unless too few machines would stay by now.

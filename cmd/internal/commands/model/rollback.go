@@ -146,8 +146,5 @@ func (r *run) readModel(files []string, typ string) (merged backup.Merged, err e
 		}
 		return err
 	})
-	if err == nil && r.server == nil {
-		err = r.dropRefusedTimes(&merged)
-	}
 	return merged, err
 }

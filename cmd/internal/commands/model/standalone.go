@@ -72,11 +72,9 @@ func (r *run) standaloneExporter() (string, func(string, *strings.Builder) error
 	return "model", func(path string, _ *strings.Builder) error {
 		c := r.server()
 		defer c.Close()
-		copied, failed := versions.Call[versions.Copy](r.ctx, c, versions.MethodCopy, versions.Request{})
-		if errors.Is(failed, rpc.ErrMethodNotFound) { // of release 1.4.0
+		copied, err := versions.Call[versions.Copy](r.ctx, c, versions.MethodCopy, versions.Request{})
+		if err != nil {
 			return err
-		} else if failed != nil {
-			return failed
 		}
 		return versions.Download(r.ctx, c, copied.ID, versions.Version{Size: copied.Size}, path)
 	}, nil

@@ -127,14 +127,14 @@ func (r *run) try(o *tryOptions) error {
 		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, m.cluster)}
 	}
 	challenger := recorded{Model: next, name: name, cluster: wanted.Rival(m.cluster)}
-	err = r.add(challenger, first, func(record wanted.Record, machines []wanted.Machine) error {
+	err = r.add(challenger, first, func(record wanted.Record) error {
 		switch now, other := record.Models[m.cluster], record.Models[challenger.cluster]; {
 		case other.ID != "" && !other.Deleted:
 			return fmt.Errorf("%s has a challenger already: end it with jubatus model try %[1]s --stop", name)
 		case now.ID != m.ID || now.Deleted:
 			return diagnosis.ErrDeleted
 		}
-		return wanted.CheckReleases(machines)
+		return nil
 	})
 	if err == nil {
 		err = r.await(challenger, func(diagnosis.Observation) error { return nil })
@@ -233,7 +233,7 @@ func (r *run) awaitProxies() error {
 		}
 		for addr, s := range all {
 			if s.Current != pair.Current || s.Trial != pair.Trial {
-				return "waiting for " + addr + "; a proxy of an earlier release must be restarted", nil
+				return "waiting for " + addr, nil
 			}
 		}
 		return "", nil

@@ -127,25 +127,21 @@ func awaitTokens(ctx context.Context, c coord.Coordinator, network diagnosis.Gat
 			return
 		}
 
-		outdated, unknown := compareTokens(statuses, token.Digest(all))
-		if !outdated {
-			if unknown { // releases before 1.9.0 look at their tokens once a second
-				wait.Sleep(ctx, 1200*time.Millisecond)
-			}
+		if !anyOutdated(statuses, token.Digest(all)) {
 			return
 		}
 		wait.Sleep(ctx, 20*time.Millisecond)
 	}
 }
 
-// compareTokens reports whether any gateway has other tokens than those with a digest, and whether any does not say.
-func compareTokens(statuses map[string]map[string]string, digest string) (outdated, unknown bool) {
+// anyOutdated reports whether any gateway has other tokens than those with a digest.
+func anyOutdated(statuses map[string]map[string]string, digest string) bool {
 	for _, status := range statuses {
-		own, reported := status[token.DigestKey]
-		outdated = outdated || reported && own != digest
-		unknown = unknown || !reported
+		if status[token.DigestKey] != digest {
+			return true
+		}
 	}
-	return outdated, unknown
+	return false
 }
 
 func (t *tool) removeToken() error {

@@ -20,13 +20,11 @@ func (g gateway) ProxyStatus(context.Context, string) (map[string]string, error)
 func TestANewTokenIsAwaited(t *testing.T) {
 	const never = time.Hour
 	for name, test := range map[string]struct {
-		reports      bool
 		learns, want time.Duration
 	}{
-		"at once":            {true, 0, 0},
-		"a slow agent":       {true, 2 * time.Second, 2 * time.Second},
-		"a hung disk":        {true, never, spreadLimit},
-		"an earlier release": {false, 0, 1200 * time.Millisecond},
+		"at once":      {0, 0},
+		"a slow agent": {2 * time.Second, 2 * time.Second},
+		"a hung disk":  {never, spreadLimit},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -39,10 +37,7 @@ func TestANewTokenIsAwaited(t *testing.T) {
 
 				began := time.Now()
 				awaitTokens(t.Context(), c, gateway(func() map[string]string {
-					switch {
-					case !test.reports:
-						return nil
-					case time.Since(began) < test.learns:
+					if time.Since(began) < test.learns {
 						return map[string]string{token.DigestKey: "outdated"}
 					}
 					return map[string]string{token.DigestKey: token.Digest(nil)}

@@ -88,6 +88,7 @@ func (r *run) main(c *cli.Context) error {
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
 		Sources: r.machine.Sources(), ListedPort: listedPort(r.machine), MaxServers: r.machine.MaxServers,
+		New: r.machine.Joined && !folderOf(r.machine).used(),
 	}
 	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
 		up.Joined = key.ModTime()

@@ -27,6 +27,7 @@ type Gate struct {
 
 	mu      sync.Mutex
 	joining bool
+	refusal error     // why the machine cannot run in its cluster
 	leaving time.Time // since when; zero if the machine stays
 	vacated bool      // the gateway has closed its connections since then
 	probed  time.Time // when readiness was last asked for
@@ -54,6 +55,9 @@ func (a *Gate) locked(f func()) {
 // SetJoining sets whether the machine still lacks what the gateway needs.
 func (a *Gate) SetJoining(joining bool) { a.locked(func() { a.joining = joining }) }
 
+// Refuse sets why the machine cannot run in its cluster. With nil, it can.
+func (a *Gate) Refuse(reason error) { a.locked(func() { a.refusal = reason }) }
+
 // Obstacle returns why the gateway is not ready, whatever its routes are.
 func (a *Gate) Obstacle() error {
 	a.mu.Lock()
@@ -62,6 +66,8 @@ func (a *Gate) Obstacle() error {
 	switch {
 	case a.Removed():
 		return routes.ErrRemoved
+	case a.refusal != nil:
+		return a.refusal
 	case !a.leaving.IsZero():
 		return errLeaving
 	case a.joining:

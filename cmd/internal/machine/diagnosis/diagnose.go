@@ -15,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
 // finding is a problem of a cluster's servers.
@@ -74,12 +73,6 @@ func diagnose(clusters []Observation) (findings []finding) {
 		for _, id := range o.away() {
 			what, do := o.diagnoseAway(id)
 			add(o.manifest.Roster[id].Address, what, do)
-		}
-		if o.needsManifest() {
-			for _, addr := range o.outdated {
-				what, do := o.diagnoseOutdated(addr)
-				add(addr, what, do)
-			}
 		}
 	}
 	return findings
@@ -168,49 +161,27 @@ func (o Observation) diagnoseAway(id string) (what, do string) {
 	}
 }
 
-// needsManifest reports whether the cluster has a manifest or waits for one. Clusters with push
-// mixers never have one.
-func (o Observation) needsManifest() bool {
-	return o.unreadable == nil && len(o.registered) > 0 && (!o.manifest.Legacy ||
-		slices.ContainsFunc(o.registered, func(s manifest.Server) bool {
-			return o.answers[s.Identity.Addr()].status["mixer"] == mix.LinearMixer
-		}))
-}
-
-// diagnoseOutdated returns the problem of a process that does not support manifests, and its solution.
-func (o Observation) diagnoseOutdated(addr string) (what, do string) {
-	kind, do := "proxy", restartNewer
-	if slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity.Addr() == addr }) {
-		kind, do = "server", o.resolveRelease()
-	}
-	effect := "which does not support the cluster's manifest"
-	if o.manifest.Legacy {
-		effect = "so the cluster cannot record which servers have its model"
-	}
-	return fmt.Sprintf("the %s %s runs an earlier release, %s", kind, addr, effect), do
-}
-
-const (
-	restartNewer  = "restart it with this release"
-	lacksEditions = "runs an earlier release, which may lack the latest edition"
-)
-
-// resolveRelease returns the solution for a server of an earlier release.
-func (o Observation) resolveRelease() string {
-	if o.Model.ID != "" {
-		return "install this release on its machine, and restart jubatus up there"
-	}
-	return fmt.Sprintf("%s. If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
-		restartNewer, shell.Quote("juba"+o.Cluster.Type), shell.Quote(o.Cluster.Type), shell.Quote(o.Cluster.Name))
-}
-
-// diagnoseRelease returns the problem of a server of an earlier release that supports manifests, and
-// its solution, or nothing.
+// diagnoseRelease returns the problem of a server of an earlier release and its solution, or nothing.
 func (o Observation) diagnoseRelease(addr string) (what, do string) {
-	if v := o.answers[addr].status["program_version"]; v == "" || !version.Earlier(v) || slices.Contains(o.outdated, addr) {
+	release := o.answers[addr].status["program_version"]
+	if release == "" || !version.Earlier(release) {
 		return "", ""
 	}
-	return "the server " + addr + " " + lacksEditions, o.resolveRelease()
+
+	do = "install this release on its machine, and restart jubatus up there"
+	if o.Model.ID == "" {
+		do = fmt.Sprintf("restart it with this release. If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
+			shell.Quote("juba"+o.Cluster.Type), shell.Quote(o.Cluster.Type), shell.Quote(o.Cluster.Name))
+	}
+	return "the server " + addr + " runs an earlier release", resolveRelease(release, do)
+}
+
+// resolveRelease returns the steps that upgrade one process, unless its release is too old for that.
+func resolveRelease(release, steps string) string {
+	if version.Before(release, version.OldestPeer) {
+		return version.TooOldRemedy
+	}
+	return steps
 }
 
 // diagnoseMachines returns the problems of the machines of "jubatus up".
@@ -225,8 +196,8 @@ func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems
 	for _, m := range machines {
 		if version.Earlier(m.Release) {
 			problems = append(problems, member.Problem{
-				What: "the machine " + m.Name + " " + lacksEditions,
-				Do:   "install this release there, and restart jubatus up, which restarts its servers",
+				What: "the machine " + m.Name + " runs an earlier release",
+				Do:   resolveRelease(m.Release, "install this release there, and restart jubatus up, which restarts its servers"),
 			})
 		}
 	}

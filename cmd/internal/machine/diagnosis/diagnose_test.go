@@ -50,17 +50,7 @@ func TestDiagnose(t *testing.T) {
 		noneActive   change = func(o *Observation) { o.actives = nil }
 		withoutA     change = func(o *Observation) { o.registered = o.registered[1:]; delete(o.answers, addrA) }
 		noServers    change = func(o *Observation) { o.registered, o.actives, o.manifest.Roster = nil, nil, nil }
-		oldProxy     change = func(o *Observation) { o.outdated = []string{"10.0.0.3:9000"} }
-		oldServer    change = func(o *Observation) {
-			o.registered[1].ID, o.outdated = "", []string{addrB}
-			delete(o.answers[addrB].status, "lifecycle")
-		}
-		pushMixer change = func(o *Observation) {
-			for _, a := range o.answers {
-				a.status["mixer"] = "random_mixer"
-			}
-		}
-		noDisk change = func(o *Observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
+		noDisk       change = func(o *Observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
 	)
 	joining, stuck := set("lifecycle", "joining"), set("lifecycle_reason", "this cluster has learned more than the running servers have, so they do not answer calls yet")
 	prompt, late := set("interval_sec", "1"), set("unshared_age", "14.2")
@@ -71,7 +61,7 @@ func TestDiagnose(t *testing.T) {
 		want    []want
 	}{
 		"healthy":                 {},
-		"only a configuration":    {[]change{legacy, noServers, oldProxy}, nil},
+		"only a configuration":    {[]change{legacy, noServers}, nil},
 		"shared in time":          {[]change{prompt, set("unshared_age", "9.9"), set("mix_delay", "9")}, nil},
 		"long interval":           {[]change{set("interval_sec", "60"), set("unshared_age", "65")}, nil},
 		"long interval, exceeded": {[]change{set("interval_sec", "60"), set("unshared_age", "75")}, []want{{"at most 70 s", "logs"}}},
@@ -102,19 +92,14 @@ func TestDiagnose(t *testing.T) {
 		"behind an active server": {[]change{inactive, joining, stuck}, []want{{"does not serve", "wait until"}}},
 		"unreachable":             {[]change{silent}, []want{{addrB + " is registered, but does not answer: timeout", "log"}}},
 		"full disk":               {[]change{set("state_error", "no space")}, []want{{"cannot write its state directory, and refuses updates: no space", "'/my state'"}}},
-		"old server":              {[]change{legacy, oldServer}, []want{{"the server " + addrB + " runs an earlier release, so", "-s jubaclassifier -t classifier -n 'my spam'"}}},
-		"earlier release":         {[]change{set("program_version", "1.2.0")}, []want{{"the server " + addrB + " runs an earlier release", "-c restart"}}},
-		"earlier, no manifests":   {[]change{legacy, oldServer, set("program_version", "1.2.0")}, []want{{"earlier release, so", "-c restart"}}},
-		"earlier, wanted": {[]change{set("program_version", "1.2.0"), func(o *Observation) {
+		"earlier release":         {[]change{set("program_version", "1.9.0")}, []want{{"the server " + addrB + " runs an earlier release", "-s jubaclassifier -t classifier -n 'my spam'"}}},
+		"too old":                 {[]change{set("program_version", "1.8.0")}, []want{{"runs an earlier release", "to 1.9.0 first, or stop all"}}},
+		"earlier, wanted": {[]change{set("program_version", "1.9.0"), func(o *Observation) {
 			o.Model, o.machines = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 2}}, []wanted.Machine{{Name: "a"}}
 		}}, []want{{"earlier release", "restart jubatus up"}}},
-		"later release":        {[]change{set("program_version", "1.100.0")}, nil},
-		"old server, inactive": {[]change{legacy, oldServer, inactive}, []want{{"not active", "log"}, {"earlier release", "restart"}}},
-		"old proxy":            {[]change{legacy, oldProxy}, []want{{"the proxy 10.0.0.3:9000 runs an earlier release, so", "restart"}}},
-		"old proxy, manifest":  {[]change{oldProxy}, []want{{"does not support the cluster's manifest", "restart"}}},
-		"push mixer":           {[]change{legacy, oldServer, pushMixer}, nil},
+		"later release": {[]change{set("program_version", "1.100.0")}, nil},
 		"unreadable": {
-			[]change{oldProxy, func(o *Observation) { o.manifest, o.unreadable = manifest.Manifest{}, errors.New("version 2") }},
+			[]change{func(o *Observation) { o.manifest, o.unreadable = manifest.Manifest{}, errors.New("version 2") }},
 			[]want{{"version 2", "release"}},
 		},
 	} {

@@ -43,7 +43,6 @@ type Observation struct {
 	registered manifest.Servers
 	actives    []coord.Identity
 	reports    health.Reports
-	outdated   []string          // addresses of servers and proxies that do not support manifests
 	answers    map[string]answer // of servers and of members that are away, by address
 }
 
@@ -194,9 +193,6 @@ func readRecords(ctx context.Context, s manifest.Store) (o Observation, err erro
 		answers: make(map[string]answer),
 	}
 	if o.registered, err = s.Registered(ctx); err != nil {
-		return o, err
-	}
-	if o.outdated, err = s.Outdated(ctx, o.registered); err != nil {
 		return o, err
 	}
 	o.actives, err = coord.FetchNodes(ctx, s.Coordinator, coord.ActivesPath(s.Type, s.Name))

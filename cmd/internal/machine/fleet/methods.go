@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,9 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
-	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -94,31 +90,10 @@ func (n Network) put(ctx context.Context, agent, file string, content io.ReaderA
 	}
 }
 
-// CheckEdition returns an error if a connected machine would refuse the edition or the n-grams of a valid configuration.
-func CheckEdition(machines []wanted.Machine, text string) error {
-	v, err := config.Parse([]byte(text))
-	if edition, ok := v.Member("edition"); err != nil || !ok || edition.Int < 3 {
-		return err
-	}
-
-	ngrams := declared.HasNGrams(v)
-	for _, m := range machines {
-		if ngrams && version.Before(m.Release, "1.8.0") {
-			return fmt.Errorf(`the machine %s runs a release before 1.8.0, which lacks "ngrams": upgrade all machines first, `+
-				`or train the model without n-grams. jubatus cluster check lists them`, m.Name)
-		}
-		if m.Release == "" {
-			return fmt.Errorf(`the machine %s runs release 1.3.0, which lacks edition 3: upgrade all machines first, `+
-				`or use --config with "edition": 2. jubatus cluster check lists them`, m.Name)
-		}
-	}
-	return nil
-}
-
 // CheckConfig returns an error if a machine is certain to refuse a valid configuration for a model.
 func (n Network) CheckConfig(ctx context.Context, c coord.Coordinator, m wanted.Model, text string) error {
 	machines, err := wanted.Machines(ctx, c)
-	if err := cmp.Or(err, CheckEdition(machines, text)); err != nil {
+	if err != nil {
 		return err
 	}
 	for _, machine := range machines {

@@ -42,7 +42,7 @@ func (n Network) ProbedMachines(ctx context.Context, c coord.Coordinator) ([]wan
 	var calls sync.WaitGroup
 	for _, m := range machines {
 		if !m.Degraded {
-			calls.Go(func() { _, _ = n.Call(probing, m.Agent, methodProbe) }) // earlier releases lack the method
+			calls.Go(func() { _, _ = n.Call(probing, m.Agent, methodProbe) }) // an agent that fails its probe reports that itself
 		}
 	}
 	calls.Wait()

@@ -62,8 +62,8 @@ func Same(a, b string) bool {
 	return errX == nil && errY == nil && config.Equal(x, y)
 }
 
-// sameColumns reports whether two valid configurations have the same declarations. Servers before release 1.8.0 keep their
-// own when they load a model.
+// sameColumns reports whether two valid configurations have the same declarations. A loaded model brings its own along,
+// but clear returns to those of the stored configuration.
 func sameColumns(a, b string) bool {
 	x, _ := config.Parse([]byte(a))
 	y, _ := config.Parse([]byte(b))

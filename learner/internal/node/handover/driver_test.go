@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
@@ -126,31 +125,6 @@ func TestSingleCopiesReturn(t *testing.T) {
 			}
 		})
 	}
-}
-
-// The ring gets machines once the last agent can read them, without a change of its servers.
-func TestLocateAfterAnUpgrade(t *testing.T) {
-	inRing(t, 2, func(r *ring) {
-		const machines = coord.Root + "/machines"
-		r.must(coord.CreateDirs(r.Context(), r.client, machines, machines+"/B"))
-		run := func(release string) {
-			_, err := r.client.Set(r.Context(), machines+"/B", []byte(`{"release": "`+release+`"}`))
-			r.must(err)
-		}
-
-		run("1.5.0")
-		r.start()
-		r.pass(5 * time.Minute)
-		if r.Placement().Ring.Located() {
-			r.Fatal("the ring has machines before the upgrade")
-		}
-
-		run("1.6.0")
-		r.pass(upgradePeriod)
-		if !r.Placement().Ring.Located() {
-			r.Error("the ring has no machines after the upgrade")
-		}
-	})
 }
 
 // A return that could not be announced is announced when the coordination service is back.

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -13,21 +12,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The ring gets the members' machines, even if no key moves for that reason. It waits for proxies that could not read them.
+// The ring gets the members' machines, even if no key moves for that reason.
 func TestLocate(t *testing.T) {
-	for entry, want := range map[string]bool{manifest.ProxyEntry: true, `{"manifest":1}`: false} {
-		inRing(t, 2, func(r *ring) {
-			proxies := coord.ProxiesPath("graph")
-			r.must(coord.CreateDirs(r.Context(), r.client, proxies))
-			_, err := r.client.Create(r.Context(), proxies+"/10.0.0.1_9199", []byte(entry), coord.Ephemeral)
-			r.must(err)
-
-			r.start()
-			if got := r.Placement().Ring.Located(); got != want {
-				r.Errorf("beside the proxy %s, Located is %t", entry, got)
-			}
-		})
-	}
+	inRing(t, 2, func(r *ring) {
+		r.start()
+		if !r.Placement().Ring.Located() {
+			r.Error("the ring has no machines")
+		}
+	})
 }
 
 // Values with one copy cannot move, so a new server takes keys only while no owner has any.

@@ -79,9 +79,6 @@ func (s *Service) Bequeath(ctx context.Context) error {
 	if err != nil {
 		s.server.Log.Warn(err.Error())
 	}
-	if errors.Is(err, rpc.ErrMethodNotFound) { // another attempt would fail, too, until the heir is upgraded
-		return nil
-	}
 	return err
 }
 

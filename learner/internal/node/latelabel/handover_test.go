@@ -50,20 +50,18 @@ func notSent(t *testing.T) error {
 // A leaving server tries another heir only if the first certainly lacks the predictions. It keeps them until an heir has them.
 func TestBequeath(t *testing.T) {
 	refused := &rpc.RemoteError{Object: mpack.AppendRaw(nil, outcome.LeavingText)}
-	_, unknownMethod := rpc.NewServer(rpc.Options{}).Call(t.Context(), MethodInherit, nil)
 	for name, test := range map[string]struct {
 		actives  []string
 		failures []error
 		want     error
 		moves    bool
 	}{
-		"the heir accepts":            {[]string{"self", "B"}, nil, nil, true},
-		"the first heir refuses":      {[]string{"B", "C"}, []error{refused}, nil, true},
-		"the first heir is down":      {[]string{"B", "C"}, []error{notSent(t)}, nil, true},
-		"the first answer is lost":    {[]string{"B", "C"}, []error{rpc.ErrTimeout}, rpc.ErrTimeout, false},
-		"all heirs refuse":            {[]string{"B", "C"}, []error{refused, refused}, refused, false},
-		"no other server is active":   {[]string{"self"}, nil, errNoHeir, false},
-		"the heir has an old release": {[]string{"B"}, []error{unknownMethod}, nil, false},
+		"the heir accepts":          {[]string{"self", "B"}, nil, nil, true},
+		"the first heir refuses":    {[]string{"B", "C"}, []error{refused}, nil, true},
+		"the first heir is down":    {[]string{"B", "C"}, []error{notSent(t)}, nil, true},
+		"the first answer is lost":  {[]string{"B", "C"}, []error{rpc.ErrTimeout}, rpc.ErrTimeout, false},
+		"all heirs refuse":          {[]string{"B", "C"}, []error{refused, refused}, refused, false},
+		"no other server is active": {[]string{"self"}, nil, errNoHeir, false},
 	} {
 		simulate(t, name, func(t *testing.T) {
 			n, heir := newNode(t, newStore()), newNode(t, newStore())

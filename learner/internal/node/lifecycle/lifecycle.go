@@ -155,13 +155,6 @@ func (l *Lifecycle) Hurry() {
 	l.hurry = true
 }
 
-// Hurried reports whether Hurry has been called since the server last served.
-func (l *Lifecycle) Hurried() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.hurry
-}
-
 const (
 	// Patience is how long a call waits for the server, so that scripts work which only wait for the port.
 	Patience = 5 * time.Second

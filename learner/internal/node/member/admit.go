@@ -13,7 +13,7 @@ import (
 )
 
 // admit adds this server, whose model is current, to the roster. It replaces a legacy record as soon
-// as all processes support that.
+// as all registered servers have ids.
 func (f *follower) admit(ctx context.Context) (manifest.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
@@ -25,8 +25,8 @@ func (f *follower) admit(ctx context.Context) (manifest.Record, error) {
 		if !now.Legacy {
 			return membership.Enroll(now, registered, c)
 		}
-		if outdated, err := store.Outdated(ctx, registered); err != nil || len(outdated) > 0 {
-			return now, err
+		if registered.Has("") { // a crashed server of release 1.2.0, whose session has yet to expire
+			return now, nil
 		}
 		actives, err := coord.FetchNodes(ctx, f.coordinator, coord.ActivesPath(store.Type, store.Name))
 		return membership.Upgrade(now, registered, actives, c, f.Member.NewCluster(), f.Config), err

@@ -37,7 +37,7 @@ type replacer struct {
 func (r replacer) Methods() map[string]Handler {
 	return map[string]Handler{
 		"follow_manifest": r.followManifest, "stage_backup": r.stageBackup,
-		"find_saved": r.saved.findSaved, "stage_saved": r.saved.stageSaved, "stage_model": r.saved.stageModel,
+		"find_saved": r.saved.findSaved, "stage_saved": r.saved.stageSaved,
 	}
 }
 

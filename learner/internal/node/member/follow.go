@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
@@ -33,10 +32,6 @@ func (f *follower) Run() {
 	})()
 	changed := f.coordinator.Watch(f.Context, f.Member.Store.Path())
 	nodes := f.watchNodes(f.Context)
-	// Until there is a manifest, the end of a proxy may allow one.
-	upgrading, upgraded := context.WithCancel(f.Context)
-	defer upgraded()
-	proxies := f.coordinator.Watch(upgrading, coord.ProxiesPath(f.Member.Store.Type))
 	sweep := time.NewTicker(stagedExpiry)
 	defer sweep.Stop()
 	var retry <-chan time.Time
@@ -48,7 +43,6 @@ func (f *follower) Run() {
 			sweeping = true
 		case <-changed:
 		case <-nodes:
-		case <-proxies:
 		case <-f.Status.follow:
 		case <-retry:
 		}
@@ -63,9 +57,6 @@ func (f *follower) Run() {
 			if sweeping {
 				sweeping = false
 				f.sweep()
-			}
-			if !f.Member.Cached().Legacy {
-				upgraded()
 			}
 		case errors.Is(err, membership.ErrUnregistered), errors.Is(err, membership.ErrEpoch):
 			retry = time.After(othersPause)

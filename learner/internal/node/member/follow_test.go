@@ -229,18 +229,18 @@ func TestAdmission(t *testing.T) {
 		}
 	})
 
-	simulate(t, "replaces a legacy record when the last earlier proxy has ended", func(t *testing.T, r *rig) {
-		proxy := coord.ProxyPath(testType, peer.Identity)
-		r.create(proxy, nil)
+	simulate(t, "replaces a legacy record when the last entry without an id has expired", func(t *testing.T, r *rig) {
+		crashed := coord.NodePath(testType, testName, peer.Identity)
+		r.create(crashed, nil)
 		r.change(makeLegacy)
 		r.must(r.Member.Connect(r.ctx))
 		r.start()
 		r.run()
 		if !r.stored().Legacy {
-			t.Error("there is a manifest, which a proxy cannot read")
+			t.Error("there is a manifest beside a server without an id")
 		}
 
-		r.must(r.store.Coordinator.Delete(r.ctx, proxy))
+		r.must(r.store.Coordinator.Delete(r.ctx, crashed))
 		synctest.Wait()
 		if now := r.stored(); now.Legacy || !now.Has(r.id()) || !now.Uncommitted {
 			t.Errorf("the record is %s, want a manifest with the server, which asks for a commit of its model", now.Text())
@@ -362,14 +362,6 @@ func TestFollowerIsQuiet(t *testing.T) {
 		r.run()
 		pause(othersPause)
 		r.expectEvents("clear", "clear", "log WARN")
-	})
-
-	simulate(t, "when a proxy starts in a cluster with a manifest", func(t *testing.T, r *rig) {
-		r.start()
-		r.run()
-		r.client.afterRead = func() { t.Error("the server has read the manifest") }
-		r.create(coord.ProxyPath(testType, peer.Identity), nil)
-		synctest.Wait()
 	})
 }
 

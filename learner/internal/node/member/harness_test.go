@@ -168,7 +168,7 @@ func newRig(t *testing.T) *rig {
 	r.answer = func(string, []byte) ([]byte, error) { return nil, nil }
 	r.must(coord.Prepare(r.ctx, r.store.Coordinator, testType, testName))
 	r.must(coord.CreateDirs(r.ctx, r.store.Coordinator,
-		coord.NodesPath(testType, testName), coord.ActivesPath(testType, testName), coord.ProxiesPath(testType)))
+		coord.NodesPath(testType, testName), coord.ActivesPath(testType, testName)))
 	r.change(func(m *manifest.Manifest) {
 		*m = manifest.Manifest{Cluster: "cluster", Epoch: manifest.Epoch{Number: firstEpoch, Config: testConfig}}
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/learner/internal/node/stall"
@@ -97,7 +98,10 @@ func (m *Member) newCard(service string) card {
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine, RecordsSaves: m.Epochs}
+	return manifest.Server{
+		Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine,
+		RecordsSaves: m.Epochs, Release: version.Program,
+	}
 }
 
 // Cached returns the manifest that was read last. It does not wait.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -16,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // savedFiles records the files that the method save writes, and stages those of the latest save for the method load.
@@ -119,21 +117,12 @@ func (s savedFiles) stageLatest(ctx context.Context, marker uint64, id string, r
 		return staging{}, err
 	}
 
-	var taken []string
-	for _, h := range staged.plan.Holders {
-		taken = append(taken, h.File.Name)
-	}
 	for _, h := range staged.plan.Holders {
 		request := stageRequest{Marker: marker, ID: id, File: h.File}
-		switch {
-		case h.ID == s.Member.Server().ID:
+		if h.ID == s.Member.Server().ID {
 			err = s.stage(ctx, request, len(load.Holders) == 1)
-		case h.RecordsSaves:
+		} else {
 			_, err = call(ctx, h.Identity.Addr(), "stage_saved", encode(request))
-		default:
-			var name string
-			name, err = stageByTime(ctx, call, h, request, staged.plan.Time, taken)
-			taken = append(taken, name)
 		}
 		if err == nil {
 			continue
@@ -180,9 +169,7 @@ func (s savedFiles) survey(ctx context.Context, call Caller, id string, relayed 
 	}
 	for _, server := range others {
 		h := saverecord.Holder{Server: server}
-		if server.RecordsSaves {
-			h.File, h.Err = askFile(ctx, call, server, id)
-		}
+		h.File, h.Err = askFile(ctx, call, server, id)
 		load.Holders = append(load.Holders, h)
 	}
 
@@ -199,16 +186,7 @@ func (s savedFiles) hasBrokenFile(id string, own saverecord.Holder) bool {
 	return err == nil && own.Err != nil && exists(path)
 }
 
-// identify returns this server's file with an id.
-func (s savedFiles) identify(id string) (saverecord.File, error) {
-	path, err := s.Find(id)
-	if err != nil {
-		return saverecord.File{}, err
-	}
-	return identifyFile(path)
-}
-
-// offer is like identify. But if that file is left over from an earlier save, it prefers one of the latest save in the same
+// offer returns this server's file with an id. But if that file is left over from an earlier save, it prefers one of the latest save in the same
 // folder. Promotions cause that, because the ports of a model alternate.
 func (s savedFiles) offer(ctx context.Context, id string) (saverecord.File, error) {
 	path, err := s.Find(id)
@@ -304,44 +282,4 @@ func (s savedFiles) stage(ctx context.Context, r stageRequest, whole bool) error
 		return errors.New("its file has changed during the load")
 	}
 	return s.follower.stage(ctx, r.Marker, file, path, whole)
-}
-
-// stageByTime calls the method stage_model of a server whose release records no saves. taken has the names of the files
-// that other servers load. It returns the name of this server's file.
-func stageByTime(ctx context.Context, call Caller, h saverecord.Holder, r stageRequest, savedAt int64, taken []string) (string, error) {
-	argument := mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), r.Marker)
-	argument = mpack.AppendInt(mpack.AppendRaw(argument, r.ID), savedAt)
-	argument = mpack.AppendRaw(argument, strings.Join(taken, "/"))
-	name, err := call(ctx, h.Identity.Addr(), "stage_model", argument)
-	return string(name), err
-}
-
-// stageModel handles the method stage_model, which only releases without a record of saves call. It returns the name of
-// the staged file.
-func (s savedFiles) stageModel(argument []byte, working func()) ([]byte, error) {
-	var request stageRequest
-	var savedAt int64
-	var taken string
-	args := mpack.NewReader(argument)
-	d := mpack.Decode(&args)
-	d.Tuple(&request.Marker, &request.ID, &savedAt, &taken)
-	if d.Err() != nil {
-		return nil, d.Err()
-	}
-	if !s.Life.State().Admits(lifecycle.Control) {
-		return nil, errStarting
-	}
-	working()
-
-	var err error
-	request.File, err = s.identify(request.ID)
-	switch {
-	case err != nil:
-		return nil, err
-	case slices.Contains(strings.Split(taken, "/"), request.File.Name):
-		return nil, errors.New("it has no file of its own")
-	case !s.Divided && !saverecord.Near(request.File.Time, savedAt):
-		return nil, errors.New("its file is from another save")
-	}
-	return []byte(request.File.Name), s.stage(s.Context, request, false)
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 const (
@@ -260,12 +259,6 @@ func TestStagingForAnotherMaster(t *testing.T) {
 		_, err = r.handle("stage_saved", []byte(`{"marker": 7, "id": "`+saveID+`", "file": `+string(found)+`}`))
 		return err
 	}
-	byTime := func(r *rig, age time.Duration, taken string) error {
-		argument := mpack.AppendRaw(mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), 7), saveID)
-		argument = mpack.AppendRaw(mpack.AppendInt(argument, time.Now().Add(-age).Unix()), taken)
-		_, err := r.handle("stage_model", argument)
-		return err
-	}
 	restart := func(r *rig) { r.Life.Set(lifecycle.State{Phase: lifecycle.Restoring}) }
 
 	for _, tc := range []struct {
@@ -282,18 +275,6 @@ func TestStagingForAnotherMaster(t *testing.T) {
 			restart(r)
 			_, err := r.handle("find_saved", []byte(saveID))
 			return err
-		}, false},
-		{"a file with the time of the save", func(r *rig) error { return byTime(r, 0, "other") }, true},
-		{"not a file with another time", func(r *rig) error { return byTime(r, time.Minute, "other") }, false},
-		{"not a file that another server loads", func(r *rig) error { return byTime(r, 0, "other/"+ownFile) }, false},
-		{"no file for a truncated request", func(r *rig) error {
-			argument := mpack.AppendRaw(mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), 7), saveID)
-			_, err := r.handle("stage_model", mpack.AppendInt(argument, time.Now().Unix()))
-			return err
-		}, false},
-		{"no file by its time while starting", func(r *rig) error {
-			restart(r)
-			return byTime(r, 0, "other")
 		}, false},
 	} {
 		simulate(t, tc.name, func(t *testing.T, r *rig) {
@@ -351,12 +332,9 @@ func TestPeerStagesTheFileThatItHasOffered(t *testing.T) {
 }
 
 func TestNothingIsStagedForAnotherMaster(t *testing.T) {
-	byTime := mpack.AppendRaw(mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), 7), saveID)
-	byTime = mpack.AppendRaw(mpack.AppendInt(byTime, 0), "")
 	for method, argument := range map[string][]byte{
 		"find_saved":  []byte(saveID),
 		"stage_saved": encode(stageRequest{Marker: 7, ID: saveID}),
-		"stage_model": byTime,
 	} {
 		simulate(t, "if "+method+" gets an id without a path", func(t *testing.T, r *rig) {
 			r.Find = func(string) (string, error) { return "", errInjected }
