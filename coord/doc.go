@@ -8,9 +8,6 @@
 // works with any implementation. Running an ensemble of etcd members is left to
 // package coord/member.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Lost sessions
 //
 // The hardest part is that a process outlives its [Session]. An outage of the service

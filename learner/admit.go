@@ -122,7 +122,7 @@ func (n *Node) checkCallsNotSuspended(kind lifecycle.Call) error {
 // stoppingError returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stoppingError() error {
 	if n.opts.Connect != nil {
-		// Proxies of all releases try another server after this error.
+		// Proxies try another server after this error.
 		return lifecycle.ErrLeaving
 	}
 	return lifecycle.Refusal(service.NotReady + ": it is stopping")

@@ -88,7 +88,7 @@ func newCluster(o *Options, s *service.Service) *cluster {
 	c.member = member.New(member.Options{
 		Store: manifest.Store{Coordinator: c.coordinator, Type: o.Type, Name: o.Name}, Hosts: o.Coordinator, Identity: c.self,
 		Epochs: !o.Foreign && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
-		Machine: cmp.Or(o.Machine, o.Addr), Clock: member.ClockFunc(o.Now),
+		Machine: cmp.Or(o.Machine, o.Addr), Now: o.Now,
 	})
 	return c
 }

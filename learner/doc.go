@@ -1,9 +1,6 @@
 // Package learner implements one server, which it calls a [Node]: it runs one engine with a network
 // port, a configuration, model files and, optionally, a cluster. [Options] has its settings.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Running a node
 //
 //	n, err := learner.New(opts, classifier.New)
@@ -36,8 +33,8 @@
 //     packed and saves.
 //   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
 //     regression, stat and weight. None imports another.
-//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors,
-//     evaluation and pending.
+//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors
+//     and evaluation.
 //   - Storage of weights and rows: storage and unlearner.
 //   - Features: fv, the converter, and moments.
 //   - Base: engine, service, config, datum, shared, finite, ids, confidence and mt19937.

@@ -24,9 +24,6 @@
 // after the client has its answer. Calls wait while a rollback or a load replaces
 // their model.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Rounds
 //
 // The hardest part is a hashed update in a cluster that keeps two copies of each key. Its owners are listed in the cluster's

@@ -262,8 +262,7 @@ func (a *Agent) runOnEventLoop(ctx context.Context, call func()) bool {
 }
 
 // stopSignals has the signal for each action that stops a server. After SIGINT, a server stays a member of its cluster,
-// and after SIGTERM, it leaves. Servers of release 1.2.0 (commit e1f43a6) and of the original C++ Jubatus treat both
-// signals alike.
+// and after SIGTERM, it leaves. Servers of the original C++ Jubatus treat both signals alike.
 var stopSignals = map[actionKind]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
 
 // executeActions executes actions, and returns how many processes could not be started or asked to stop.

@@ -9,9 +9,6 @@
 // goroutine owns the scheduler: it feeds it events, executes the actions that it returns, and saves
 // the state. RPC handlers and the goroutines that watch processes send functions to that goroutine.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Adoption
 //
 // The hardest part is that servers survive their agent, and that the next agent adopts them.

@@ -1,9 +1,6 @@
 // Package etcd implements coord.Coordinator with an etcd ensemble, which may be
 // one that Jubatus hosts (package coord/member) or any other.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # The tree
 //
 // The path of a node is its key, so etcdctl lists /jubatus as ZooKeeper's

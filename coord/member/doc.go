@@ -6,9 +6,6 @@
 // Each slot stores a [Record] of its ensemble, and reports its state to others as an [Answer].
 // Commands that inspect, change and repair an [Ensemble] use a [Survey], which [Look] returns.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Slots
 //
 // A list names slots, each with one etcd member. All processes on a machine

@@ -4,9 +4,6 @@
 //
 // The original's programs exit when a session is lost. A Client opens a new
 // session instead.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package zookeeper
 
 import (

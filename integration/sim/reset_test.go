@@ -86,7 +86,7 @@ func (s *schedule) tool(f func(context.Context, *backup.Servers) error) error {
 		}
 		session.Close()
 	}()
-	servers := backup.Connect(session, mix.NewClientWithDial(nil, s.client.dial))
+	servers := backup.Connect(session, mix.NewClient(nil, s.client.dial))
 	defer servers.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()

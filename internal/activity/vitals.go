@@ -16,7 +16,7 @@ import (
 // maxSkew is the number of seconds by which the clocks of two machines may differ.
 const maxSkew = 2
 
-// Vitals are a process's clock and its use of file descriptors. Releases before 1.7.0 report none.
+// Vitals are a process's clock and its use of file descriptors.
 type Vitals struct {
 	PID      int     `json:"pid"`
 	Clock    float64 `json:"clock"`

@@ -3,9 +3,6 @@
 // learned from (AdaGrad; Duchi, Hazan, Singer 2011). Nothing has to be
 // configured, and nodes that share their weights through MIX count for each
 // feature by how much they have learned about it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package adaptive
 
 import (

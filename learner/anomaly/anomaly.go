@@ -1,9 +1,6 @@
 // Package anomaly detects outliers by their local outlier factor. The method
 // lof stores complete rows and is as exact as its search for neighbors;
 // light_lof only stores signatures of rows.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package anomaly
 
 import (

@@ -2,9 +2,6 @@
 // arms, learns from their rewards, and balances using the best arm against
 // trying the others. Many players share the arms, but each has its own
 // statistics. The method adaptive also chooses by a context.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package bandit
 
 import (
@@ -34,7 +31,7 @@ type Bandit struct {
 	history  history         // memory that choosing an arm reuses
 	name     []byte          // memory of tried
 	mixables []engine.Mixable
-	quality  *evaluation.Rewards // nil if evaluation is off
+	quality  *prequential.Rewards // nil if evaluation is off
 }
 
 // New builds a bandit from its configuration. Errors are those of package
@@ -59,7 +56,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	b.players = players{shared.New(tallies(b.arms))}
 	b.mixables = []engine.Mixable{b.players}
 	if evaluate {
-		b.quality = evaluation.NewRewards(env)
+		b.quality = prequential.NewRewards(env)
 	}
 	return b, nil
 }
@@ -188,9 +185,9 @@ func (b *Bandit) reward(c *engine.Call, player, name []byte, reward float64) (kn
 	}
 	b.own(player).add(arm, place, gain)
 	if b.assumeUnrewarded {
-		b.quality.Credit(reward)
+		b.quality.Credit(prequential.Pull{Reward: reward})
 	} else {
-		b.quality.Add(reward)
+		b.quality.Add(prequential.Pull{Reward: reward})
 	}
 	return true, nil
 }
@@ -216,7 +213,7 @@ func (b *Bandit) getEvaluation(call *engine.Call) error {
 		return evaluation.ErrOff
 	}
 	call.Acquire()
-	call.Out = (*prequential.Rewards)(b.quality).Respond(call.Out, call.Args)
+	call.Out = b.quality.Respond(call.Out, call.Args)
 	return nil
 }
 

@@ -8,9 +8,6 @@
 // which a keyword is in a burst, and how strong the burst is. In a cluster, all
 // servers have all keywords, and the hash ring assigns each keyword to two
 // servers that process it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package burst
 
 import (

@@ -3,9 +3,6 @@
 //
 // A run is one start of a server, identified by a random number. Its changes have ascending
 // numbers. A model that contains one of them also contains those before it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package changes
 
 import (

@@ -6,9 +6,6 @@
 //
 // The second begins with 8 bytes for the format and the CRC-32C of the rest, little-endian. It
 // is written first, so a model always has its state.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package checkpoint
 
 import (

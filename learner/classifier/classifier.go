@@ -1,9 +1,6 @@
 // Package classifier learns online to assign labels to data, with linear
 // methods from the perceptron to confidence-weighted learning, or by votes of
 // the nearest neighbors.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package classifier
 
 import (
@@ -18,7 +15,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
-	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -27,7 +23,7 @@ import (
 type Classifier struct {
 	*vectors.Engine[method]
 	quality  *quality       // nil if evaluation is off
-	pending  *pending.Store // answers without a label
+	pending  *waiting.Store // answers without a label
 	oneByOne bool           // as in lists.Trainer
 }
 
@@ -91,7 +87,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Classifier{Engine: e, pending: (*pending.Store)(store), oneByOne: env.Predicted != nil}
+	c := Classifier{Engine: e, pending: store, oneByOne: env.Predicted != nil}
 	if evaluate {
 		c.quality = &quality{Answers: prequential.NewAnswers(env), now: env.Now, model: e.Model}
 		c.quality.CountsFrom(e.Model.labels)
@@ -101,7 +97,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 }
 
 // Waiting returns the predictions that wait for their labels.
-func (c Classifier) Waiting() *waiting.Store { return (*waiting.Store)(c.pending) }
+func (c Classifier) Waiting() *waiting.Store { return c.pending }
 
 // Handlers implements engine.Engine.
 func (c Classifier) Handlers() map[string]engine.Handler {

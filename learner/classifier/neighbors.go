@@ -27,7 +27,7 @@ type neighbors struct {
 	sensitivity  float64
 
 	quality *quality // nil if evaluation is off
-	budget  evaluation.Budget
+	budget  prequential.Budget
 }
 
 func newNeighbors(vectors *instances.Instances, limit int32, sensitivity float32) neighbors {

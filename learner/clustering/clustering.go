@@ -1,9 +1,6 @@
 // Package clustering finds groups of similar data. The method adaptive is k-means on a
 // bounded sample. The original's methods are k-means, a mixture of normal distributions,
 // and density (DBSCAN); they store all data, or a smaller weighted set that represents them.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package clustering
 
 import (

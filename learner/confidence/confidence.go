@@ -6,9 +6,6 @@
 // confidence-weighted learning; Crammer, Kulesza and Dredze, NIPS 2009 for
 // AROW; Crammer and Lee, NIPS 2010 for normal herding. Products and sums are
 // computed in a fixed order, so that results are bit-identical on all machines.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package confidence
 
 import "math"

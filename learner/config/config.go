@@ -1,9 +1,6 @@
 // Package config parses the JSON configuration of engines as the original does:
 // with the position of syntax errors, strict types, and all errors of a block
 // reported together. Each engine defines which members its configuration has.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package config
 
 import "slices"

@@ -1,9 +1,6 @@
 // Package datum defines the input of all engines, a list of string, number and
 // binary values with keys, and its wire format. Package fv converts it to a
 // feature vector.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package datum
 
 import "github.com/jubatus/jubatus-go/rpc/mpack"

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -14,38 +13,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
 // stateDirectory chooses the state directory, and keeps other processes out of it.
 type stateDirectory struct {
 	*Options
 	lock *os.File
-}
-
-// Prepare creates the parent folder of the default state directory dir. It returns an error if a server could not use
-// dir, which need not exist yet.
-//
-// Deprecated: Open waits until a default directory can be used.
-func Prepare(dir string) error {
-	folder := filepath.Dir(dir)
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return err
-	}
-	// Check that locking works, because some network file systems have no locks.
-	f, err := lockDir(folder, os.O_CREATE)
-	if err != nil && !errors.Is(err, unix.EWOULDBLOCK) {
-		return err
-	}
-	f.Close()
-	if f, err = os.OpenFile(filepath.Join(dir, lockFileName), os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
-		f.Close()
-		return err
-	}
-	if all, err := listStateDirs(folder); err != nil || len(all) > 0 {
-		return err
-	}
-	return saves.CheckSpace(folder, 0)
 }
 
 // lockTimeout is how long a server waits for its default directory. An earlier process with the same

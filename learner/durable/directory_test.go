@@ -239,26 +239,6 @@ func TestEarlierModelIsFound(t *testing.T) {
 	})
 }
 
-// Prepare accepts a directory that is new or in use, creates none, and reports one that cannot be locked.
-func TestPrepare(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "folder", "own")
-	succeed(t, Prepare(dir))
-	_, err := os.Stat(dir)
-	expectError(t, "a look at the directory", err, fs.ErrNotExist)
-
-	openServer(t, dir)
-	choosing, err := lockDir(filepath.Dir(dir), 0)
-	succeed(t, err)
-	defer choosing.Close()
-	succeed(t, Prepare(dir))
-
-	for _, locked := range []string{"folder", "folder/own"} {
-		top := t.TempDir()
-		succeed(t, os.MkdirAll(filepath.Join(top, locked, lockFileName), 0o700))
-		expectError(t, "Prepare with a directory as the lock of "+locked, Prepare(filepath.Join(top, "folder", "own")), syscall.EISDIR)
-	}
-}
-
 // If the directory of another cluster cannot be moved, the server does not start with its model.
 func TestForeignDirectoryCannotMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

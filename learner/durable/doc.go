@@ -19,7 +19,4 @@
 //
 // Locks are taken in this order: the checkpointer's, the recorder's gate, Options.Model. The restorer has none: it runs before the
 // store is open, or while the first two are held.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package durable

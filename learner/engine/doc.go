@@ -7,9 +7,6 @@
 // [Call] carries the arguments, the result and the model lock of one call. A [Mixable]
 // is a part of the model that nodes share by MIX.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Deterministic replay
 //
 // The hardest part is that a node journals calls, not their effects, and recovers by

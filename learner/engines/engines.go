@@ -1,8 +1,5 @@
 // Package engines lists all engines, for programs that start any of them. The
 // nodes of package learner do not depend on it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package engines
 
 import (

@@ -1,9 +1,6 @@
 // Package exact finds the rows nearest to a vector by their exact distances or cosines,
 // without comparing it with all of them. It needs no parameters. Package neighbors stores
 // the vectors in edition 1, and package points in edition 2. Package rowtable shares them.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package exact
 
 import (
@@ -51,11 +48,8 @@ func IsMethod(name string) bool {
 	return ok
 }
 
-// New returns an empty index of edition 1. The method is "euclid" or "cosine".
-func New(method string, env engine.Env) *Index { return NewEdition(edition.First, method, env) }
-
-// NewEdition is like New for any edition.
-func NewEdition(e edition.Edition, method string, env engine.Env) *Index {
+// New returns an empty index of an edition. The method is "euclid" or "cosine".
+func New(e edition.Edition, method string, env engine.Env) *Index {
 	x := &Index{metric: methods[method]}
 	if e == edition.First {
 		x.table = rowtable.New(env.ID, rowtable.Vectors(x.metric))

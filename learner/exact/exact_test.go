@@ -16,12 +16,15 @@ import (
 	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func node(method, id string) *Index { return New(method, engine.Env{ID: id, Cluster: true}) }
+func node(method, id string) *Index {
+	return New(edition.First, method, engine.Env{ID: id, Cluster: true})
+}
 
 // vector returns a vector of "name=value …".
 func vector(text string) *fv.Vector {

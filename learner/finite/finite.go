@@ -2,9 +2,6 @@
 // or not a number would make a model useless, for other data too and, through
 // MIX, on all servers. So would one whose square or product with another number
 // is infinite.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package finite
 
 import (

@@ -9,9 +9,6 @@
 // (tf) and weighted by idf. Other nodes and clients in other languages
 // identify features by these keys, so their spelling and order are part of the
 // protocol.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package fv
 
 import (

@@ -185,8 +185,7 @@ func (l *ledger) since(from cursor) page {
 	return p
 }
 
-// append appends [log, position, more, [record…]], and then the server's id. The id is outside the array, where
-// releases up to 1.8.0 ignore it.
+// append appends [log, position, more, [record…]], and then the server's id.
 func (p *page) append(b []byte) []byte {
 	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 4), p.end.log), p.end.position)
 	b = appendRecords(mpack.AppendBool(b, p.more), p.records)

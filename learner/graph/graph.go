@@ -9,9 +9,6 @@
 //
 // In edition 1, ids are numbers. Index runs approximate the scores, and short
 // paths through landmarks, for preset queries. MIX shares the results.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package graph
 
 import (

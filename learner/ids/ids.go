@@ -1,8 +1,5 @@
 // Package ids parses the ids of rows and graph nodes, which are strings on the
 // wire, as numbers.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package ids
 
 import "math"

@@ -1,9 +1,6 @@
 // Package instances stores vectors under generated ids and finds the nearest
 // neighbors of a vector. The nearest neighbor methods of classifier and
 // regression use it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package instances
 
 import (

@@ -20,9 +20,6 @@
 // were being written when the process or the machine stopped. If the machine has started again
 // since, any part of them can be missing. Reading removes the first incomplete record and what
 // follows.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package journal
 
 import (

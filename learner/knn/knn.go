@@ -1,9 +1,6 @@
 // Package knn finds the rows nearest to a vector by comparing its short
 // signature with those of all rows. Package signature computes the signatures,
 // and package rowtable stores them.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package knn
 
 import (

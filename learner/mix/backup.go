@@ -35,10 +35,8 @@ type Client struct {
 }
 
 // NewClient returns a client that authenticates with certs. certs is nil if the cluster requires no authentication.
-func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil) }
-
-// NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
-func NewClientWithDial(certs *cert.Folder, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
+// dial is as in rpc.ClientOptions.
+func NewClient(certs *cert.Folder, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
 	c := &Client{certs: certs, dial: dial, transfers: chunkedTransfers{partSize: partSize}}
 	c.pool = c.newPool(clientTimeout)
 	return c

@@ -138,7 +138,7 @@ func (m *linearMixer) fetchPeerColumnDeclarations(ctx context.Context, pool *rpc
 }
 
 // fetchEpochFromActivePeer returns the epoch of an active node's model, or 0 if none reports it. It fetches the whole
-// model, because servers of earlier releases have no other call that reports the epoch without side effects.
+// model, because no other call reports the epoch without side effects.
 func (m *linearMixer) fetchEpochFromActivePeer(ctx context.Context) uint64 {
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {

@@ -21,7 +21,4 @@
 // Decisions are made by pure functions (schedule.go, origin.go, fold.go, tenure_rules.go, choose_peers.go). The other files carry
 // them out with packages rpc and coord. The messages have the original's format, so nodes of both implementations can mix with
 // each other. So do log lines that scripts look for; in these, "ZooKeeper" means any coordination service.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package mix

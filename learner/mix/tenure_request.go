@@ -105,7 +105,7 @@ func (m *master) askLockHolder(ctx context.Context, round bool) {
 
 // hasLockTenureEnded reports whether answer or err, the outcome of askKeeperMethod, shows that the called server no
 // longer holds the master lock. That is also the case if no process listens at the server's address, or if the process
-// there is of an earlier release, which lacks the method. A server that does not answer may still be leading a round.
+// there lacks the method, as while it starts. A server that does not answer may still be leading a round.
 func hasLockTenureEnded(answer []byte, err error) bool {
 	if err != nil {
 		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)

@@ -14,9 +14,6 @@
 //	  48+S     U   [1, model]
 //
 // System data and user data are MessagePack. Anything after them is ignored.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package modelfile
 
 import (

@@ -1,9 +1,6 @@
 // Package moments computes the mean and the deviation of numbers one by one, and
 // those of several sequences together (Welford 1962; Chan, Golub, LeVeque 1979).
 // A few numbers of a completely different size do not matter.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package moments
 
 import (

@@ -2,9 +2,6 @@
 // (ACM TOMACS 8(1), 1998) with 32-bit output and the seeding of 2002, and the
 // random distributions that engines need. The same seed gives the same numbers
 // as any other implementation.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package mt19937
 
 import "math"

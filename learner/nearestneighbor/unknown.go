@@ -11,8 +11,8 @@ import (
 var errNoSharedColumn = fmt.Errorf("%w to the model, or their values are missing or of another kind than in the rows; "+
 	"get_columns lists the rows' keys and kinds", outcome.UnknownKeys)
 
-// unknownQueries reports queries that share no column with the rows. Releases before 1.6.0 have
-// answered these, so they fail only with the parameter strict. Otherwise they find nothing.
+// unknownQueries reports queries that share no column with the rows. They fail only
+// with the parameter strict. Otherwise they find nothing.
 type unknownQueries struct {
 	strict bool
 	log    *slog.Logger // may be nil

@@ -1,9 +1,6 @@
 // Package packed shares packed copies of a model among calls that need one at the
 // same time. A copy takes as much memory as the model, and updates wait while it is
 // made.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package packed
 
 import (

@@ -10,8 +10,7 @@ import (
 )
 
 // The diff of an index is a raw with a list of rows. The method "items" adds a trailer for each server within that raw:
-// [summary, {id: history}]. Servers before release 1.6.0 ignore trailers, and drop them when they are the master.
-// A server whose model has no timeline sends none.
+// [summary, {id: history}]. A server whose model has no timeline sends none.
 
 // message is a decoded diff.
 type message struct {

@@ -25,7 +25,7 @@ type neighbors struct {
 
 	quality *prequential.Values // nil if evaluation is off
 	now     func() time.Time
-	budget  evaluation.Budget
+	budget  prequential.Budget
 }
 
 func newNeighbors(vectors *instances.Instances, s vote, env engine.Env) *neighbors {

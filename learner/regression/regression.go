@@ -1,9 +1,6 @@
 // Package regression learns online to predict a number from data, with linear
 // methods from the perceptron to confidence-weighted learning, or as the
 // average of the nearest neighbors.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package regression
 
 import (
@@ -21,7 +18,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
-	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -30,7 +26,7 @@ import (
 type Regression struct {
 	*vectors.Engine[method]
 	quality  *prequential.Values // nil if evaluation is off
-	pending  *pending.Store      // predictions whose value is not known yet
+	pending  *waiting.Store      // predictions whose value is not known yet
 	oneByOne bool                // as in lists.Trainer
 }
 
@@ -88,7 +84,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := Regression{Engine: e, pending: (*pending.Store)(store), oneByOne: env.Predicted != nil}
+	r := Regression{Engine: e, pending: store, oneByOne: env.Predicted != nil}
 	if evaluate {
 		r.quality = prequential.NewValues(env)
 		e.Model.evaluateWith(r.quality)
@@ -97,7 +93,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 }
 
 // Waiting returns the predictions that wait for their labels.
-func (e Regression) Waiting() *waiting.Store { return (*waiting.Store)(e.pending) }
+func (e Regression) Waiting() *waiting.Store { return e.pending }
 
 // Handlers implements engine.Engine.
 func (e Regression) Handlers() map[string]engine.Handler {

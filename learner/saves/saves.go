@@ -1,9 +1,6 @@
 // Package saves writes a server's model to files. Calls that save to the same file at
 // the same time share the work. There are limits for the number of files, and for the
 // space that they leave free.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package saves
 
 import (

@@ -24,7 +24,4 @@
 // that is sharded by key must be called on the key's owners on the hash ring. A change that
 // every server needs at once is broadcast, and its [Aggregation] combines the results. The
 // constructors in tables.go name the usual combinations.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package service

@@ -5,9 +5,6 @@
 // results of past MIXes. The sent part is what this node has contributed to a
 // MIX whose result it has not received yet. The own part is what has changed
 // here since. Sent and own parts together are the diff, which the next MIX gets.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package shared
 
 import (

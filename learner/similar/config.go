@@ -102,7 +102,7 @@ func readersOf(e edition.Edition) map[string]reader {
 func readExact(e edition.Edition, name string) reader {
 	return func(_ *config.Reader, env engine.Env) func(x *Index) error {
 		return func(x *Index) error {
-			rows := exact.NewEdition(e, name, env)
+			rows := exact.New(e, name, env)
 			rows.OnRemove(func(id []byte) {
 				if !x.setAgain(id) && !x.guards(id) {
 					x.originals.Remove(id)

@@ -15,8 +15,7 @@ import (
 func (h *Homes) DropLeftovers() { h.index.dropLeftovers() }
 
 // State implements engine.Stateful. A loaded file can serve as a checkpoint, so reading one drops its leftovers, too.
-// Its receiver is a value, because released programs can call it on one.
-func (x Index) State(s *engine.State) {
+func (x *Index) State(s *engine.State) {
 	x.Parts.State(s)
 	if s.Reading() {
 		x.dropLeftovers()

@@ -1,9 +1,6 @@
 // Package similar finds rows that are similar to a vector or to another row, by
 // any of the recommender's methods. The packages in learner/storage store the
 // rows; the engines convert data and answer calls.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package similar
 
 import (

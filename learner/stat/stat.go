@@ -2,9 +2,6 @@
 // key, such as the mean, quantiles and moments. In edition 2, each key has its
 // own window; in edition 1, all share one. Nodes share the entropy, which shows
 // how evenly the values are distributed over the keys.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package stat
 
 import (

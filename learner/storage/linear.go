@@ -1,8 +1,5 @@
 // Package storage stores the weights of linear models, by feature and label. The
 // packages in its folder store rows for searches by similarity.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package storage
 
 import (

@@ -6,9 +6,6 @@
 // with a sample of earlier ones, and each of its numbers and strings with those under
 // the same key. [Model] does this for configurations of edition 1, and [Detector] for
 // those of later editions.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package tails
 
 import (

@@ -1,8 +1,5 @@
 // Package unlearner limits the number of ids in a model. When there are too
 // many, it selects one to delete: the least recently updated, or a random one.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package unlearner
 
 import (

@@ -13,21 +13,6 @@ import (
 // memory for long lists and the time for which other calls wait.
 const Chunk = lists.Chunk
 
-// Learn returns the handler of a method that learns from a list of [head,
-// datum] and returns the length of the list. It processes the list in order and
-// stops at the first element that fails. Only learn is called with the model
-// locked; its last argument is memory that later calls reuse, and so are the data. Head and datum
-// may be missing. If the list is malformed anywhere, or has a number that is
-// infinite or extreme, nothing is learned.
-func Learn[H, S any](
-	read func(r *mpack.Reader) (H, error),
-	convert func(d *datum.Datum, v *fv.Vector) error,
-	learn func(head H, d *datum.Datum, v *fv.Vector, s *S) error,
-) engine.Handler {
-	return lists.Train(lists.Trainer[H, S]{Read: read, Convert: convert,
-		Learn: func(head H, d *datum.Datum, v *fv.Vector, s *S, _ bool) error { return learn(head, d, v, s) }})
-}
-
 // LearnAll returns the handler of a method that learns from a list of [head,
 // datum] as a whole, and returns true. If any element fails, nothing is
 // learned. Only learn is called with the model locked. It receives the memory

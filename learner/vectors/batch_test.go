@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -30,12 +31,15 @@ func convert(d *datum.Datum, v *fv.Vector) error {
 	return nil
 }
 
-// learn calls a handler that learns from pairs of a number and a datum.
+// trainer returns a handler that learns from pairs of a number and a datum.
+func trainer(do func(head uint64, v *fv.Vector) error) engine.Handler {
+	learn := func(head uint64, _ *datum.Datum, v *fv.Vector, _ *struct{}, _ bool) error { return do(head, v) }
+	return lists.Train(lists.Trainer[uint64, struct{}]{Read: (*mpack.Reader).Uint64, Convert: convert, Learn: learn})
+}
+
+// learn calls a trainer.
 func learn(c *engine.Call, do func(head uint64, v *fv.Vector) error) (n int, err error) {
-	handler := vectors.Learn((*mpack.Reader).Uint64, convert, func(head uint64, _ *datum.Datum, v *fv.Vector, _ *struct{}) error {
-		return do(head, v)
-	})
-	if err := handler(c); err != nil {
+	if err := trainer(do)(c); err != nil {
 		return 0, err
 	}
 	r := mpack.NewReader(c.Out)
@@ -346,7 +350,7 @@ func TestAskOne(t *testing.T) {
 func BenchmarkLearn(b *testing.B) {
 	args := pairs(100, -1)
 	c := call(&sync.RWMutex{}, service.Update, nil)
-	learn := vectors.Learn((*mpack.Reader).Uint64, convert, func(uint64, *datum.Datum, *fv.Vector, *struct{}) error { return nil })
+	learn := trainer(func(uint64, *fv.Vector) error { return nil })
 	b.ReportAllocs()
 	for b.Loop() {
 		c.Args, c.Out = mpack.NewReader(args), c.Out[:0]

@@ -6,7 +6,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
-	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -14,7 +13,7 @@ import (
 // argument, and keeps both for LearnLater. answer appends the answer, and result
 // the method's result.
 func Predict[S any](
-	store *pending.Store,
+	store *waiting.Store,
 	convert func(d *datum.Datum, v *fv.Vector) error,
 	answer func(out []byte, v *fv.Vector, s *S) []byte,
 	result func(out []byte, id string, answer []byte) []byte,
@@ -29,7 +28,7 @@ func Predict[S any](
 	}
 	return engine.Handle(func(out []byte, m *memory) ([]byte, error) {
 		m.answer = answer(m.answer[:0], &m.vector, &m.scratch)
-		id := (*waiting.Store)(store).AddAttempt(m.attempt, m.encoded, m.answer)
+		id := store.AddAttempt(m.attempt, m.encoded, m.answer)
 		return result(out, id, m.answer), nil
 	}, func(r *mpack.Reader, m *memory) (err error) {
 		if m.encoded, err = r.Object(); err != nil {
@@ -50,7 +49,7 @@ func Predict[S any](
 // Predict has answered. Its arguments are the id and the right answer. learn
 // also receives the earlier answer, and appends the method's result.
 func LearnLater[H, S any](
-	store *pending.Store,
+	store *waiting.Store,
 	read func(r *mpack.Reader) (H, error),
 	convert func(d *datum.Datum, v *fv.Vector) error,
 	learn func(out []byte, head H, answer []byte, d *datum.Datum, v *fv.Vector, s *S) ([]byte, error),
@@ -74,9 +73,9 @@ func LearnLater[H, S any](
 			return err
 		}
 		if m.Call.Repeated() {
-			(*waiting.Store)(store).Replayed(m.id)
+			store.Replayed(m.id)
 		}
-		var entry pending.Entry
+		var entry waiting.Entry
 		if entry.Data, err = m.Call.Bytes(func() ([]byte, error) {
 			entry, err = store.Take(m.id)
 			return entry.Data, err

@@ -2,9 +2,6 @@
 // have in common: the converter in front of the model, the handlers that decode
 // and convert data without the model's lock, and model files and MIX, which
 // cover both the model and the converter's weights.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package vectors
 
 import (
@@ -34,23 +31,11 @@ type Engine[M Model] struct {
 	mixables  []engine.Mixable
 }
 
-// New builds an engine from a configuration with a method, its parameter and a
-// converter. The converter of automatic methods is "auto" if there is none. The parameter
-// that build receives is nil if there is none. Errors are those of package config.
-func New[M Model](
-	cfg *config.Value, env engine.Env,
-	build func(method string, parameter *config.Value, env engine.Env) (M, error),
-	automatic ...string,
-) (*Engine[M], error) {
-	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
-	if err != nil {
-		return nil, err
-	}
-	return Build(cfg, options, env, build, automatic...)
-}
-
-// Build is like New for the results of fv.ReadOptions, to which the engine has added what it
-// needs of the converter.
+// Build builds an engine from a configuration with a method, its parameter and a converter. cfg and options are the
+// results of fv.ReadOptions, to which the engine has added what it needs of the converter.
+//
+// The converter of automatic methods is "auto" if there is none. The parameter that build receives is nil if there is
+// none. Errors are those of package config.
 func Build[M Model](
 	cfg *config.Value, options fv.Options, env engine.Env,
 	build func(method string, parameter *config.Value, env engine.Env) (M, error),

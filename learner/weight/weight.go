@@ -1,8 +1,5 @@
 // Package weight returns the weighted features of data. It shows what a
 // converter extracts from data, and counts documents for idf and BM25.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package weight
 
 import (

@@ -7,11 +7,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// This file has the methods that return the optional fields of results. The released structs cannot
+// This file has the methods that return the optional fields of results. The structs themselves cannot
 // have them, because programs may construct or convert those without naming their fields.
 
 // PredictWithProbability is like Predict, and also returns the probability that the label is right.
-// That is NaN if there is no label, the method is not adaptive, or the server is older than 1.4.0.
+// That is NaN if there is no label, or the method is not adaptive.
 func (s Classifier) PredictWithProbability(ctx context.Context, data Datum) (prediction LabelPrediction, probability float64, err error) {
 	e := s.encoder(2)
 	e.datum(data)

@@ -7,9 +7,6 @@
 // Neither allocates, uses reflection or trusts declared lengths. The package
 // does not depend on networks, so engines can use it for their models.
 //
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
-//
 // # Why not msgpack/v5
 //
 // The project encodes a few small messages with github.com/vmihailenco/msgpack/v5,

@@ -21,9 +21,6 @@
 //	GET  /debug/pprof/NAME              a profile of the process, if the settings enable that
 //
 // A new route is a line in site.routes. It is closed to the role query unless queryRoutes lists it.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package web
 
 import (

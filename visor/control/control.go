@@ -1,9 +1,6 @@
 // Package control implements jubactl: it manages the processes of a cluster
 // through the process agents of its machines, and calls servers directly for
 // everything else. Decisions are in plan.go.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package control
 
 import (

@@ -18,22 +18,13 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Certificate is one that was issued.
-type Certificate struct {
-	Name    string    `json:"-"`
-	Role    string    `json:"role"`
-	Address string    `json:"address,omitempty"` // of a node
-	Expires time.Time `json:"expires"`
-	Revoked bool      `json:"-"`
-}
-
 // errUsed means that a name is revoked, or has another role. A name always stands for the same
 // client, because revoking it ends all of its certificates.
 var errUsed = errors.New("this name was used before: choose another one")
 
 // record lists a certificate in the tree. A renewed one replaces the entry of its name.
 func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime time.Duration) error {
-	entry := Certificate{Role: s.Role, Expires: time.Now().Add(lifetime).UTC().Truncate(time.Second)}
+	entry := issued.Certificate{Role: s.Role, Expires: time.Now().Add(lifetime).UTC().Truncate(time.Second)}
 	entry.Address = s.Address
 	text, err := json.Marshal(entry)
 	if err != nil {
@@ -54,7 +45,7 @@ func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime t
 }
 
 // recordRenewal lists a further certificate of a client. The entry has the latest expiry of all with that name.
-func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewed Certificate) error {
+func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewed issued.Certificate) error {
 	if _, err := c.Get(ctx, revokedPath+"/"+name); err == nil {
 		return errUsed
 	} else if !errors.Is(err, coord.ErrNoNode) {
@@ -66,7 +57,7 @@ func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewe
 	if err != nil {
 		return err
 	}
-	var listed Certificate
+	var listed issued.Certificate
 	if err := json.Unmarshal(node.Data, &listed); err != nil {
 		return fmt.Errorf("the entry of the certificate %s: %w", name, err)
 	}
@@ -90,23 +81,11 @@ func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewe
 // recordedAddress returns the address of the node with a name, or "". Its connections come from another one
 // if it is a host name or is translated.
 func recordedAddress(ctx context.Context, c coord.Coordinator, name string) string {
-	var entry Certificate
+	var entry issued.Certificate
 	if node, err := c.Get(ctx, certificatesPath+"/"+name); err != nil || json.Unmarshal(node.Data, &entry) != nil {
 		return ""
 	}
 	return entry.Address
-}
-
-// Certificates returns all certificates that have not expired, by name.
-func Certificates(ctx context.Context, c coord.Coordinator) ([]Certificate, error) {
-	all, err := issued.List(ctx, c)
-	var current []Certificate
-	for _, one := range all {
-		if !one.Expired(time.Now()) {
-			current = append(current, Certificate(one))
-		}
-	}
-	return current, err
 }
 
 // Revoke excludes a node or a client with a certificate from the cluster.

@@ -9,9 +9,6 @@
 // The machines that host a member of the cluster's ensemble have the key of the
 // authority, with which certificates are issued. They get it from each other, and
 // delete it when they do not host a member any more.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package enroll
 
 import (
@@ -32,7 +29,7 @@ import (
 // Directories of the tree.
 const (
 	accessPath       = coord.Root + "/access"
-	certificatesPath = cert.CertificatesPath // by name, with a Certificate each
+	certificatesPath = cert.CertificatesPath // by name, with an issued.Certificate each
 	invitationsPath  = cert.InvitationsPath
 	authoritiesPath  = accessPath + "/authorities"    // agents that have the authority's key
 	revokedPath      = issued.RevokedPath             // names of removed nodes

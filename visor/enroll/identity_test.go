@@ -68,7 +68,7 @@ func TestReissuedCertificateIsListed(t *testing.T) {
 		o.Self.Host = "10.0.0.9"
 		go o.renewInTime(t.Context(), o.c)
 		time.Sleep(time.Minute)
-		if all, err := Certificates(t.Context(), o.c); len(all) != 1 || all[0].Address != o.Self.Host {
+		if all, err := issued.List(t.Context(), o.c); len(all) != 1 || all[0].Address != o.Self.Host {
 			t.Errorf("the valid certificates are %v, %v", all, err)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
@@ -99,7 +100,7 @@ func (s *Service) keepIssued(ctx context.Context, c coord.Coordinator) error {
 
 // renews reports whether an entry is that of a client's later certificate than another one.
 func renews(entry, other []byte) bool {
-	var later, earlier Certificate
+	var later, earlier issued.Certificate
 	if json.Unmarshal(entry, &later) != nil || json.Unmarshal(other, &earlier) != nil {
 		return false
 	}
@@ -111,7 +112,7 @@ func parseIssued(file []byte) map[string]string {
 	all := map[string]string{}
 	for line := range strings.Lines(string(file)) {
 		name, entry, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if validName(name) && json.Unmarshal([]byte(entry), new(Certificate)) == nil {
+		if validName(name) && json.Unmarshal([]byte(entry), new(issued.Certificate)) == nil {
 			all[name] = entry
 		}
 	}

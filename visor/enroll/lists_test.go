@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/token"
 )
@@ -113,9 +114,9 @@ func TestCertificatesSurviveRestore(t *testing.T) {
 	o.keep(o.c)
 	o.keep(o.c) // for its own certificate
 	o.keep(restored)
-	want, err := Certificates(ctx, o.c)
+	want, err := issued.List(ctx, o.c)
 	o.must(err)
-	if got, err := Certificates(ctx, restored); err != nil || len(got) != 3 || !slices.Equal(got, want) {
+	if got, err := issued.List(ctx, restored); err != nil || len(got) != 3 || !slices.Equal(got, want) {
 		t.Errorf("certificates %v, error %v, want %v", got, err, want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -107,7 +108,7 @@ func TestEnroll(t *testing.T) {
 	}
 	f := o.open(certificate, key)
 	leaf := f.Certificate()
-	if all, err := Certificates(t.Context(), o.c); err != nil || len(all) != 1 || all[0].Name != leaf.Subject.CommonName {
+	if all, err := issued.List(t.Context(), o.c); err != nil || len(all) != 1 || all[0].Name != leaf.Subject.CommonName {
 		t.Errorf("issued certificates: %+v, %v", all, err)
 	}
 	if f.Cluster() != o.Certs.Cluster() || !strings.HasPrefix(leaf.Subject.CommonName, "host1-") || leaf.VerifyHostname("10.0.0.3") != nil {
@@ -185,7 +186,7 @@ func TestRun(t *testing.T) {
 	}
 	own := o.Certs.Certificate().Subject.CommonName
 	poll.Until(t, "this machine's certificate is listed", func() bool {
-		all, err := Certificates(t.Context(), o.c)
+		all, err := issued.List(t.Context(), o.c)
 		return err == nil && len(all) == 1 && all[0].Name == own && all[0].Address == "10.0.0.1" && !all[0].Revoked
 	})
 	if err := Revoke(t.Context(), o.c, "another"); err == nil {

@@ -53,7 +53,7 @@ func (p Process) SameNode(other Process) bool {
 	return p.Dir == other.Dir || p.Agent == other.Agent && p.Address == other.Address
 }
 
-// serverPrefix begins the name of a server's file. Release 1.4.0, whose "stop" would make the server leave its model, ignores it.
+// serverPrefix begins the name of a server's file.
 const serverPrefix = "server-"
 
 // nameFormat is that of a file's name: the process id and both ports.

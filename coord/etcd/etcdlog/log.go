@@ -1,7 +1,4 @@
 // Package etcdlog forwards etcd's log, which uses zap, to a slog.Logger.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package etcdlog
 
 import (

@@ -24,7 +24,7 @@ func (r Report) Faulty() bool { return len(r.Unreachable) > 0 || r.Disk != "" ||
 // Only the servers of one machine withdraw, and only if that leaves a cluster without faults. So none does if all
 // are slow, or if all ports are closed.
 func (f Facts) Cause(self Report) string {
-	// A server that does not report has died, which ends its session, or runs an earlier release.
+	// A server that does not report has died, which ends its session.
 	silent := func(id coord.Identity) bool { return !f.Reports.Has(id) }
 	if f.Manifest.Legacy || slices.ContainsFunc(f.Registered, silent) {
 		return ""

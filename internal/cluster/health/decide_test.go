@@ -93,7 +93,7 @@ func TestCause(t *testing.T) {
 		{"the second server of a machine", "aabc", "2>0 2>1 0withdrawn", "1"},
 		{"one server has no descriptors", "aabc", "0>1 0>2 0>3 1>0 2>0 3>0", "0"},
 		{"a dead server", "abc", "0>2 1>2 2silent", ""},
-		{"a server of an earlier release", "abc", "0hung 2silent", ""},
+		{"a server that does not report", "abc", "0hung 2silent", ""},
 		{"another machine has withdrawn", "abcde", "0hung 1withdrawn", ""},
 		{"one of three is away", "abc", "0hung 1withdrawn 1silent", ""},
 		{"one of five is away", "abcde", "0hung 1withdrawn 1silent", "0"},

@@ -37,7 +37,7 @@ type Report struct {
 	// Withdrawn is the cause for which the server has given up its registration, or empty.
 	Withdrawn string `json:"withdrawn,omitempty"`
 
-	// Standby is set if the server could become active without the data of any other one. Earlier releases never set it.
+	// Standby is set if the server could become active without the data of any other one.
 	Standby bool `json:"standby,omitempty"`
 
 	// Acknowledged has the updates that a withdrawn server has acknowledged. It is nil if these are not known, or if the

@@ -41,9 +41,9 @@ type Plan struct {
 // tolerance is the number of seconds within which servers write the files of one save.
 const tolerance = 10
 
-// near reports whether two files were written so close in time that they probably belong to one save. That only matters
+// Near reports whether two files were written so close in time that they probably belong to one save. That only matters
 // for files that no record has.
-func near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
+func Near(a, b int64) bool { return max(a-b, b-a) <= tolerance }
 
 // Plan chooses the files of the latest save.
 func (l Load) Plan() Plan {
@@ -150,7 +150,7 @@ func basePart(parts []Part) Part {
 // isOwnPart reports whether a server still has the file that it has written for a part.
 func (p Plan) isOwnPart(h Holder, part Part) bool {
 	if part.File == (File{}) {
-		return p.load.Divided || near(h.File.Time, p.time)
+		return p.load.Divided || Near(h.File.Time, p.time)
 	}
 	return h.File.sameContent(part.File)
 }
@@ -169,7 +169,7 @@ func (l Load) planAround(candidates []Holder) Plan {
 	}
 	plan.Holders = []Holder{first}
 	for _, h := range l.Holders {
-		fits := h.Err == nil && near(h.File.Time, plan.time)
+		fits := h.Err == nil && Near(h.File.Time, plan.time)
 		if fits && !plan.uses(h) {
 			plan.Holders = append(plan.Holders, h)
 		}

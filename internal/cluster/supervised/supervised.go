@@ -18,7 +18,7 @@ import (
 // state directories, or an empty string.
 const MethodCheck = "check_state"
 
-// variable passes a State to a server. Unlike an option, it does not stop a program of an earlier release.
+// variable passes a State to a server.
 const variable = "JUBATUS_AGENT_STATE"
 
 // State is the state directory that an agent has assigned to a server.

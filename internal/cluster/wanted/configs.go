@@ -95,7 +95,7 @@ func (r Record) configReferences() map[string]bool {
 // Encode serializes the record so that it fits into one request. It also returns the configuration nodes, by path, that
 // the caller must create before it writes text. recordVersion is the current version of the record's node.
 //
-// A record that fits as it is gets no references, so that release 1.7.0 can still read it.
+// A record that fits as it is gets no references, so that one request reads it.
 func (r Record) Encode(recordVersion int64) (text []byte, nodes map[string][]byte, err error) {
 	if text = r.Text(); len(text) <= maxRecordBytes {
 		return text, nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// stagingTransfer is a Stager whose servers follow the manifest. Each load begins an epoch.
+// stagingTransfer is a Transfer whose servers follow the manifest. Each load begins an epoch.
 type stagingTransfer struct {
 	Transfer
 	*effects
@@ -52,7 +52,7 @@ const (
 	undoVersion     = 4
 )
 
-// keepingHistory is an Importer that only records its new versions.
+// keepingHistory is a History that only records its new versions.
 type keepingHistory struct {
 	History
 	*effects

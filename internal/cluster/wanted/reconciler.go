@@ -37,18 +37,13 @@ type Saves interface {
 	// Claim assigns the directory that Dir returns to the model whose FamilyID is id. It moves away the saved files of
 	// an earlier model with the same name, so that Reconciler.Erase does not delete them.
 	Claim(typ, name, id string) error
+	// EraseSaves deletes the saves of a model. name is either of the model's clusters.
+	EraseSaves(typ, name string) error
 }
-
-// SavesEraser is implemented by a Saves that can delete the saves of a model. name is either of the model's clusters.
-type SavesEraser interface{ EraseSaves(typ, name string) error }
 
 // Reconciler makes the servers on one machine match the desired state in the stored Record. Set its fields, and then
 // call Run.
-type Reconciler = Keeper
-
-// Keeper is the type for which Reconciler is an alias. It cannot be renamed, because it is the type of the released
-// field visor.Options.Wanted.
-type Keeper struct {
+type Reconciler struct {
 	// Machine is the entry with which this machine registers in the coordination service.
 	Machine Machine
 
@@ -116,6 +111,8 @@ type History interface {
 	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
 	// Keep archives the present state of the model name as a version, and returns that version.
 	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
+	// Import adds the file of s, which is on this machine, as a version to the history with the given id.
+	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
 	// Holds reports whether this machine has any archived version from the history with the given id.
 	Holds(id string) bool
 	// Erase deletes this machine's archived versions from the history with the given id.
@@ -430,8 +427,8 @@ func (r *reconcileLoop) eraseModel(ctx context.Context, s Step, record Record) e
 
 	// A challenger and its current model share their saves, so only the last of the two deletes them.
 	other, exists := record.Models[Rival(s.Name)]
-	if saves, ok := r.Saves.(SavesEraser); ok && (!exists || other.Deleted) {
-		if err := saves.EraseSaves(s.Type, s.Name); err != nil {
+	if r.Saves != nil && (!exists || other.Deleted) {
+		if err := r.Saves.EraseSaves(s.Type, s.Name); err != nil {
 			return err
 		}
 	}

@@ -34,20 +34,10 @@ type Transfer interface {
 	// hold equals the manifest's Hold, the file for which the servers have suspended client calls.
 	Save(ctx context.Context, s manifest.Store, hold, path string) error
 	Load(ctx context.Context, s manifest.Store, hold, path string) error
+	// Stage sends a file to the servers before they suspend client calls, which shortens Load.
+	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 	// Close releases the file that Load keeps open in case the next model is in the same backup.
 	Close()
-}
-
-// Stager is implemented by a Transfer that can send a file to the servers before they suspend client calls, which
-// shortens Load.
-type Stager interface {
-	Stage(ctx context.Context, s manifest.Store, hold, path string) error
-}
-
-// Importer is implemented by a History that can archive an uploaded model file as a version.
-type Importer interface {
-	// Import adds the file of s, which is on this machine, as a version to the history with the given id.
-	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
 }
 
 const (
@@ -194,9 +184,9 @@ func (rec *Reconciler) advanceFileLoad(ctx context.Context, s manifest.Store, ca
 // a full disk must not prevent the load.
 func (rec *Reconciler) archiveFileToLoad(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
-	if importer, ok := rec.History.(Importer); ok && m.Versions.Keeps() {
+	if rec.History != nil && m.Versions.Keeps() {
 		var err error
-		imported, err = importer.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
+		imported, err = rec.History.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
 		if err != nil {
 			rec.Log.Warn(fmt.Sprintf("the file for the model %s is not kept as a version: %v", Base(s.Name), err))
 		}
@@ -219,8 +209,8 @@ func (rec *Reconciler) beginModelReplacement(ctx context.Context, s manifest.Sto
 	if err := rec.awaitCallSuspension(ctx, s, hold); err != nil {
 		return err
 	}
-	if stager, ok := rec.Transfer.(Stager); ok && m.Source.Config == "" {
-		if failed := stager.Stage(ctx, s, hold, rec.Files.Path(file)); failed != nil {
+	if m.Source.Config == "" {
+		if failed := rec.Transfer.Stage(ctx, s, hold, rec.Files.Path(file)); failed != nil {
 			return rec.handleStagingFailure(ctx, s, m, failed)
 		}
 	}

@@ -88,6 +88,8 @@ func (f *faultyTransfer) Hold(ctx context.Context, _, _ string) (string, error) 
 	return now.Hold, err
 }
 
+func (*faultyTransfer) Stage(context.Context, manifest.Store, string, string) error { return nil }
+
 func (f *faultyTransfer) Save(ctx context.Context, s manifest.Store, _, _ string) error {
 	now, err := s.Read(ctx)
 	f.holds = append(f.holds, now.Hold)

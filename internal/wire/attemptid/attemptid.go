@@ -46,7 +46,7 @@ func New() ID { return ID(max(rand.Uint64()>>8, 1) << 8) }
 // Numbered returns the ID of a proxy's attempt for the same call.
 func (id ID) Numbered(number uint8) ID { return id&^MaxNumber | ID(number) }
 
-// An ID is the last surplus argument of predict, which earlier releases ignore: a text of prefix and 16 hexadecimal digits.
+// An ID is the last surplus argument of predict: a text of prefix and 16 hexadecimal digits.
 const (
 	prefix = "\xb8attempt:" // with the text's header
 	digits = 16

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -127,12 +126,6 @@ func Checked(cfg *config.Value) ([]Column, error) {
 		return nil, config.Invalid(fmt.Sprintf(`"columns" has %d keys, but the limit is %d`, len(block.Members), cell.MaxColumns))
 	}
 	return All(cfg)
-}
-
-// HasNGrams reports whether a valid configuration gives a column n-grams.
-func HasNGrams(cfg *config.Value) bool {
-	columns, _ := All(cfg)
-	return slices.ContainsFunc(columns, func(c Column) bool { return c.NGrams })
 }
 
 // String returns the column as a member of "columns".

@@ -1,5 +1,5 @@
 // Package delivery declares the surplus argument with which a consumer names the record behind a call of update_row, so
-// that a recommender counts it once. Servers before release 1.6.0 ignore it.
+// that a recommender counts it once.
 package delivery
 
 import "github.com/jubatus/jubatus-go/rpc/mpack"

@@ -1,6 +1,6 @@
 // Package issuer encodes the ids of predictions and choices, which name the server that keeps their data.
 //
-// An id is ADDRESS-KEY or ADDRESS-MEMBER.KEY. Released proxies take all before the last hyphen as the address.
+// An id is ADDRESS-KEY or ADDRESS-MEMBER.KEY. The address is all before the last hyphen.
 package issuer
 
 import "strings"

@@ -12,7 +12,7 @@ import (
 // The list is in a raw, which follows the result's fields and a nil. The nil keeps the list out of the place of the optional
 // field, so that redaction always drops it.
 
-// latestRequest is an encoded last argument of get_evaluation. Servers before release 1.9.0 ignore it.
+// latestRequest is an encoded last argument of get_evaluation.
 const latestRequest = "\xaejubatus:latest"
 
 // latestFields is the number of fields that AppendWithLatest adds to a result.

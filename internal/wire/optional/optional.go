@@ -1,8 +1,8 @@
 // Package optional declares the fields that structs in results have gained since their release, and the
 // arguments that train has gained.
 //
-// Released clients refuse a struct with more fields, so a server appends an optional field only if the
-// call has true as a surplus argument, which older servers and proxies ignore. It also leaves the
+// Some clients, such as the original's, refuse a struct with more fields, so a server appends an optional field only if the
+// call has true as a surplus argument, which the original's servers ignore. It also leaves the
 // field out if the model has no value for it. A struct has at most one such field, and one remark.
 package optional
 
@@ -25,7 +25,7 @@ var fields = map[string][]service.Field{
 	}},
 	"outlier": {{
 		Name: "reasons", Type: &service.Type{Kind: service.List, Elem: &service.Type{Kind: service.Struct, Name: "outlier_reason"}},
-		Doc: "Why it had this score, as from explain; only with tails, from release 1.6.0 on.",
+		Doc: "Why it had this score, as from explain; only with tails.",
 	}},
 	"classifier_evaluation": classifierBaselines,
 	"classifier_window":     classifierBaselines,
@@ -53,7 +53,7 @@ var (
 func baselines(which string) []service.Field {
 	return []service.Field{{
 		Name: "baselines", Type: &service.Type{Kind: service.Map, Elem: double},
-		Doc: "How the model compares with " + which + "; only from release 1.5.0 on.",
+		Doc: "How the model compares with " + which + ".",
 	}}
 }
 
@@ -81,7 +81,7 @@ func Wanted(args mpack.Reader, n int) bool {
 }
 
 // OneByOne reports whether true follows the list in the n arguments of train. A classifier or regression
-// then treats each example like a call of its own, as releases before 1.5.0 always do.
+// then treats each example like a call of its own.
 func OneByOne(args mpack.Reader, n int) bool { return n > 1 && Wanted(args, 1) }
 
 // count is an encoded last argument of train. It asks a server that refuses an example how many it has learned.

@@ -8,12 +8,12 @@ import (
 )
 
 // A remark is a text that says what is wrong with a struct. It follows the struct's optional field, which is
-// nil if it has no value. Clients of 1.5.0 accept only that one field, so a call asks for remarks with a second true.
+// nil if it has no value. A call asks for remarks with a second true.
 
 var text = &service.Type{Kind: service.String, Name: "string"}
 
 var (
-	reason = []service.Field{{Name: "reason", Type: text, Doc: "Why there is no answer; only from release 1.6.0 on."}}
+	reason = []service.Field{{Name: "reason", Type: text, Doc: "Why there is no answer."}}
 
 	remarks = map[string][]service.Field{
 		"column":           {{Name: "skew", Type: text, Doc: "How the latest queries differ from the examples; only while they do."}},

@@ -61,7 +61,7 @@ func (m Map) SetBookmark(source string, generation uint64, b Bookmark) {
 	m[source+bookmarkNote] = Position{Generation: generation, Offset: b.Offset, Since: fmt.Sprintf(bookmarkFormat, b.Time, b.Checksum, b.Group)}
 }
 
-// Bookmark returns the last record of a source. Consumers of release 1.5.0 note none.
+// Bookmark returns the last record of a source. Models of release 1.5.0 have none.
 func (m Map) Bookmark(source string) (Bookmark, bool) {
 	p, found := m.note(source, bookmarkNote)
 	b := Bookmark{Offset: p.Offset}

@@ -18,7 +18,6 @@ func RolledBack(target, present Map, skip bool) Map {
 	for _, source := range present.Sources() {
 		back, now := target[source], present[source]
 		if skip && now.After(back) {
-			// The position moves, too, because consumers of release 1.5.0 know no gaps.
 			next[source] = now
 			next.addSkipped(source, now.Generation, Gap{back.Offset, now.Offset})
 			if last, found := present.Bookmark(source); found {

@@ -1,5 +1,5 @@
 // Package scoring encodes how an anomaly detector is to relate a datum to the earlier ones. That is a surplus argument of add,
-// calc_score and explain, which releases before 1.6.0 ignore.
+// calc_score and explain.
 package scoring
 
 import "github.com/jubatus/jubatus-go/rpc/mpack"
@@ -9,7 +9,7 @@ type Options struct {
 	Alone     bool    // for a query: the datum does not follow the learned ones
 	Forwarded bool    // for a query: another server has sent it, so it is not forwarded again
 	Since     float64 // for add on a standalone server: data before this time, in Unix seconds, may have been left out
-	Threshold float64 // for explain: a score from which the caller needs reasons, or 0; release 1.6.0 ignores it
+	Threshold float64 // for explain: a score from which the caller needs reasons, or 0
 }
 
 const marker = "jubatus:scoring"

@@ -1,8 +1,7 @@
 // Package trial encodes what a proxy and the servers exchange while a model has a challenger.
 //
 // The proxy adds a Request to the arguments of train, label and predict. The server then wraps the usual result in a
-// Report on how well its model has answered the examples before it learned them. Servers of release 1.4.0 ignore
-// the surplus argument.
+// Report on how well its model has answered the examples before it learned them.
 package trial
 
 import (

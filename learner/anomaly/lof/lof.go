@@ -13,9 +13,6 @@
 // k-distance, whichever is larger. Adding a row updates both statistics for it
 // and for the rows nearest to it, all k-distances before the densities. Other
 // rows keep theirs.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package lof
 
 import (

@@ -3,9 +3,6 @@
 // Faulkner and Krause (NIPS 2011). It first samples a rough solution
 // (bicriteria), and then more vectors according to their contribution to the
 // cost of that solution. Distances are Euclidean.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package coreset
 
 import (

@@ -1,8 +1,5 @@
 // Package dbscan finds clusters of any shape by density: DBSCAN by Ester,
 // Kriegel, Sander and Xu (KDD 1996).
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package dbscan
 
 import "github.com/jubatus/jubatus-go/learner/clustering/sparse"

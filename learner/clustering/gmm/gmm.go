@@ -3,9 +3,6 @@
 // Statistical Society B 39(1), 1977). All components have the same
 // probability, and a constant is added to their variances to keep them from
 // collapsing.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package gmm
 
 import (

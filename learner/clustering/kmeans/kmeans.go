@@ -2,9 +2,6 @@
 // Lloyd's iteration (IEEE Transactions on Information Theory 28(2), 1982). The
 // initial centers are chosen far apart, as by Arthur and Vassilvitskii (SODA
 // 2007), but in proportion to the distance instead of its square.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package kmeans
 
 import (

@@ -2,9 +2,6 @@
 // computes distances between them. Each feature name is stored once and
 // identified by a number. Sums are computed in the order of the names' bytes,
 // so distances are bit-identical on all servers.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package sparse
 
 import (

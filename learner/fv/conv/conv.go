@@ -1,8 +1,5 @@
 // Package conv implements jubaconv, which shows how a datum or any JSON value
 // is converted to a feature vector.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package conv
 
 import (

@@ -3,9 +3,6 @@
 //
 // For lossless formats, the features are the same as with OpenCV. For JPEG,
 // colors may differ by one level of 255. The algorithm ORB is not available.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package images
 
 import (

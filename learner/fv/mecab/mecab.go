@@ -4,9 +4,6 @@
 //
 // For ordinary text, the words are the same as with MeCab and its IPA
 // dictionary. Text with spaces or unknown words may be split differently.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package mecab
 
 import (

@@ -1,9 +1,6 @@
 // Package pattern matches keys and strings with the patterns of converter
 // configurations: keys with a "*" at either end or with a /regexp/, strings
 // with regular expressions in Oniguruma's Perl syntax.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package pattern
 
 import (

@@ -5,9 +5,6 @@
 //
 // Nothing is loaded from disk. The file name of the path selects a library in
 // a Registry of functions that are part of the program.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package plugin
 
 import "github.com/jubatus/jubatus-go/learner/engine"

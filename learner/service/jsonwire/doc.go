@@ -20,7 +20,4 @@
 // integer and a double differ there by a point or an exponent, bytes are
 // {"$b64": "…"} and doubles that JSON lacks {"$f64": "NaN"}. With types, both
 // are accepted.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package jsonwire

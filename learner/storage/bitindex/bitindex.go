@@ -3,9 +3,6 @@
 // common rows, which all nodes have, and the rows that this node has set or
 // removed since the last MIX. The recommender uses it for the methods lsh and
 // minhash.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package bitindex
 
 import (

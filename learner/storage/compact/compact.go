@@ -1,8 +1,5 @@
 // Package compact stores feature vectors in two bytes per number, with a
 // relative error of 1/65,534 of their length, and computes distances from them.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package compact
 
 import "math"

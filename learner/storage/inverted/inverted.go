@@ -2,9 +2,6 @@
 // the rows that have the feature, with their values. A search reads only the
 // lists of the features in the query, so it is exact and still fast if rows
 // have few features in common.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package inverted
 
 import (

@@ -1,9 +1,6 @@
 // Package keyindex maps keys to numbers by their fingerprints. It does not
 // store the keys, so a lookup usually reads only one cache line and compares no
 // strings.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package keyindex
 
 import (

@@ -3,9 +3,6 @@
 // distance from a given one, it searches the buckets around it (multi-probe
 // LSH: Lv et al., VLDB 2007). The recommender uses it for the method
 // euclid_lsh.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package lshindex
 
 import (

@@ -9,9 +9,6 @@
 //
 // Rows are numbered from 0 to n-1. When a row is removed, the last one gets
 // its number.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package mixrows
 
 import (

@@ -8,9 +8,6 @@
 //
 // If vectors have few features in common, such as texts, an inverted index is faster. It
 // misses none.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package neighbors
 
 import (

@@ -1,8 +1,5 @@
 // Package numbering assigns the numbers 0, 1, 2, … to names in the order in
 // which they are added. Single names cannot be removed.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package numbering
 
 import (

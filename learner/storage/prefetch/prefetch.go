@@ -1,9 +1,6 @@
 // Package prefetch loads cache lines that will be needed soon, without waiting
 // for them. Many random accesses to a large table then overlap with each other
 // and with other work.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package prefetch
 
 import "unsafe"

@@ -1,8 +1,5 @@
 // Package rowids numbers the ids of rows from 0 to n-1 and finds them by id.
 // It needs only a few bytes for each row besides the id itself.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package rowids
 
 import (

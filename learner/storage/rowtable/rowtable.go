@@ -4,9 +4,6 @@
 //
 // Rows are numbered from 0 to n-1 in the order in which they were added. When
 // a row is deleted, the last one gets its number.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package rowtable
 
 import (

@@ -5,9 +5,6 @@
 //
 // Bit j of a signature is bit j mod 64, from the least significant, of word j
 // div 64. Bits after the last one are 0.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package signature
 
 import (

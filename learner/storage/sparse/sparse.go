@@ -2,9 +2,6 @@
 // is stored once and identified by a number. A row contains its features in
 // ascending order of numbers, which is the order in which the names were first
 // used.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package sparse
 
 import (

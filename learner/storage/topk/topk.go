@@ -1,8 +1,5 @@
 // Package topk selects the k best of many scored rows. The order is total:
 // rows with the same score are ordered by their numbers, and NaN comes last.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package topk
 
 import (

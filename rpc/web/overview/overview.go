@@ -4,9 +4,6 @@
 // get_activity. While pages are open, their process calls this method on all others
 // once a second (ask.go), joins their reports into one view (join.go), and sends the
 // same bytes to all pages (watch.go).
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package overview
 
 import (

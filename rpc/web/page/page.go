@@ -3,9 +3,6 @@
 // docs/http.md describes.
 //
 // main.js draws the frame and one of three views: try.js, model.js, cluster.js.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package page
 
 import (

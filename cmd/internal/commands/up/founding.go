@@ -44,7 +44,7 @@ func checkFounding(m *coordination.Machine) error {
 }
 
 // needsCertificate reports whether a machine without a certificate has data that must not get a new authority. A cluster's only
-// machine may get one, as in earlier releases: its member keeps the models, so it founds no new cluster.
+// machine may get one: its member keeps the models, so it founds no new cluster.
 func needsCertificate(m *coordination.Machine) bool {
 	folder := findMember(m, folderOf(m))
 	if !folder.used() && !hasClusterData(m) {

@@ -84,7 +84,7 @@ func (n Network) Children(ctx context.Context, agent string) ([]visor.Child, err
 
 // Servers returns the servers of all clusters, which the caller must close.
 func (n Network) Servers(c coord.Coordinator) *backup.Servers {
-	servers := backup.Connect(c, mix.NewClientWithDial(n.Certs, n.Dial))
+	servers := backup.Connect(c, mix.NewClient(n.Certs, n.Dial))
 	servers.Config = n.config
 	return servers
 }

@@ -111,7 +111,7 @@ func (m Models) Erase(typ, name string) error {
 	return nil
 }
 
-// EraseSaves implements wanted.SavesEraser. Like Erase, it spares those of other models.
+// EraseSaves implements wanted.Saves. Like Erase, it spares those of other models.
 func (m Models) EraseSaves(typ, name string) error {
 	clusters := wanted.Clusters(name)
 	if err := eraseMatches(m.Saves, clusterFolder(typ, clusters[0])+"@*", modelID(m.dir(typ, name))); err != nil {

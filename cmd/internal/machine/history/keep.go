@@ -173,7 +173,7 @@ func (s *servers) reports(ctx context.Context) (all []versions.Report, err error
 
 // Save writes a backup. That before a command is quick, and the others keep no call waiting.
 func (s *servers) Save(ctx context.Context, path string, room func(int64) error) (examples *uint64, err error) {
-	client := mix.NewClientWithDial(s.network.Certs, s.network.Dial)
+	client := mix.NewClient(s.network.Certs, s.network.Dial)
 	all, get := backup.Connect(s.c, client), client.Model
 	defer all.Close()
 	if s.request.Cause == versions.Scheduled {

@@ -1,8 +1,5 @@
 // Package standard contains the plugins that are part of the program, under
 // the names of the original's libraries.
-//
-// This package is an implementation detail of Jubatus, and is not meant for other programs.
-// They should use rpc/client or learner/embedded.
 package standard
 
 import (

@@ -1,4 +1,4 @@
-// Package owning reports to engines what engine.Peers, which is frozen, cannot: whether their cluster's
+// Package owning reports to engines what engine.Peers does not: whether their cluster's
 // ring is that of the manifest.
 package owning
 

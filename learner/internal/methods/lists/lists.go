@@ -1,5 +1,4 @@
-// Package lists has the handlers that convert lists of data to feature vectors. Package vectors exports
-// the released part of it.
+// Package lists has the handlers that convert lists of data to feature vectors.
 package lists
 
 import (

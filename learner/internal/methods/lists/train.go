@@ -29,7 +29,9 @@ type Trainer[H, S any] struct {
 	OneByOne bool
 }
 
-// Train is like vectors.Learn, and evaluates a list before it learns any of it.
+// Train returns the handler of a method that learns from a list of [head, datum], and returns the length of the list.
+// It evaluates a list before it learns any of it, and stops at the first element that fails. Head and datum may be
+// missing. If the list is malformed anywhere, or has a number that is infinite or extreme, nothing is learned.
 func Train[H, S any](t Trainer[H, S]) engine.Handler {
 	var pool sync.Pool // of *batch[H, S]
 	return func(call *engine.Call) error {

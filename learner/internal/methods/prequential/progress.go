@@ -1,5 +1,4 @@
 // Package prequential evaluates a model by the answers that it gives before it learns the examples.
-// Package evaluation exports the released part of it.
 //
 // There is one type for each kind of answer: Answers for labels, Values for estimates, Rewards for a bandit's choices and
 // Rankings for recommendations. Each has totals, windows of the latest examples, and a curve. A proxy combines the evaluations

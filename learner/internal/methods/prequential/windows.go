@@ -70,8 +70,8 @@ func (l *latest[T]) gather(lists [][]byte, readList func(*mpack.Decoder) []aged[
 // windowMerger returns both windows for the lists of all servers.
 type windowMerger func(lists [][]byte) (short, long part, err error)
 
-// mergeWindows replaces the windows of a sum of results. It keeps them if a list is nil: that server runs a release
-// before 1.9.0, and nothing says how old its examples are.
+// mergeWindows replaces the windows of a sum of results. It keeps them if a list is nil, because nothing then says how
+// old that server's examples are.
 func (r *result) mergeWindows(lists [][]byte, merge windowMerger) (err error) {
 	incomplete := slices.ContainsFunc(lists, func(list []byte) bool { return list == nil })
 	if !incomplete {

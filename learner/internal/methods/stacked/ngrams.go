@@ -64,8 +64,8 @@ func (f *features) sequenceWords() map[uint32]string {
 	return names
 }
 
-// Releases before 1.8.0 refuse a configuration with n-grams. But their servers copy models and take diffs from peers
-// without seeing the model's configuration. So these have a further element, which makes those releases refuse them, too.
+// ngramsMark is a further element of models and diffs with n-grams. It makes a release that lacks n-grams refuse them
+// instead of misreading them.
 const ngramsMark = "ngrams"
 
 // needsNGrams reports whether the model's packed form and its diffs get the mark.

@@ -70,7 +70,7 @@ func (h *History) stampOf(hash uint64) stamp {
 }
 
 // Adopt gives a user the items in a row that a MIX has brought, with the histories that servers have sent along. Both
-// owners of a user count each event, so the highest count is right. Servers before release 1.6.0 send no histories; their
+// owners of a user count each event, so the highest count is right. A server without a timeline sends no histories; its
 // new items count as one new event. Adopt reports whether a history had all events that this server has counted.
 func (t *Timeline) Adopt(id string, row Row, histories []History) (superseded bool) {
 	p := t.find(id).progress

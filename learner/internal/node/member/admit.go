@@ -46,7 +46,7 @@ func (f *follower) Enter(ctx context.Context) error {
 	defer f.lock.Unlock()
 	f.step(membership.Event{Kind: membership.Opened})
 	_, err := f.Member.Update(ctx, func(now manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		return membership.Configure(now, f.Config, f.Fits, f.Member.Clock.Now()), nil
+		return membership.Configure(now, f.Config, f.Fits, f.Member.Now()), nil
 	})
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch, st
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	e.Config = r.Config
-	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, Staged: staged, At: r.Member.Clock.Now()}
+	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, Staged: staged, At: r.Member.Now()}
 	_, err := r.Member.Update(ctx, change.Begin)
 	refused := errors.Is(err, membership.ErrOtherConfig) || errors.As(err, new(*saverecord.MissingError))
 	if err != nil && !refused { // only the answer may be lost
@@ -119,7 +119,7 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 		if now.Epoch.Number != before && now.Epoch.Cause == cause {
 			return r.announce(ctx, false)
 		}
-		late = relayed && membership.IsLateLoad(now.Epoch, cause, r.loaded.Load(), r.Member.Clock.Now())
+		late = relayed && membership.IsLateLoad(now.Epoch, cause, r.loaded.Load(), r.Member.Now())
 		if late {
 			return r.announce(ctx, false)
 		}

@@ -107,7 +107,7 @@ func (f *Floor) Lower(ctx context.Context) error {
 		if !accept && !now.Volatile {
 			return now, membership.ErrFloor
 		}
-		return now.AcceptLoss(registered, n.Member.Clock.Now()), nil
+		return now.AcceptLoss(registered, n.Member.Now()), nil
 	})
 	if err == nil && accept {
 		f.accepted = true

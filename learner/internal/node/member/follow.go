@@ -139,7 +139,7 @@ func (f *follower) read(ctx context.Context, advance bool) (manifest.Record, err
 		return manifest.Record{}, err
 	}
 	return f.Member.Update(ctx, func(now manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
-		return membership.AdvanceEpoch(now, registered, own, f.Config, f.Member.Clock.Now()), nil
+		return membership.AdvanceEpoch(now, registered, own, f.Config, f.Member.Now()), nil
 	})
 }
 

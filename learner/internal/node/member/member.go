@@ -39,20 +39,13 @@ type Options struct {
 	Explicit bool   // whether the user has chosen Dir
 	Log      *slog.Logger
 
-	// Clock is the wall clock, by which epochs are numbered. If it is nil, time.Now is used. It is an interface, because released
-	// programs can compare Options.
-	Clock interface{ Now() time.Time }
+	// Now is the wall clock, by which epochs are numbered. If it is nil, time.Now is used.
+	Now func() time.Time
 
 	// BestEffort is set if the server has a directory of its agent instead of Dir. That ends with the server, so
 	// the cluster must not rely on it: the server neither obeys nor moves the floor.
 	BestEffort bool
 }
-
-// ClockFunc makes a function an Options.Clock.
-type ClockFunc func() time.Time
-
-// Now calls f.
-func (f ClockFunc) Now() time.Time { return f() }
 
 // Member is a server in its cluster. Its methods may be called concurrently.
 type Member struct {
@@ -77,8 +70,8 @@ type Member struct {
 
 // New returns a member with a new id, which Open replaces by that of the state directory.
 func New(o Options) *Member {
-	if o.Clock == nil {
-		o.Clock = ClockFunc(time.Now)
+	if o.Now == nil {
+		o.Now = time.Now
 	}
 	m := &Member{Options: o, Writes: stall.New(), record: manifest.Manifest{Legacy: true}, changed: make(chan struct{})}
 	m.card = m.newCard("")

@@ -120,7 +120,7 @@ class Outlier(Struct):
         at: When it was learned, in Unix seconds.
         score: Its outlier score at that time.
         data: The datum, without the end of long texts.
-        reasons: Why it had this score, as from explain; only with tails, from release 1.6.0 on. Otherwise None.
+        reasons: Why it had this score, as from explain; only with tails. Otherwise None.
     """
 
     NAME = "outlier"

@@ -155,7 +155,7 @@ class LabelPrediction(Struct):
         label: The label with the best score, empty if there are no labels or no key of the datum is known.
         scores: All labels and their scores; none if no key of the datum is known.
         probability: The probability that the label is right; only with the method adaptive. Otherwise None.
-        reason: Why there is no answer; only from release 1.6.0 on. Otherwise None.
+        reason: Why there is no answer. Otherwise None.
     """
 
     NAME = "label_prediction"
@@ -259,7 +259,7 @@ class ClassifierWindow(Struct):
         log_loss: The mean log loss of the scores.
         labels: The quality for each label.
         confusion: The mistakes, the most frequent one first.
-        baselines: How the model compares with the most frequent and the previous label; only from release 1.5.0 on. Otherwise None.
+        baselines: How the model compares with the most frequent and the previous label. Otherwise None.
     """
 
     NAME = "classifier_window"
@@ -352,7 +352,7 @@ class ClassifierEvaluation(Struct):
         curve: The whole time in up to 240 points.
         drifts: How often the answers suddenly became worse.
         mistakes: The latest mistakes, the newest first.
-        baselines: How the model compares with the most frequent and the previous label; only from release 1.5.0 on. Otherwise None.
+        baselines: How the model compares with the most frequent and the previous label. Otherwise None.
     """
 
     NAME = "classifier_evaluation"

@@ -133,7 +133,7 @@ class ValuePrediction(Struct):
     Attributes:
         id: The id for the method label.
         value: The predicted value; NaN if the model is untrained, or knows no key of the datum.
-        reason: Why there is no answer; only from release 1.6.0 on. Otherwise None.
+        reason: Why there is no answer. Otherwise None.
     """
 
     NAME = "value_prediction"
@@ -180,7 +180,7 @@ class RegressionWindow(Struct):
         examples: How many examples there are.
         mae: The mean absolute error.
         rmse: The root of the mean squared error.
-        baselines: How the model compares with the mean and the previous value; only from release 1.5.0 on. Otherwise None.
+        baselines: How the model compares with the mean and the previous value. Otherwise None.
     """
 
     NAME = "regression_window"
@@ -263,7 +263,7 @@ class RegressionEvaluation(Struct):
         curve: The whole time in up to 240 points.
         drifts: How often the predictions suddenly became worse.
         mistakes: The latest large errors, the newest first.
-        baselines: How the model compares with the mean and the previous value; only from release 1.5.0 on. Otherwise None.
+        baselines: How the model compares with the mean and the previous value. Otherwise None.
     """
 
     NAME = "regression_evaluation"

@@ -7,25 +7,25 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-func TestClosest(t *testing.T) {
+func TestSuggest(t *testing.T) {
 	for _, test := range []struct{ typ, name, want string }{
 		{"classifier", "clasify", "classify"},
 		{"classifier", "Train", "train"},
 		{"classifier", "get_label", "get_labels"},
 		{"stat", "std_dev", "stddev"},
 		{"graph", "create_node_her", "create_node"}, // the exact name is not for clients
-		{"recommender", "similar_row_from_datum", "similar_row_from_datum"},
+		{"classifier", "claer", ""},                 // clear deletes data
 	} {
 		s, ok := service.Lookup(test.typ)
 		if !ok {
 			t.Fatal(test.typ)
 		}
-		if got := s.Closest(test.name); got != test.want {
+		if got := s.Suggest(test.name); got != test.want {
 			t.Errorf("%s.%s: %s, want %s", test.typ, test.name, got, test.want)
 		}
 	}
 	s, _ := service.Lookup("stat")
-	if got := s.Closest(strings.Repeat("x", 1<<20)); got == "" {
-		t.Error("no method is like a long name")
+	if got := s.Suggest(strings.Repeat("x", 1<<20)); got != "" {
+		t.Errorf("a long name is like %s", got)
 	}
 }
