@@ -233,7 +233,7 @@ groups:
           summary: "The failure of one machine would cost the {{ $labels.cost }} {{ $labels.model }}"
           action: >-
             jubatus cluster check names the machine and the remedy. Give a model a second server with jubatus model scale,
-            and coordination a third machine. Rows need all machines running and upgraded. The keys of stat always have a
+            and coordination a third machine. Rows need all machines running. The keys of stat always have a
             single copy: schedule backups, and silence this alert for that model.
 
       - alert: JubatusClientExpiry
