@@ -13,8 +13,8 @@ func TestSuggest(t *testing.T) {
 		{"classifier", "Train", "train"},
 		{"classifier", "get_label", "get_labels"},
 		{"stat", "std_dev", "stddev"},
-		{"graph", "create_node_her", "create_node"}, // the exact name is not for clients
-		{"classifier", "claer", ""},                 // clear deletes data
+		{"graph", "create_node_her", ""}, // create_node_here is not for clients
+		{"classifier", "claer", ""},      // clear deletes data
 	} {
 		s, ok := service.Lookup(test.typ)
 		if !ok {
