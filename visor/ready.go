@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/version"
 )
 
 // resumeReadyTimeout is how long a starting agent waits for its servers to become active before it reports that it is
@@ -20,10 +21,15 @@ const resumeReadyTimeout = 5 * time.Minute
 // checkReady returns an error while this machine is not ready. During that time, clients should call another machine,
 // and a rolling restart should wait for this one. Any goroutine may call it.
 func (a *Agent) checkReady() error {
-	if err := a.checkInitialServersReady(); err != nil || a.Wanted == nil || a.Wanted.Gateway == nil {
-		return err
+	if a.Wanted == nil || a.Wanted.Gateway == nil {
+		return a.checkInitialServersReady()
 	}
-	return a.Wanted.Gateway.Ready()
+
+	gateway := a.Wanted.Gateway.Ready()
+	if errors.Is(gateway, version.ErrTooOld) { // which is why the agent does not connect
+		return gateway
+	}
+	return cmp.Or(a.checkInitialServersReady(), gateway)
 }
 
 // checkInitialServersReady returns an error until the agent is connected and, with Options.Resume, its servers have all

@@ -121,6 +121,7 @@ func TestNodesWaitBesideAnOldMachine(t *testing.T) {
 		return strings.Count(restarted.Out.String(), "cannot start yet: "+oldRefusal) == 2
 	})
 	node.Answers(t, "/readyz", "", http.StatusServiceUnavailable, oldRefusal)
+	harness.ExpectOutput(t, 1, oldRefusal, "health", node.Agent)
 	if diff := cmp.Diff(before, contentsOf(t, states)); diff != "" {
 		t.Errorf("the state directory has changed:\n%s", diff)
 	}
