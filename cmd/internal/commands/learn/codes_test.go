@@ -77,27 +77,3 @@ func TestCodesAreNotTheTimesOfRatings(t *testing.T) {
 		}
 	}
 }
-
-// Some columns that resemble codes are dates, and the servers and clients of an earlier model may rely on that.
-func TestReplacedModelKeepsItsTimes(t *testing.T) {
-	// The order of the column "at" stays unknown, which marks the model's id.
-	text := repeat("app,at,ms", 400, func(i int) string { return fmt.Sprint(versions[i%4], ",", 1+i%12, "/2/2024,", i%17) })
-	folder(t, map[string]string{"t.csv": text})
-
-	for _, run := range []struct {
-		options, warning string
-		wantTimes        bool
-	}{
-		{"--dates app=ymd", "", true},
-		{"", "--text app", true},
-		{"", "--text app", true},
-		{"--text app", "", false},
-		{"", "may be codes", false},
-	} {
-		p := resultOf(t, "", strings.Fields("t.csv --label ms --linear "+run.options)...)
-		config, err := os.ReadFile("t.json")
-		if err != nil || strings.Contains(string(config), `"ymd"`) != run.wantTimes || !strings.Contains(fmt.Sprint(p.Warnings), run.warning) {
-			t.Fatalf("%+v: the configuration is %s, with the warnings %q; %v", run, config, p.Warnings, err)
-		}
-	}
-}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/embedded"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -175,52 +174,6 @@ func TestOutcomesInANotation(t *testing.T) {
 		}
 		if code != 0 || got != want || !strings.Contains(got, "15") {
 			t.Errorf("%s: code %d, %s\nwant %s", layout, code, got, want)
-		}
-	}
-}
-
-// A nightly script from before notations keeps its configuration until it asks for them.
-func TestReplacedModelKeepsItsTextDates(t *testing.T) {
-	folder(t, map[string]string{"t.csv": loads(60, germanTime)})
-	learns := func(options string, want bool) {
-		t.Helper()
-		resultOf(t, "", strings.Fields("t.csv --label load --linear "+options)...)
-		if config, err := os.ReadFile("t.json"); err != nil || strings.Contains(string(config), `"dmy"`) != want {
-			t.Fatalf("with %q, the configuration is %s, %v", options, config, err)
-		}
-	}
-	learns("--dates none", false)
-	learns("", true)
-	learns("--text at", false)
-
-	// Without the mark, the file is like that of an earlier release.
-	f, err := modelfile.Read("t.jubatus")
-	if err != nil {
-		t.Fatal(err)
-	}
-	model, err := f.Model()
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.System.ID = strings.TrimSuffix(f.System.ID, textDatesMark)
-	if err := os.WriteFile("t.jubatus", append(modelfile.Head(f.System, model.Rest()), model.Rest()...), 0o600); err != nil {
-		t.Fatal(err)
-	}
-
-	learns("", false)
-	learns("", false)
-	learns("--dates dmy", true)
-	learns("", true)
-}
-
-func TestModelOfAnotherTableKeepsNoTextDates(t *testing.T) {
-	folder(t, map[string]string{
-		"dates.csv":  loads(60, germanTime),
-		"places.csv": repeat("at;load", 60, func(i int) string { return fmt.Sprint("place", i%3, ";", i%17) }),
-	})
-	for _, file := range []string{"places.csv", "dates.csv"} {
-		if p := resultOf(t, "", file, "--label", "load", "--linear", "--out", "m"); len(p.Warnings) > 0 {
-			t.Errorf("%s: %q", file, p.Warnings)
 		}
 	}
 }

@@ -157,7 +157,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return err
 	}
 	if r.Zone == examples.NoZone {
-		r.Dates.None = true // Scripts use --zone none for earlier releases, which refuse notations, too.
+		r.Dates.None = true // --zone none implies --dates none.
 	}
 	if err := r.parseRatings(c); err != nil {
 		return err
@@ -284,9 +284,6 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
-	if !r.Undeclared {
-		r.Replaced = r.replacedColumns()
-	}
 	if err := r.checkZone(); err != nil {
 		return nil, err
 	}
@@ -464,6 +461,11 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		r.next(r.out, p, best)
 	}
 	return p, err
+}
+
+// keysInUse returns the names by which the options and the model's configuration refer to columns.
+func (r *run) keysInUse() []string {
+	return slices.Concat(r.Text, r.Numbers, r.Ignore, r.Dates.Columns(), []string{r.Weight, r.ID, r.Time}, r.known.DeclaredKeys())
 }
 
 // openTests opens the file with the test, or takes the last rows, if --test is given.

@@ -30,7 +30,7 @@ func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate)
 		return err
 	}
 
-	id := idOf(t) + ratings.IDSuffix(r.ratings.User) + r.datesMark()
+	id := idOf(t) + ratings.IDSuffix(r.ratings.User)
 	return t.Model.Export(ctx, id, func(head, model []byte) error {
 		if err := saves.CheckSpace(filepath.Dir(r.prefix), int64(len(model))); err != nil {
 			return modelfile.Detailed(err)

@@ -23,7 +23,7 @@ func TestEmptyColumnsWithoutNames(t *testing.T) {
 	}
 }
 
-// doubtfulHeaders have a first line that release 1.7.0 reads as a row, by the options with which it learns them.
+// doubtfulHeaders have a first line that is a header by weak evidence alone. The keys are options that learn them.
 var doubtfulHeaders = map[string]string{
 	"--type anomaly": repeat(",2010,2015,2020", 60, func(i int) string {
 		return fmt.Sprint("town", i, ",", 1000+i*733%8000, ",", 1000+i*371%8000, ",", 1000+i*577%8000)
@@ -46,16 +46,13 @@ func expectPositions(t *testing.T, options string, want bool, advice string) {
 	}
 }
 
-func TestReplacedModelKeepsItsPositions(t *testing.T) {
+func TestContinuedModelKeepsItsPositions(t *testing.T) {
 	for options, text := range doubtfulHeaders {
 		folder(t, map[string]string{"t.csv": text})
-		expectPositions(t, options+" --header no", true, "")
+		resultOf(t, "", strings.Fields("t.csv --header no --out stored "+options)...)
 
-		expectPositions(t, options, true, "--header yes")
-		expectPositions(t, options, true, "--header yes")
-
-		expectPositions(t, options+" --header yes", false, "")
-		expectPositions(t, options, false, "")
+		continued := strings.TrimSuffix(options, " --linear") + " --from stored.jubatus"
+		expectPositions(t, continued, true, "")
 	}
 }
 

@@ -69,7 +69,7 @@ type Options struct {
 	Name    string   // the file's name, whose extension can determine the format
 	Format  Format   // empty if the format is to be guessed
 	Names   []string // probable names of columns; an empty one stands for an unknown label
-	Keys    []string // names by which options or an earlier model refer to columns; see layout.Hints
+	Keys    []string // names by which options or the model refer to columns; see layout.Hints
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 

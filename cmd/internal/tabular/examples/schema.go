@@ -64,10 +64,6 @@ type Choices struct {
 	Strict                bool   // whether the first rows of an endless table must fit the model, like those of a file
 	NGrams                bool   // whether texts get n-grams
 	Undeclared            bool   // whether its configuration cannot say which columns are rare
-
-	// Replaced are the columns of a model that the new one replaces. No notation is inferred for its texts, and its
-	// local dates stay times even if they resemble codes.
-	Replaced []declared.Column
 }
 
 // Supervised reports whether a type of model learns from labels.

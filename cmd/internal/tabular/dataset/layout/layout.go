@@ -37,8 +37,8 @@ type Hints struct {
 	Header string   // "yes" or "no" says whether the first line has the names of the columns
 	Skip   int      // lines that the user has skipped before the table
 
-	// Keys are the names by which options, a configuration or a replaced model refer to columns. Unlike Names, they are no
-	// evidence of a header.
+	// Keys are the names by which options or the model's configuration refer to columns. Unlike Names, they are no evidence
+	// of a header.
 	Keys []string
 
 	strict bool // whether weighsAsHeader and namesLabel are ignored, whose evidence is weak
@@ -46,8 +46,8 @@ type Hints struct {
 
 // Guess returns the layout of a table from its first records, most of which have width fields.
 //
-// Release 1.7.0 reads a header with only weak evidence as a row, so its scripts and models know the columns as column2 and
-// so on. Such a line stays a row if one of h.Keys relies on that.
+// A line that is a header by weak evidence alone stays a row if one of h.Keys is a name such as column2, which exists only
+// without a header. A stored model that has learned the table so then gets the same keys again.
 func Guess(all []rowdata.Record, width int, h Hints) Layout {
 	l := guessOnce(all, width, h)
 	if l.Header == 0 {

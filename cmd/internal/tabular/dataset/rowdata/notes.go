@@ -14,7 +14,7 @@ const (
 	Units          Remark = "skipped as units below the names of the columns"
 	Subheader      Remark = "skipped as a further row of the header"
 	ProbableHeader Remark = "is taken for the header. If it is a row, or if servers know the columns as column2 and so on, add --header no"
-	HeaderAsRow    Remark = "looks like a header, but is read as a row, because an option or an earlier model has names such as column2. For its names, add --header yes"
+	HeaderAsRow    Remark = "looks like a header, but is read as a row, because an option or the configuration has names such as column2. For its names, add --header yes"
 	Comment        Remark = "skipped as a comment"
 	HeaderAgain    Remark = "skipped, because it repeats the names of the columns"
 	Malformed      Remark = "skipped, because it is malformed"
