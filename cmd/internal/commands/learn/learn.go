@@ -297,10 +297,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	}
 
 	p, err := r.learn(ctx, existing)
-	if r.needsUncoveredEvents(err) {
-		return r.learn(ctx, existing)
-	}
-	return p, err
+	return p, r.explainTooFewLabels(err)
 }
 
 // informEncoding lets the texts of the model or the configuration decide how files are decoded.
@@ -358,7 +355,7 @@ func (r *run) openAccepted(input dataset.Options, first table.Ahead, accept func
 	}
 
 	if r.outcomes != nil {
-		input.Complete = r.outcomes.Completer(false)
+		input.Complete = r.outcomes.Completer(r.reading, r.files, input, false)
 	}
 	return table.OpenAccepted(r.reading, r.files, r.in, input, first, progress.Bars(r.diag), accept)
 }
@@ -438,18 +435,26 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if r.Tests != nil {
 		defer r.Tests.Close()
 	}
+	if err := r.checkOutcomes(); err != nil {
+		return nil, err
+	}
 	p := report.Begin(&r.Trainer, order, r.out, r.diag)
 	candidates, err := r.candidates(ctx, existing)
 	if err != nil {
 		return nil, err
 	}
 	best := candidates[0]
+	if r.addr == "" {
+		defer best.Model.Close()
+	}
+	if err := r.checkOutcomes(); err != nil { // for the rows beyond those that were read ahead
+		return nil, err
+	}
 	if p.Type == "anomaly" {
 		p.Warn(r.file, droppedPoints(ctx, best.Model)...)
 	}
 	p.Conclude(candidates)
 	if r.addr == "" {
-		defer best.Model.Close()
 		err = r.keep(ctx, p, best)
 	}
 	if r.addr != "" && examples.Supervised(p.Type) {
@@ -497,7 +502,7 @@ func (r *run) openTests() error {
 		input.Names = t.Names()
 	}
 	if r.outcomes != nil {
-		input.Complete = r.outcomes.Completer(true)
+		input.Complete = r.outcomes.Completer(r.reading, []string{r.test}, input, true)
 	}
 	tests, err := r.openTestFile(input)
 	if share, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {

@@ -72,26 +72,27 @@ func (r *run) readOutcomes(input dataset.Options) (err error) {
 	if r.outcomes, err = join.ReadFile(r.reading, r.join.WithNotations(r.reading, r.files, input), input); err != nil {
 		return fmt.Errorf("--outcomes: %w", err)
 	}
-	r.outcomes.Survey(r.reading, r.files, input)
 	return nil
 }
 
-// needsUncoveredEvents reports whether learning has failed for lack of the events that a join has left out. If so, it
-// warns and includes them from now on: release 1.5.0 wrote a model in this case, and scripts rely on getting one.
-func (r *run) needsUncoveredEvents(err error) bool {
-	tooFew := errors.Is(err, kafka.ErrNoRecords) || errors.Is(err, examples.ErrOneLabel) || errors.Is(err, examples.ErrNoLabels)
-	if !tooFew {
-		return false
+// explainTooFewLabels adds the cause to an error about too few labels, if a join has left out events.
+func (r *run) explainTooFewLabels(err error) error {
+	tooFew := errors.Is(err, examples.ErrOneLabel) || errors.Is(err, examples.ErrNoLabels)
+	switch {
+	case tooFew && r.outcomes != nil:
+		return errors.Join(err, r.outcomes.Uncovered())
+	case tooFew && r.topic != nil:
+		return errors.Join(err, r.topic.Uncovered())
 	}
+	return err
+}
 
-	r.join.IgnoreSilence = true
-	inFiles := r.outcomes != nil && r.outcomes.LeftOut() > 0
-	inTopic := r.topic != nil && r.topic.AssumeCoverage()
-	if !inFiles && !inTopic {
-		return false
+// checkOutcomes returns an error if events from a pipe have got labels that cannot be known.
+func (r *run) checkOutcomes() error {
+	if r.outcomes == nil {
+		return nil
 	}
-	display.Warn(r.diag, r.file, "labels may be wrong: the outcomes cover too few events for a model, so the others are learned, too")
-	return true
+	return r.outcomes.CheckPipes()
 }
 
 // reportOutcomes says how many events have had one.

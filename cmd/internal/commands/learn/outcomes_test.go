@@ -3,6 +3,7 @@ package learn
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -74,7 +75,8 @@ func TestJoinFiles(t *testing.T) {
 	}{
 		"clicks.csv --on id --within 10m --otherwise no":                {map[string]uint64{"yes": 25, "no": 175}, "25 other outcomes were late"},
 		"early.csv --on id --within 10m --otherwise no":                 {map[string]uint64{"yes": 25, "no": 175}, "25 are from before their events"},
-		"half.csv --on id --within 10m --otherwise no":                  {map[string]uint64{"yes": 100, "no": 100}, "no outcomes since 2026-05-31T13:39:00Z"},
+		"half.csv --on id --within 10m --otherwise no":                  {nil, "no outcomes since 2026-05-31T13:39:00Z"},
+		"half.csv --on id --within 10m --otherwise no --ignore-silence": {map[string]uint64{"yes": 100, "no": 100}, ""},
 		"cut.csv --on id --within 10m --otherwise no":                   {map[string]uint64{"yes": 45, "no": 44}, "111 events of such periods are left out"},
 		"cut.csv --on id --within 10m --otherwise no --ignore_silence":  {map[string]uint64{"yes": 50, "no": 150}, ""},
 		"ids.csv --on id --otherwise none":                              {map[string]uint64{"buy": 1, "cart": 1, "none": 198}, "2 joined, 0 early, 0 late, 1 repeated"},
@@ -103,8 +105,68 @@ func TestJoinFiles(t *testing.T) {
 	}
 }
 
-// Release 1.5.0 wrote a model, although only views with a click are certain.
-func TestTooFewCoveredEventsStillGiveAModel(t *testing.T) {
+// expectSilenceError checks that a command fails with the cause and the option, and writes no m.jubatus.
+func expectSilenceError(t *testing.T, args string) {
+	t.Helper()
+	code, _, stderr := execute("", strings.Fields(args)...)
+	_, message, _ := strings.Cut(stderr, "jubatus learn: ")
+	if code != 1 {
+		t.Errorf("code %d:\n%s", code, stderr)
+	}
+	expect(t, message, "has no outcomes since", "--ignore-silence")
+	if _, err := os.Stat("m.jubatus"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a model was written: %v", err)
+	}
+}
+
+// pipeOf returns the name of a pipe with a short text.
+func pipeOf(t *testing.T, text string) string {
+	t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.Close() })
+	defer w.Close()
+
+	if _, err := w.WriteString(text); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprint("/dev/fd/", r.Fd())
+}
+
+func TestSilenceOfFilesInventsNoLabels(t *testing.T) {
+	const options = " --out m --label clicked --on id --within 10m --otherwise no --outcomes "
+	log := func(from, to, step int) string {
+		return repeat("id,at,ad", (to-from)/step, func(i int) string {
+			minute := from + i*step
+			return fmt.Sprintf("%d,2026-05-31 %02d:%02d,a%d", minute, minute/60, minute%60, minute%7)
+		})
+	}
+	views, clicks := log(0, 200, 1), log(0, 100, 2)
+	folder(t, map[string]string{"views.csv": views, "clicks.csv": clicks, "all.csv": log(0, 100, 1), "early.csv": log(0, 40, 1), "late.csv": log(40, 200, 1)})
+
+	expectSilenceError(t, "views.csv"+options+"all.csv")
+	expectSilenceError(t, pipeOf(t, views)+options+"clicks.csv")
+	expectSilenceError(t, "early.csv --test "+pipeOf(t, log(40, 200, 1))+options+"clicks.csv")
+
+	for args, want := range map[string]int{
+		"views.csv" + options + pipeOf(t, clicks):                       89,
+		pipeOf(t, views) + " --ignore-silence" + options + "clicks.csv": 200,
+	} {
+		if got := resultOf(t, "", strings.Fields(args)...).Results[0].Learned.Examples; got != want {
+			t.Errorf("%s: %d examples, want %d", args, got, want)
+		}
+	}
+
+	tested := resultOf(t, "", strings.Fields("early.csv --test late.csv"+options+"clicks.csv")...).Results[0].Test.Examples
+	if tested != 49 {
+		t.Errorf("%d events were tested, want the 49 before the silence", tested)
+	}
+}
+
+// Only the views with a click are covered, which is too little for a model.
+func TestSilenceOfTopicInventsNoLabels(t *testing.T) {
 	folder(t, nil)
 	brokers := kafkatest.Start(t)
 	views, clicks := brokers.Topic(t, 1), brokers.Topic(t, 1)
@@ -117,10 +179,10 @@ func TestTooFewCoveredEventsStillGiveAModel(t *testing.T) {
 		topic.WriteRecords(t, records...)
 	}
 
-	code, _, stderr := execute("", strings.Fields(views.URL+" --out m --label clicked --on id --within 1m --otherwise no --outcomes "+clicks.Name)...)
-	if code != 0 || !strings.Contains(stderr, "the outcomes cover too few events") {
-		t.Fatalf("code %d:\n%s", code, stderr)
-	}
+	args := views.URL + " --out m --label clicked --on id --within 1m --otherwise no --outcomes " + clicks.Name
+	expectSilenceError(t, args)
+
+	resultOf(t, "", strings.Fields(args+" --ignore-silence")...)
 	labels, err := openClassifier(t, "m.jubatus").GetLabels(t.Context())
 	if err != nil || !maps.Equal(labels, map[string]uint64{"yes": 200, "no": 400}) {
 		t.Errorf("learned %v, %v", labels, err)

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,14 +17,15 @@ import (
 type Files struct {
 	options  Options
 	outcomes *store
-	timeline *timeline
-	time     string // The outcomes' column with times, or "".
-	ids      int    // The number of different ids among the outcomes.
+	piped    *timeline // Counts the events from pipes in the gaps between the outcomes.
+	time     string    // The outcomes' column with times, or "".
+	ids      int       // The number of different ids among the outcomes.
 	events   int
-	joined   int      // The events that had an outcome.
-	lacking  int      // The events without an id or a time.
-	leftOut  int      // The events whose windows reach into the silences.
-	silences []period // In order. Survey finds them.
+	joined   int     // The events that had an outcome.
+	lacking  int     // The events without an id or a time.
+	leftOut  int     // The events whose windows reach into silences.
+	silence  period  // The silence of the first such event.
+	share    float64 // The highest share of events with an outcome that a survey has found.
 	warnings []string
 }
 
@@ -52,7 +54,7 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 			return nil, fmt.Errorf("%s: %s: %w. %s", t.Name, t.Where(row.Line), err, columns(t.Reader))
 		}
 	}
-	f.timeline = timelineOf(f.outcomes, o.windowLength())
+	f.piped = timelineOf(f.outcomes, o.windowLength())
 
 	for _, note := range t.Notes() {
 		f.warnings = append(f.warnings, o.Outcomes+": "+note)
@@ -117,13 +119,29 @@ func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, oth
 	return candidates[0], nil
 }
 
-// Completer returns the function that labels the rows of one table of events. With labeled, a table whose first row has
-// a label stays as it is.
-func (f *Files) Completer(labeled bool) dataset.Completer {
+// eventTable is what is known about one table of events.
+type eventTable struct {
+	time     string   // The column with times, or "".
+	silences []period // The result of survey.
+	piped    bool     // Whether there may be silences that no survey could find.
+}
+
+// Completer returns the function that labels the rows of one table of events, which is in some files. input is how to read
+// them. With labeled, a table whose first row has a label stays as it is.
+func (f *Files) Completer(ctx context.Context, files []string, input dataset.Options, labeled bool) dataset.Completer {
+	var events eventTable
+	switch {
+	case f.options.Within == 0 || f.options.IgnoreSilence:
+	case rereadable(files...):
+		events.silences = f.survey(ctx, files, input)
+	default:
+		events.piped = true
+	}
+
 	var label dataset.Completer
 	return func(rows *dataset.Reader, row *dataset.Row) (err error) {
 		if label == nil {
-			if label, err = f.begin(rows, *row, labeled); err != nil {
+			if label, err = f.begin(rows, *row, events, labeled); err != nil {
 				return err
 			}
 		}
@@ -132,7 +150,7 @@ func (f *Files) Completer(labeled bool) dataset.Completer {
 }
 
 // begin is Completer, given the table's first row.
-func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (dataset.Completer, error) {
+func (f *Files) begin(rows *dataset.Reader, first dataset.Row, events eventTable, labeled bool) (dataset.Completer, error) {
 	o := f.options
 	if labeled && valueIn(rows, first, o.Label) != nil {
 		return func(*dataset.Reader, *dataset.Row) error { return nil }, nil
@@ -148,16 +166,17 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 	if err == nil && column == "" && o.Within > 0 {
 		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
 	}
-	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, column, !labeled) }, err
+	events.time = column
+	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, events) }, err
 }
 
-// complete labels an event whose time is in a column. One without an id or a time gets no label. Neither does a
-// surveyed one that the outcomes do not cover, even if it has an outcome, which would inflate their share.
-func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string, surveyed bool) error {
+// complete labels an event. One without an id or a time gets no label. Neither does one that the outcomes do not cover,
+// even if it has an outcome, which would inflate their share.
+func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, events eventTable) error {
 	o := f.options
 	f.events++
 	id, hasID := text(rows, *row, o.On.Event)
-	at, hasTime := o.EventTime(rows, *row, column)
+	at, hasTime := o.EventTime(rows, *row, events.time)
 	lacksTime := o.Within > 0 && !hasTime
 	if !hasID || lacksTime {
 		f.lacking++
@@ -168,12 +187,15 @@ func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string, 
 	window := period{distantPast, distantFuture}
 	if o.Within > 0 {
 		window.from, window.to = o.Window(at)
-		if surveyed && f.uncovered(window) {
+		if silence, found := firstOverlap(events.silences, window); found {
+			f.silence = cmp.Or(f.silence, silence)
 			f.leftOut++
 			_, err := o.removeLabel(rows, row)
 			return err
 		}
-		f.timeline.pass(window)
+		if events.piped {
+			f.piped.pass(window)
+		}
 	}
 	label, joined := f.outcomes.match(f.outcomes.key(id), window)
 	if !joined {
@@ -194,16 +216,11 @@ func (f *Files) Report() (summary string, warnings []string) {
 	if f.lacking > 0 {
 		warnings = append(warnings, fmt.Sprintf("events without an id or a time, which get no label: %s", display.Count(f.lacking)))
 	}
-	if f.joined == 0 {
+	if f.joined == 0 && f.leftOut == 0 {
 		warnings = append(warnings, o.Mismatch())
 	}
-	if f.leftOut > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s has no outcomes %s. %s events of such periods are left out; --ignore_silence learns them",
-			o.Outcomes, f.silences[0], display.Count(f.leftOut)))
-	}
-	if silences, events := f.timeline.silences(float64(f.joined) / float64(f.events)); events > 0 && !o.IgnoreSilence {
-		warnings = append(warnings, fmt.Sprintf("%s has no outcomes %s. %s events of such periods got the label %q, which may be wrong; remove them from the file",
-			o.Outcomes, silences[0], display.Count(events), o.Otherwise))
+	if err := f.Uncovered(); err != nil {
+		warnings = append(warnings, err.Error())
 	}
 
 	counts := f.outcomes.all

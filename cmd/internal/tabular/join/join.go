@@ -34,8 +34,6 @@ type Options struct {
 	Within time.Duration
 	// IgnoreSilence says that a period without any outcomes is no outage, so that its events get the label Otherwise.
 	IgnoreSilence bool
-	// PartlyRetained labels an event unless retention has deleted its whole window in all partitions that it has cut.
-	PartlyRetained bool
 	// Dates states the notations of the times.
 	Dates dates.Option
 

@@ -12,7 +12,7 @@ func (s *Stream) judgeSilence(window period, in Situation) Decision {
 	switch {
 	case s.silent:
 		d := Decision{Action: Hold}
-		d.Reason = fmt.Errorf("%s has no outcomes %s, although events continue. If these events really had none, add --ignore_silence", s.Outcomes, silence)
+		d.Reason = fmt.Errorf("%s has no outcomes %s, although events continue. If these events really had none, add --ignore-silence", s.Outcomes, silence)
 		if in.Now-silence.from < s.windowLength() {
 			// The next batch of outcomes may still be in time.
 			d.Action = Wait
@@ -23,7 +23,7 @@ func (s *Stream) judgeSilence(window period, in Situation) Decision {
 		return Decision{Action: Wait}
 	case found:
 		s.silence = silence
-		reason := fmt.Sprintf("%s has no outcomes %s, so this event's label is unknown; --ignore_silence learns such events", s.Outcomes, silence)
+		reason := fmt.Sprintf("%s has no outcomes %s, so this event's label is unknown; --ignore-silence learns such events", s.Outcomes, silence)
 		return Decision{Action: LeaveOut, Reason: LeftOutError(reason)}
 	}
 	return Decision{Action: Learn}

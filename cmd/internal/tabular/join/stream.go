@@ -2,7 +2,6 @@ package join
 
 import (
 	"fmt"
-	"slices"
 )
 
 // Capacity is the number of outcomes up to which a consumer reads ahead of the windows.
@@ -26,7 +25,6 @@ type Stream struct {
 
 	horizon  int64    // Earlier outcomes have been forgotten, or were never read.
 	cut      int64    // The latest time at which a partition begins that retention has cut.
-	firstCut int64    // The earliest such time.
 	disorder disorder // By how much deleted outcomes may have been later than a cut.
 	began    int64    // The turn of the first event.
 	counting *gapTest // The test that waits for SetOffsets.
@@ -72,7 +70,6 @@ func (s *Stream) Restart(e Event, horizon int64) {
 	s.silence = noPeriod
 	s.horizon = horizon
 	s.cut = distantPast
-	s.firstCut = distantFuture
 	s.began = e.Clock
 	s.crowded = s.capacity
 	s.forgetAt = distantPast
@@ -115,7 +112,6 @@ func (s *Stream) dateCut(p *partition) {
 	switch {
 	case len(p.first) > 0:
 		s.cut = max(s.cut, median(p.first))
-		s.firstCut = min(s.firstCut, slices.Min(p.first))
 	case !s.IgnoreSilence:
 		// The partition is empty, so nothing says how recent its outcomes were.
 		s.cut = max(s.cut, p.Fetched)
@@ -125,13 +121,8 @@ func (s *Stream) dateCut(p *partition) {
 // retained returns the time up to which retention may have deleted outcomes.
 func (s *Stream) retained() int64 { return s.cut + s.disorder.second }
 
-// expired reports whether retention has deleted too much of a window for its event to be labeled.
-func (s *Stream) expired(window period) bool {
-	if s.PartlyRetained {
-		return s.firstCut != distantFuture && window.to < s.firstCut
-	}
-	return window.from <= s.retained()
-}
+// expired reports whether retention may have deleted outcomes of a window, so that its event cannot be labeled.
+func (s *Stream) expired(window period) bool { return window.from <= s.retained() }
 
 // Advance adds the time of a partition's next record, whether or not that is a usable outcome.
 func (s *Stream) Advance(number int, at, now int64) {

@@ -2,21 +2,19 @@ package join
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"sort"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
-// Survey reads the files with the events in advance, to find the silences of the outcomes. Only all events together show whether
-// a gap is too long to be chance. Survey does nothing if a file cannot be read twice, and leaves errors to the second reading.
-func (f *Files) Survey(ctx context.Context, events []string, input dataset.Options) {
+// survey reads the files with the events in advance, and returns the silences of the outcomes in order. Only all events together
+// show whether a gap is too long to be chance. survey leaves errors to the second reading.
+func (f *Files) survey(ctx context.Context, events []string, input dataset.Options) []period {
 	o := f.options
-	if o.Within == 0 || o.IgnoreSilence || !rereadable(events...) || !rereadable(o.Outcomes) {
-		return
-	}
-
 	gaps := timelineOf(f.outcomes, o.windowLength())
 	var column string
 	var all, joined int
@@ -41,15 +39,19 @@ func (f *Files) Survey(ctx context.Context, events []string, input dataset.Optio
 
 	t, err := table.OpenAll(ctx, events, nil, input, table.Ahead{Bytes: 1}, nil)
 	if err != nil {
-		return
+		return nil
 	}
 	defer t.Close()
 	for _, err := range t.All {
 		if err != nil {
-			return
+			break
 		}
 	}
-	f.silences, _ = gaps.silences(float64(joined) / float64(max(all, 1)))
+
+	// A test may lie wholly in a silence, so the share of the learned events counts for it, too.
+	f.share = max(f.share, float64(joined)/float64(max(all, 1)))
+	silences, _ := gaps.silences(f.share)
+	return silences
 }
 
 // rereadable reports whether none of some names is that of a pipe.
@@ -64,11 +66,32 @@ func rereadable(names ...string) bool {
 	return true
 }
 
-// uncovered reports whether a window reaches into a silence.
-func (f *Files) uncovered(window period) bool {
-	i := sort.Search(len(f.silences), func(i int) bool { return f.silences[i].to >= window.from })
-	return i < len(f.silences) && f.silences[i].overlaps(window)
+// firstOverlap returns the first of some ordered silences that a window reaches into.
+func firstOverlap(silences []period, window period) (_ period, found bool) {
+	i := sort.Search(len(silences), func(i int) bool { return silences[i].to >= window.from })
+	if i == len(silences) {
+		return period{}, false
+	}
+	return silences[i], silences[i].overlaps(window)
 }
 
-// LeftOut returns how many events have got no label because of a silence.
-func (f *Files) LeftOut() int { return f.leftOut }
+// Uncovered returns why events have been left out because their outcomes could not be seen, or nil if none have.
+func (f *Files) Uncovered() error {
+	if f.leftOut == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has no outcomes %s. %s events of such periods are left out; --ignore-silence learns them",
+		f.options.Outcomes, f.silence, display.Count(f.leftOut))
+}
+
+// CheckPipes returns an error if the events that have come from a pipe so far show a silence. A pipe cannot be surveyed, so
+// these events have got the label Otherwise.
+func (f *Files) CheckPipes() error {
+	share := max(f.share, float64(f.joined)/float64(max(f.events, 1)))
+	silences, events := f.piped.silences(share)
+	if events == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has no outcomes %s, so the labels of %s events are unknown. To leave them out, read the events from a file "+
+		"instead of a pipe. If they really had no outcomes, add --ignore-silence", f.options.Outcomes, silences[0], display.Count(events))
+}

@@ -59,7 +59,7 @@ type Topic struct {
 	passUnlabeled       bool
 	join                join.Options
 
-	uncovered bool // Whether a table from Open has left out events whose outcomes could not be seen.
+	uncovered error // The result of Uncovered.
 
 	membersWait time.Duration // How long --since waits for an empty group. A killed member expires within it.
 	rivalsWait  time.Duration // How long another model's consumers get to leave the group.

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,23 +37,15 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 		return rows, err
 	}
 
-	modelStays := t.uncovered && t.learned != nil
+	modelStays := t.uncovered != nil && t.learned != nil
 	if s.continues() || modelStays {
 		return nil, ErrNothingNew
 	}
-	return nil, errors.Join(fmt.Errorf("%s %w", t.URL, ErrNoRecords), s.lastReason)
+	return nil, errors.Join(fmt.Errorf("%s has no records that can be read", t.URL), cmp.Or(t.uncovered, s.lastReason))
 }
 
-// ErrNoRecords is the error of Open if the table would have no rows.
-var ErrNoRecords = errors.New("has no records that can be read")
-
-// AssumeCoverage makes the next table include the events that the outcomes may not cover, as release 1.5.0 did. It reports
-// whether the last table has left out any events.
-func (t *Topic) AssumeCoverage() bool {
-	t.join.IgnoreSilence = true
-	t.join.PartlyRetained = true
-	return t.uncovered
-}
+// Uncovered returns why the table from Open has left out events whose outcomes could not be seen, or nil if it has not.
+func (t *Topic) Uncovered() error { return t.uncovered }
 
 // snapshot reads a topic up to the offsets at which it ended when the reading began. It joins no group and commits nothing.
 // No record overtakes a partition that cannot be read, so the order does not depend on the brokers' health.

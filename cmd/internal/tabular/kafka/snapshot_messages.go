@@ -120,8 +120,7 @@ func (s *snapshot) lacksOutcomes(waited time.Duration) bool {
 	if reason == nil {
 		return false
 	}
-	s.lastReason = reason
-	s.topic.uncovered = true
+	s.topic.uncovered = reason
 	s.log.Warn(fmt.Sprintf("the remaining events are left out: %v", reason))
 	return true
 }
@@ -131,7 +130,7 @@ func (s *snapshot) Reject(reason error) error {
 	s.latest.reject(reason)
 	s.lastReason = reason
 	if s.latest.leftOut() {
-		s.topic.uncovered = true
+		s.topic.uncovered = reason
 	}
 	s.unreported = append(s.unreported, s.latest)
 	if len(s.unreported) < maxBatch && len(s.latest.Value) < maxWrite {
@@ -158,7 +157,7 @@ func (s *snapshot) Close() error {
 	s.count()
 	if s.outcomes != nil && s.latest != nil {
 		s.log.Info(s.outcomes.Summary(int(s.counters.outcomes.Load()), int(s.counters.joined.Load())))
-		if s.counters.joined.Load() == 0 && !s.topic.uncovered {
+		if s.counters.joined.Load() == 0 && s.topic.uncovered == nil {
 			s.log.Warn(s.outcomes.Mismatch())
 		}
 	}
