@@ -53,8 +53,9 @@ def answers(table, encoding):
             return subprocess.run([os.environ["JUBATUS_PROGRAM"], *args], cwd=folder, check=True, capture_output=True)
 
         table.to_csv(folder + "/t.csv", index=False, encoding=encoding)
-        run("learn", "t.csv", "--label", "load")
-        found = {"predict": pd.read_csv(io.BytesIO(run("predict", "t.jubatus", "t.csv").stdout))["prediction"]}
+        run("learn", "t.csv", "--label", "load", "--encoding", encoding)
+        predicted = run("predict", "t.jubatus", "t.csv", "--encoding", encoding).stdout
+        found = {"predict": pd.read_csv(io.BytesIO(predicted))["prediction"]}
 
         with jubatus.local(folder + "/t.jubatus") as services:
             found["RPC"] = services.regression.estimate(X)

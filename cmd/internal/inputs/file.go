@@ -29,7 +29,7 @@ import (
 func FileFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, or for texts lines, fasttext or folders, if it is not recognized"},
-		&cli.StringFlag{Name: "encoding", Usage: "the `NAME` of the encoding of text files, such as shift_jis or windows-1250, if it is not recognized"},
+		&cli.StringFlag{Name: "encoding", Usage: "the `NAME` of the encoding of text files without a byte order mark, such as shift_jis or windows-1252 (default: utf-8)"},
 		&cli.StringFlag{Name: "sheet", Usage: "the `NAME` of the sheet of a workbook (default: the first one)"},
 		&cli.StringFlag{Name: "record", Usage: "the `PATH` of the row within each JSON object or Avro record, such as payload/after"},
 		&cli.BoolFlag{Name: "raw_types", Usage: "do not convert the decimals, dates and times of Kafka Connect and Debezium"},
@@ -67,8 +67,8 @@ func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 	if c.IsSet("missing") {
 		o.Missing = slices.DeleteFunc(append([]string{}, c.StringSlice("missing")...), func(mark string) bool { return mark == "" })
 	}
-	if o.Encoding, err = parseEncoding(c); err != nil {
-		return o, "", err
+	if o.Encoding, err = charset.Named(c.String("encoding")); err != nil {
+		return o, "", fmt.Errorf("--encoding: %w", err)
 	}
 	separator := strings.NewReplacer("tab", "\t", `\t`, "\t", "space", " ").Replace(c.String("separator"))
 	switch {
@@ -81,22 +81,6 @@ func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 		o.Format = cmp.Or(o.Format, dataset.CSV)
 	}
 	return o, c.String("decimal"), nil
-}
-
-// parseEncoding reads --encoding, and the options whose values occur in the file.
-func parseEncoding(c *cli.Context) (*charset.Encoding, error) {
-	e, err := charset.EncodingNamed(c.String("encoding"))
-	if err != nil {
-		return nil, fmt.Errorf("--encoding: %w", err)
-	}
-
-	for _, name := range []string{"label", "weight", "user", "item", "rating", "time", "on"} {
-		e.Given = append(e.Given, c.String(name))
-	}
-	for _, name := range []string{"text", "number", "ignore", "missing"} {
-		e.Given = append(e.Given, c.StringSlice(name)...)
-	}
-	return e, nil
 }
 
 // Interruptible returns a context that the first SIGINT or SIGTERM ends with ErrInterrupted. A second

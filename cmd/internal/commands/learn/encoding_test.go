@@ -1,51 +1,20 @@
 package learn
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
+	"golang.org/x/text/encoding/unicode"
 )
-
-func inShiftJIS(t *testing.T, text string) string {
-	t.Helper()
-	return inEncoding(t, japanese.ShiftJIS, text)
-}
-
-// A file is read in the way in which a model has learned it, wherever the model keeps the text.
-func TestModelDecidesEncoding(t *testing.T) {
-	const neighbors = `{"method": "cosine", "parameter": {"nearest_neighbor_num": 3, "local_sensitivity": 1.0},
-		"converter": {"string_rules": [{"key": "*", "type": "str", "sample_weight": "bin", "global_weight": "bin"}]}}`
-	for _, test := range []struct{ name, header, even, odd, args string }{
-		{"names", "商品,y", "p,a", "q,b", "--label y"},
-		{"labels", "x,y", "p,果物", "q,野菜", "--label y"},
-		{"categories", "x,y", "りんご,a", "にんじん,b", "--label y"},
-		{"words", "x,y", "赤い りんご を # 個,1.5", "長い にんじん を # 本,9.5", "--label y"},
-		{"neighbors", "x,y", "りんご,a", "にんじん,b", "--label y --config neighbors.json"},
-		{"users", "u,i", "山田,i#", "田中,i#", "--user u --item i"},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			text := repeat(test.header, 30, func(i int) string {
-				return strings.ReplaceAll([]string{test.even, test.odd}[i%2], "#", fmt.Sprint(i%17))
-			})
-			folder(t, map[string]string{"t.csv": inShiftJIS(t, text), "neighbors.json": neighbors})
-
-			for _, encoding := range []string{"shift_jis", "windows-1252"} {
-				resultOf(t, "", strings.Fields("t.csv --encoding "+encoding+" "+test.args)...)
-				want, _ := predicted(t, "", "t.jubatus", "t.csv", "--encoding", encoding)
-				got, warnings := predicted(t, "", "t.jubatus", "t.csv")
-				if !slices.EqualFunc(got, want, slices.Equal) || strings.Contains(warnings, "garbled") != (encoding == "windows-1252") {
-					t.Errorf("%s: %q, want %q\n%s", encoding, got[:2], want[:2], warnings)
-				}
-			}
-		})
-	}
-}
 
 func inEncoding(t *testing.T, e encoding.Encoding, text string) string {
 	t.Helper()
@@ -56,111 +25,148 @@ func inEncoding(t *testing.T, e encoding.Encoding, text string) string {
 	return raw
 }
 
-// A model of hashes has no text to show. It still gets a file as it has learned it, also if most hashes are in use.
-func TestHashesDecideEncoding(t *testing.T) {
-	converter := func(splitter, more string) string {
-		return `"converter": {"num_rules": [{"key": "*", "type": "num"}], "string_types": {"pair": {"method": "ngram", "char_num": "2"}},
-			"string_rules": [{"key": "*", "type": "` + splitter + `", "sample_weight": "bin", "global_weight": "bin"}]` + more + `}}`
-	}
-	const (
-		arow   = `{"method": "AROW", "parameter": {"regularization_weight": 1.0}, `
-		sparse = `, "hash_max_size": 100000`
-	)
-	for _, test := range []struct{ name, header, config, args string }{
-		{"categories", "word,x,y", arow + converter("str", sparse), "--label y"},
-		{"few hashes", "word,x,y", arow + converter("pair", `, "hash_max_size": 64`), "--label y"},
-		{"names", "商品,x,y", arow + converter("str", sparse), "--label y"},
-		{"regression", "word,x,y", `{"method": "PA1", "parameter": {"sensitivity": 0.1, "regularization_weight": 1.0}, ` + converter("str", sparse),
-			"--label y --type regression"},
-		{"voting neighbors", "word,x,y", `{"method": "NN", "parameter": {"method": "lsh", "parameter": {"hash_num": 64},
-			"nearest_neighbor_num": 3, "local_sensitivity": 1.0}, ` + converter("str", sparse), "--label y"},
-		{"neighbors", "word,x,y", `{"method": "lsh", "parameter": {"hash_num": 64}, ` + converter("str", sparse), "--type nearest_neighbor --id x"},
-		{"anomaly", "word,x,y", `{"method": "light_lof", "parameter": {"method": "euclid_lsh", "parameter": {"hash_num": 64},
-			"nearest_neighbor_num": 3, "reverse_nearest_neighbor_num": 10}, ` + converter("str", sparse), "--type anomaly"},
-	} {
-		for _, language := range []struct {
-			encoding    encoding.Encoding
-			guess, text string
-		}{
-			{japanese.ShiftJIS, "shift_jis", "りんご にんじん みかん だいこん ぶどう たまねぎ"},
-			{simplifiedchinese.GBK, "euc-jp", "方便 不满 快速 故障 放心 破损"},
-		} {
-			t.Run(test.name+"/"+language.guess, func(t *testing.T) {
-				words := strings.Fields(language.text)
-				text := repeat(test.header, 60, func(i int) string { return fmt.Sprintf("%s,0.%02d,%d", words[i%6], i*37%100, i%2*5) })
-				folder(t, map[string]string{"t.csv": inEncoding(t, language.encoding, text), "config.json": test.config})
+var utf16WithoutMark = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
 
-				for _, learned := range []string{language.guess, "windows-1252"} {
-					resultOf(t, "", strings.Fields("t.csv --config config.json --encoding "+learned+" "+test.args)...)
-					want, _ := predicted(t, "", "t.jubatus", "t.csv", "--encoding", learned)
-					got, warnings := predicted(t, "", "t.jubatus", "t.csv")
-					if !slices.EqualFunc(got, want, slices.Equal) {
-						t.Errorf("%s: %q, want %q\n%s", learned, got[:2], want[:2], warnings)
-					}
-				}
-			})
-		}
-	}
-}
-
-// The rows that decide are far behind the header.
-func TestHashesDecideLateEncoding(t *testing.T) {
-	const config = `{"method": "PA", "converter": {"hash_max_size": 100000,
-		"string_rules": [{"key": "*", "type": "str", "sample_weight": "bin", "global_weight": "bin"}]}}`
-	rows := inShiftJIS(t, strings.Repeat("りんご;a\nにんじん;b\n", 10))
-	folder(t, map[string]string{
-		"config.json": config,
-		"t.csv":       "word;y\n" + rows,
-		"late.csv":    "word;y\n" + strings.Repeat(strings.Repeat("plain ", 200)+";a\n", 2000) + rows,
-	})
-	resultOf(t, "", "t.csv", "--label", "y", "--config", "config.json", "--encoding", "windows-1252")
-
-	_, warnings := predicted(t, "", "t.jubatus", "late.csv")
-	expect(t, warnings, "is read as Windows-1252")
-}
-
-func TestWarningNamesChineseAndKorean(t *testing.T) {
-	for _, test := range []struct {
-		encoding    encoding.Encoding
-		even, odd   string
-		isAmbiguous bool
+func TestNamedEncoding(t *testing.T) {
+	for name, test := range map[string]struct {
+		encoding  encoding.Encoding
+		even, odd string
 	}{
-		{simplifiedchinese.GBK, "方便", "故障", true},
-		{korean.EUCKR, "사과", "당근", true},
-		{japanese.EUCJP, "りんご", "にんじん", false},
-		{japanese.ShiftJIS, "果物", "野菜", false},
+		"shift_jis":    {japanese.ShiftJIS, "果物", "野菜"},
+		"windows-1251": {charmap.Windows1251, "Москва", "Казань"},
+		"utf-16le":     {utf16WithoutMark, "Köln", "Nîmes"},
 	} {
-		folder(t, map[string]string{"t.csv": inEncoding(t, test.encoding, labeled(test.even, test.odd))})
-		warnings := strings.Join(resultOf(t, "", "t.csv", "--label", "y").Warnings, "\n")
-		if strings.Contains(warnings, "--encoding gbk, big5 or euc-kr") != test.isAmbiguous {
-			t.Errorf("%s: %s", test.even, warnings)
+		text := labeled(test.even, test.odd)
+		folder(t, map[string]string{"utf8.csv": text, "t.csv": inEncoding(t, test.encoding, text)})
+		resultOf(t, "", "utf8.csv", "--label", "y")
+		want, _ := predicted(t, "", "utf8.jubatus", "utf8.csv")
+
+		warnings := resultOf(t, "", "t.csv", "--label", "y", "--test", "t.csv", "--encoding", name).Warnings
+		got, _ := predicted(t, "", "t.jubatus", "t.csv", "--encoding", name)
+		if !slices.EqualFunc(got, want, slices.Equal) || len(warnings) > 0 {
+			t.Errorf("%s: %q, want %q; the warnings are %q", name, got[:2], want[:2], warnings)
 		}
 	}
 }
 
-func TestGarbledModelLearnsNewLabels(t *testing.T) {
-	folder(t, map[string]string{"a.csv": inShiftJIS(t, labeled("果物", "野菜")), "b.csv": inShiftJIS(t, labeled("飲料", "菓子"))})
-	resultOf(t, "", "a.csv", "--label", "y", "--encoding", "windows-1252")
+func TestInvalidTextSavesNothing(t *testing.T) {
+	rows := func(n int) string {
+		return repeat("id,x,y", n-1, func(i int) string { return fmt.Sprint(i, ",w", i%5, ",", i%2) })
+	}
+	folder(t, nil)
+	writeFiles(t, map[string]string{
+		"good.csv":       rows(40),
+		"bad.csv":        rows(40) + "1,caf\xe9,0\n",
+		"late.csv":       rows(20000) + "1,caf\xe9,0\n",
+		"undefined.csv":  rows(40) + "1,\x81\x8d,0\n",
+		"marked.csv":     "\ufeff" + rows(40) + "1,caf\xe9,0\n",
+		"wide.csv":       inEncoding(t, utf16WithoutMark, rows(40)),
+		"parts/0.csv":    rows(40),
+		"parts/1.csv":    rows(9) + "1,caf\xe9,0\n",
+		"latin/a/1.txt":  "some words",
+		"latin/b/2.txt":  "some words\nof a caf\xe9",
+		"wide/a/1.txt":   "some words",
+		"wide/b/2.txt":   inEncoding(t, utf16WithoutMark, "other words"),
+		"wide/c/3.txt":   "further words",
+		"accent/a/1.txt": "some words",
+		"accent/b/2.txt": inEncoding(t, utf16WithoutMark, "words of a café"),
+	})
+	resultOf(t, "", "good.csv", "--label", "y", "--out", "m")
+	model := fileText(t, "m.jubatus")
 
-	result := resultOf(t, "", "b.csv", "--label", "y", "--from", "a.jubatus")
-	expect(t, strings.Join(result.Warnings, "\n"), "seems to be in Shift-JIS, but is read as Windows-1252")
-}
-
-func TestOptionDecidesEncoding(t *testing.T) {
-	folder(t, map[string]string{"t.csv": inShiftJIS(t, strings.Replace(labeled("p", "q"), "y", "東京", 1))})
-	for label, want := range map[string]string{"東京": "read as Shift-JIS", "“Œ‹ž": "read as Windows-1252"} {
-		expect(t, strings.Join(resultOf(t, "", "t.csv", "--label", label).Warnings, "\n"), want)
+	const learn = "learn --label y --out m --bad-lines skip "
+	for args, want := range map[string]string{
+		learn + "bad.csv":                                            "bad.csv: line 41: ",
+		learn + "late.csv":                                           "late.csv: line 20001: ",
+		learn + "bad.csv --encoding shift_jis":                       "bad.csv: line 41: ",
+		learn + "undefined.csv --encoding windows-1252":              "undefined.csv: line 41: ",
+		learn + "marked.csv --encoding windows-1252":                 "marked.csv: line 41: ",
+		learn + "wide.csv":                                           "wide.csv: line 1: ",
+		learn + "bad.csv --from m.jubatus":                           "bad.csv: line 41: ",
+		learn + "good.csv bad.csv":                                   "bad.csv: line 41: ",
+		learn + "parts":                                              "parts/1.csv: line 10: ",
+		learn + "good.csv --test late.csv":                           "late.csv: line 20001: ",
+		learn + "good.csv --on id --otherwise 0 --outcomes late.csv": "late.csv: line 20001: ",
+		"learn --out m latin":                                        "latin/b/2.txt: line 2: ",
+		"learn --out m wide":                                         "wide/b/2.txt: line 1: ",
+		"learn --out m accent":                                       "accent/b/2.txt: line 1: ",
+		"predict m.jubatus late.csv":                                 "late.csv: line 20001: ",
+	} {
+		code, _, stderr := executeAny("", strings.Fields(args)...)
+		if code != 1 || fileText(t, "m.jubatus") != model {
+			t.Fatalf("%s: code %d, or the model was replaced\n%s", args, code, stderr)
+		}
+		expect(t, stderr, want, "--encoding", "shift_jis", "windows-1252")
 	}
 }
 
-// In Windows-1252, 男 is "’j".
-func TestModelKnowsAmbiguousValue(t *testing.T) {
-	folder(t, map[string]string{"t.csv": "x,y\n" + strings.Repeat("男,m\n女,f\n女,f\n", 10)})
-	resultOf(t, "", "t.csv", "--label", "y")
+// After other errors in a pipe, learn saves what it has learned.
+func TestInvalidTextInPipeSavesNothing(t *testing.T) {
+	folder(t, nil)
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := repeat("x,y", 20000, func(i int) string { return fmt.Sprint("w", i%5, ",", i%2) }) + "caf\xe9,0\n"
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	defer r.Close()
+	writing.Go(func() {
+		defer w.Close()
+		w.WriteString(text)
+	})
 
-	records, _ := predicted(t, inShiftJIS(t, "x\n男\n"), "t.jubatus", "-")
-	if got := records[1][:2]; !slices.Equal(got, []string{"男", "m"}) {
-		t.Errorf("the answer is %q", got)
+	code, _, stderr := execute("", fmt.Sprint("/dev/fd/", r.Fd()), "--label", "y", "--out", "m")
+	if _, err := os.Stat("m.jubatus"); code != 1 || !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("code %d, and the model has the error %v", code, err)
+	}
+	expect(t, stderr, "line 20002: ", "--encoding")
+}
+
+func TestNamesOfFoldersMustBeUTF8(t *testing.T) {
+	folder(t, nil)
+	writeFiles(t, map[string]string{"t/city=K%F6ln/0.csv": labeled("p", "q"), "t/city=Bonn/0.csv": labeled("p", "q")})
+	code, _, stderr := execute("", "t", "--label", "y")
+	if code != 1 {
+		t.Errorf("code %d", code)
+	}
+	expect(t, stderr, "city=K%F6ln/0.csv: ", "not valid UTF-8")
+}
+
+func TestBinaryFileBeforeTextsIsSkipped(t *testing.T) {
+	folder(t, nil)
+	for i := range 30 {
+		text, label := intent(i)
+		writeFiles(t, map[string]string{fmt.Sprint("mails/", label, "/", i): text})
+	}
+	writeFiles(t, map[string]string{"mails/alarm/0.png": "\x89PNG\r\n\x00\x00" + strings.Repeat("\xc1\xf7", 5000)})
+
+	p := resultOf(t, "", "mails", "--linear")
+	if p.Results[0].Learned.Examples != 30 {
+		t.Errorf("%+v", p)
+	}
+	expect(t, strings.Join(p.Warnings, "\n"), "0.png: skipped")
+}
+
+// In Shift-JIS, these words have bytes that Windows-1252 leaves undefined: 0x81, 0x8d, 0x8f, 0x90 and 0x9d.
+func TestModelOfGarbledText(t *testing.T) {
+	file := inEncoding(t, japanese.ShiftJIS, "商品,y\n"+strings.Repeat("コーヒー,高級\n紅茶と水と抔,普通\n", 20))
+	garbled, err := charmap.Windows1252.NewDecoder().String(file)
+	if err != nil || strings.Count(garbled, "\ufffd") < 100 {
+		t.Fatalf("the garbled text is %q, %v", garbled, err)
+	}
+	folder(t, map[string]string{"t.csv": file, "garbled.csv": garbled})
+	resultOf(t, "", "garbled.csv", "--label", "y")
+
+	want, _ := predicted(t, "", "garbled.jubatus", "garbled.csv")
+	got, _ := predicted(t, "", "garbled.jubatus", "t.csv", "--encoding", "windows-1252")
+	if !slices.EqualFunc(got, want, slices.Equal) {
+		t.Errorf("%q, want %q", got[:3], want[:3])
+	}
+
+	p := resultOf(t, "", strings.Fields("t.csv --label y --from garbled.jubatus --encoding windows-1252")...)
+	if learned := p.Results[0].Learned; learned.Examples != 40 || learned.Accuracy != 1 {
+		t.Errorf("the continued model has the result %+v", learned)
 	}
 }
 

@@ -25,7 +25,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -272,7 +271,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.known, err = r.knowledge(ctx, existing); err != nil {
 		return nil, err
 	}
-	r.informEncoding(ctx, existing)
+	if existing != nil {
+		r.input.Encoding = r.input.Encoding.ForStoredModel()
+	}
 	if r.input.Missing == nil && existing != nil {
 		r.input.Missing = r.known.Missing()
 	}
@@ -298,17 +299,6 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 
 	p, err := r.learn(ctx, existing)
 	return p, r.explainTooFewLabels(err)
-}
-
-// informEncoding lets the texts of the model or the configuration decide how files are decoded.
-func (r *run) informEncoding(ctx context.Context, existing *estimator.Model) {
-	e := cmp.Or(r.input.Encoding, &charset.Encoding{})
-	if existing != nil {
-		e.Model = existing.Vocabulary(ctx, r.known, r.from)
-	} else {
-		e.Given = append(e.Given, r.known.Texts()...)
-	}
-	r.input.Encoding = e
 }
 
 // checkZone checks --zone, and turns zones off if the model cannot get declarations.

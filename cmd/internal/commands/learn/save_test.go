@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
@@ -27,7 +25,6 @@ func learnAtOnce(t *testing.T, out func(shop string) string) {
 		r := &run{
 			Choices: examples.Choices{Label: shop}, files: []string{"-"}, prefix: out(shop), called: strings.Clone,
 			reading: t.Context(), in: strings.NewReader(rows), out: io.Discard, diag: io.Discard,
-			input: dataset.Options{Encoding: &charset.Encoding{}},
 		}
 		runs.Go(func() {
 			if _, err := r.run(t.Context(), connect.Server{}); err != nil {

@@ -76,7 +76,7 @@ func TestPredictAnswersLines(t *testing.T) {
 	}
 }
 
-// What earlier releases have accepted is read as before.
+// Input that is a valid table is read as one.
 func TestTextsThatAreValidTables(t *testing.T) {
 	learnIntents(t)
 	for _, test := range []struct{ text, first, option string }{
@@ -202,8 +202,8 @@ func TestLearnFolders(t *testing.T) {
 		root + "/.DS_Store":       "\x00",
 		root + "/alarm/empty":     "",
 		root + "/alarm/scan.pdf":  "%PDF-1.4\n" + strings.Repeat("stream", 20) + "\x00",
-		root + "/alarm/old/1.txt": "the alarm of the caf\xe9",
-		root + "/music/latin":     "the music of the caf\xe9",
+		root + "/alarm/old/1.txt": "the alarm of the café",
+		root + "/music/accent":    "the music of the café",
 		root + "/music/.draft":    "the weather",
 	})
 	if err := os.Symlink("..", root+"/music/loop"); err != nil {
@@ -217,7 +217,7 @@ func TestLearnFolders(t *testing.T) {
 		}
 
 		warnings := strings.Join(p.Warnings, "\n")
-		for _, want := range []string{"scan.pdf: skipped", ".draft", "loop", `old/1.txt gets "alarm"`, "Windows-1252"} {
+		for _, want := range []string{"scan.pdf: skipped", ".draft", "loop", `old/1.txt gets "alarm"`} {
 			if strings.Count(warnings, want) != 1 {
 				t.Errorf("%q: the warnings do not have %q once:\n%s", args, want, warnings)
 			}

@@ -38,7 +38,6 @@ func recommend(c *cli.Context, m *estimator.Model, open opener, input dataset.Op
 		return err
 	}
 	input.Names = []string{name}
-	input.Encoding.Given = append(input.Encoding.Given, name)
 	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
 

@@ -7,7 +7,7 @@
 //		row, err := r.Read() // io.EOF at the end
 //	}
 //
-// The encoding, the format, the separator and the line with the names of the columns follow from the content.
+// The format, the separator and the line with the names of the columns follow from the content.
 // A line that is left out or read in an unusual way gets a note, and an ambiguous one an error.
 // Rows are read one by one, so that a file may be larger than the memory, or a pipe without end.
 //
@@ -73,8 +73,8 @@ type Options struct {
 	Label   string   // the name that the user has given for the label's column; may be empty
 	Missing []string // the marks for missing values; nil for the usual ones
 
-	Encoding *charset.Encoding // chooses the charset of a text file; may be nil
-	Record   Record            // where JSON objects have their rows
+	Encoding charset.Encoding // of text files without a byte order mark
+	Record   Record           // where JSON objects have their rows
 
 	// Complete, unless it is nil, changes each row. Only OpenAll and OpenMessages use it.
 	Complete Completer
@@ -165,7 +165,7 @@ func open(in *textinput.Input, o Options) (*Reader, error) {
 	case o.Format.hasTexts():
 	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):
 		return nil, errNoEnvelope
-	case o.Format == Parquet || string(magic) == "PAR1" && lines.Binary():
+	case o.Format == Parquet || string(magic) == "PAR1" && hasZero(lines.Arrived()):
 		d.format = Parquet
 		return d, d.openParquet(in, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
@@ -180,22 +180,29 @@ func open(in *textinput.Input, o Options) (*Reader, error) {
 
 // openText starts to read a format with lines.
 func (d *Reader) openText(o Options) error {
-	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
-	parse := func(text string) charset.Sample { return sampleParser{text: text, file: d, options: o} }
-	if err := d.lines.DecodeAs(charset.File{Encoding: o.Encoding, Notes: &d.notes, Parse: parse}); err != nil {
-		return err
+	encoding := o.Encoding.OrMarked(d.lines.Magic())
+	var notText error
+	if !encoding.Wide() {
+		notText = checkZeros(d.lines.Arrived(), d.format)
 	}
-
+	d.lines.Decode(encoding)
 	d.lines.Eager = d.format.hasTexts()
 
 	start, err := d.lines.Sample(o.Skip)
-	switch {
-	case err != nil:
+	if errors.Is(err, charset.ErrInvalid) {
+		o.Fallback.examineInvalid(o)
+		return cmp.Or(notText, err) // Zero bytes say more about the cause.
+	}
+	if err != nil {
 		return err
+	}
+	if err := checkZeros(start, d.format); err != nil {
+		return err
+	}
+
+	switch {
 	case len(bytes.TrimSpace(start)) == 0:
 		return rowdata.ErrEmpty
-	case textinput.IsBinary(start):
-		return errBinary
 	case d.format == "":
 		d.format = guessFormat(o.Name, d.lines.Of(start))
 	}
@@ -209,7 +216,7 @@ func (d *Reader) openText(o Options) error {
 
 	switch d.format {
 	case Lines, FastText, Folders:
-		err = d.openTexts(start, o)
+		err = d.openTexts(o)
 	case CSV, TSV:
 		err = d.openDelimited(start, o)
 	case JSON:
@@ -275,9 +282,9 @@ func (d *Reader) Offset() int64 {
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
 func (d *Reader) Notes() []string {
 	if d.chain != nil {
-		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
+		return slices.Concat(d.general, d.chain.common.texts(), d.vectorNotes(), d.chain.notesSoFar())
 	}
-	return slices.Concat(d.lines.Decoder().Warnings(), d.general, d.vectorNotes(), d.notes.Texts())
+	return slices.Concat(d.general, d.vectorNotes(), d.notes.Texts())
 }
 
 // vectorNotes returns a note if the columns include the indices of Spark's sparse vectors.
@@ -296,5 +303,3 @@ func (d *Reader) vectorNotes() []string {
 func (d *Reader) AddNotes(notes []string) { d.general = append(d.general, notes...) }
 
 var errNoEnvelope = errors.New("--record is for JSON and Avro, which this file is not")
-
-var errBinary = errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")

@@ -123,7 +123,8 @@ func TestErrors(t *testing.T) {
 	const skip = ". --bad-lines skip leaves out such lines"
 	for _, test := range []struct{ name, text, want string }{
 		{"x.csv", " \n", "the file is empty"},
-		{"x.xls", "\xd0\xcf\x11\xe0\x00", "the file is not text; save spreadsheets as xlsx or CSV, and extract archives first"},
+		{"x.xls", "\xd0\xcf\x11\xe0\x00", "the file is not text; save spreadsheets as xlsx or CSV, and extract archives first. " +
+			"For UTF-16 without a byte order mark, add --encoding utf-16le or utf-16be"},
 		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", rowdata.MaxRecord/1000), "line 2: " + delimited.ErrOpenQuote.Error() + skip},
 		{"x.csv", "a,b\n1,x\n2,\"y\n3,z\n4,\"w\"\n", "line 3: " + delimited.ErrOpenQuote.Error() + skip},
 		{"x.csv", "a,b\n1,x\n\n2,y,z\n3,x\n", "line 4: there are 3 fields, but the table has 2 columns. A value with ',' needs quotes; --separator sets another separator" + skip},
@@ -139,7 +140,7 @@ func TestErrors(t *testing.T) {
 		{"x.vw", "1 a:2", `line 1: there is no | in "1 a:2"`},
 		{"x.vw", "1 |a:b c", `line 1: the scale of the namespace "a" is not a number: "b"`},
 		{"x.csv.gz", "\x1f\x8bx", "decompress: unexpected EOF"},
-		{"x.csv.gz", zipped("a,b\n1,2\n")[:20], "read: unexpected EOF"},
+		{"x.csv.gz", zipped("a,b\n1,2\n")[:20], "line 3: unexpected EOF"},
 	} {
 		if _, err := datasettest.Render(strings.NewReader(test.text), dataset.Options{Name: test.name}); err == nil || err.Error() != test.want {
 			t.Errorf("%s, %.20q: %v, want %s", test.name, test.text, err, test.want)

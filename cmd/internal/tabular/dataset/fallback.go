@@ -1,9 +1,11 @@
 package dataset
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/delimited"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
@@ -11,7 +13,7 @@ import (
 )
 
 // Fallback lets a command read its input as texts after refusing it as a table. Many files of texts are valid tables,
-// too, and releases up to 1.7.0 have read them so. Therefore texts are never the first guess.
+// too, and a table that is read as texts would lose its columns without an error. Therefore texts are never the first guess.
 //
 // A Fallback serves one table. Opening that records what it resembles.
 type Fallback struct {
@@ -40,7 +42,8 @@ func (f *Fallback) Format() Format {
 
 // Explain adds the option for the format that the input resembles to an error.
 func (f *Fallback) Explain(err error) error {
-	if f == nil || f.format == "" && !f.labeled {
+	resemblesTexts := f != nil && (f.format != "" || f.labeled)
+	if !resemblesTexts || errors.Is(err, charset.ErrInvalid) {
 		return err
 	}
 	return fmt.Errorf("%w\n%s", err, f.advice())
@@ -119,6 +122,14 @@ func (f *Fallback) examine(d *Reader, start []byte, o Options) {
 	f.names = o.Names
 	if f.Format() != "" && d.lines.Input().Recording() {
 		f.stream = d.lines.Input()
+	}
+}
+
+// examineInvalid is examine for a first file that cannot be decoded. Among folders of texts, it may be a binary file to skip.
+func (f *Fallback) examineInvalid(o Options) {
+	if f.applies(o) && f.labeled {
+		f.format = Folders
+		f.examined = true
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // This file lists the files of the format Folders, each of which is a text.
@@ -69,7 +68,7 @@ func (l *Listing) labelDocuments(o Options) error {
 		if err != nil {
 			return err
 		}
-		part.label = charset.ToUTF8(filepath.Base(path))
+		part.label = filepath.Base(path)
 		if filepath.Dir(part.Path) != folder && l.remarks == nil {
 			l.remarks = []string{fmt.Sprintf("files in deeper folders get the label of the first one, as %s gets %q", part.Path, part.label)}
 		}
@@ -102,10 +101,6 @@ func (n *commonNotes) add(kind, path, text string) {
 
 // take moves the notes of a file's reader here.
 func (n *commonNotes) take(path string, r *Reader) {
-	warnings, encoding := r.lines.Decoder().TakeWarnings()
-	for _, warning := range warnings {
-		n.add(encoding, path, warning)
-	}
 	for _, text := range r.general {
 		n.add(text, path, text)
 	}

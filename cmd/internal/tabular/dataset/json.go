@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -47,7 +46,7 @@ type objects struct {
 func (d *Reader) openJSON(start []byte, options Options) {
 	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields, record: options.Record}
 	byLine := o.lenient && d.lines.End() == '\n' && isJSONLines(start)
-	o.values = splitter{text: d.lines.Text(), decoder: d.lines.Decoder(), line: d.lines.Number() + 1, notes: &d.notes, byLine: byLine}
+	o.values = splitter{text: d.lines.Text(), line: d.lines.Number() + 1, notes: &d.notes, byLine: byLine}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
 }
 
@@ -77,7 +76,7 @@ func (o *objects) next() (Row, error) {
 func (o *objects) row() (row Row, err error) {
 	if len(o.pending) == 0 && o.started {
 		// Most lines are a valid object, which decoding alone shows.
-		if line := o.values.peekLine(); line != nil && o.values.decoder.MayPass(line) && o.decode(line) == nil {
+		if line := o.values.peekLine(); line != nil && o.decode(line) == nil {
 			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
 			o.line = o.values.line
 			return o.decoded()
@@ -116,9 +115,6 @@ func (o *objects) read() (err error) {
 	}
 	first := !o.started && !o.values.inArray
 	o.started = true
-	if decoder := o.values.decoder; !decoder.MayPass(one) || !utf8.Valid(one) {
-		one = []byte(decoder.Convert(string(one), o.line))
-	}
 	if !json.Valid(one) {
 		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}
 	}

@@ -3,6 +3,7 @@ package dataset
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -68,6 +69,8 @@ func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 	switch object = bytes.TrimSpace(m.Text); {
 	case len(object) > rowdata.MaxRecord:
 		return Row{}, nil, fmt.Errorf("the record has more than %d MB", rowdata.MaxRecord>>20)
+	case !utf8.Valid(object):
+		return Row{}, nil, cmp.Or(checkBinary(m.Text), errRecordEncoding)
 	case len(object) == 0 || o.decode(object) != nil:
 		if object, err = o.repair(m.Text); err != nil {
 			return Row{}, nil, err
@@ -83,10 +86,10 @@ func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 
 // repair decodes a message with the deviations from JSON that a file may have, such as NaN.
 func (o *objects) repair(text []byte) (object []byte, err error) {
-	if err := checkEncoding(text); err != nil {
+	if err := checkBinary(text); err != nil {
 		return nil, err
 	}
-	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(charset.Decoder), notes: new(rowdata.Notes)}, true
+	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), notes: new(rowdata.Notes)}, true
 	if c, err := o.values.skip(); err != nil || c != '{' || o.values.inArray {
 		return nil, errNoObject
 	}
@@ -102,8 +105,10 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 	return object, o.decode(object)
 }
 
-// checkEncoding returns an error for a message in a binary encoding.
-func checkEncoding(text []byte) error {
+var errRecordEncoding = fmt.Errorf("%w UTF-8, which records must be. --encoding applies only to files", charset.ErrInvalid)
+
+// checkBinary returns an error for a message in a binary encoding.
+func checkBinary(text []byte) error {
 	const advice = "; only JSON, and Avro with the prefix of a schema registry, can be read"
 	control := bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' })
 	switch {

@@ -13,7 +13,8 @@ var messageCases = map[string]string{
 	"{\n \"a\": 1\n}\n":                    "a=1",
 	"\xef\xbb\xbf" + `{"a": NaN, "b": 2}`:  "b=2",
 	`{"a": "NA"}`:                          "",
-	"{\"a\": \"caf\xe9\"}":                 "a=café",
+	"{\"a\": \"caf\xe9\"}":                 "error: the text is not valid UTF-8",
+	"{\"a\": \"\ufffd\"}":                  "a=\ufffd",
 	`{"rows": [{"a": 1}]}`:                 "rows[0]/a=1",
 	`{not json`:                            "error: not JSON",
 	`{"a": }`:                              "error: not JSON",
@@ -59,12 +60,13 @@ func TestRecordInEnvelope(t *testing.T) {
 	d := OpenMessages(nil, Options{Record: Record{Path: "payload/after"}})
 	for text, want := range map[string]string{
 		`{"schema": {"payload": [{"after": 1}]}, "payload": {"before": {"a": 0}, "after": {"a": "}", "b": {"c": 2}}}}`: "[a \"}\" b/c 2]",
-		`{"payload": {"after": {"a": NaN, "b": 1}}}`: "[a null b 1]",
-		`{"payload": {"after": null}}`:               ErrNoRow.Error(),
-		`{"payload": null}`:                          ErrNoRow.Error(),
-		`{"payload": {"after": 5}}`:                  "is not an object",
-		`{"after": {"a": 1}}`:                        `has no member "payload/after"`,
-		`{"payload": {"after": {"a": 1}}, "x": }`:    "not JSON",
+		`{"payload": {"after": {"a": NaN, "b": 1}}}`:                      "[a null b 1]",
+		"{\"source\": \"caf\xe9\", \"payload\": {\"after\": {\"a\": 1}}}": "not valid UTF-8",
+		`{"payload": {"after": null}}`:                                    ErrNoRow.Error(),
+		`{"payload": null}`:                                               ErrNoRow.Error(),
+		`{"payload": {"after": 5}}`:                                       "is not an object",
+		`{"after": {"a": 1}}`:                                             `has no member "payload/after"`,
+		`{"payload": {"after": {"a": 1}}, "x": }`:                         "not JSON",
 	} {
 		row, _, err := d.Parse(Message{Text: []byte(text)})
 		if got := fmt.Sprint(row.Fields, err); !strings.Contains(got, want) {

@@ -9,9 +9,9 @@ import (
 	"os"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -32,14 +32,12 @@ type chain struct {
 	line      int      // the Line of the latest row
 	read      int64    // the bytes of the earlier parts
 	remarks   []string // the notes about the earlier parts
-	encodings []string // the notes about their encodings, which must not displace the others
 
-	common commonNotes // replaces remarks and encodings for Folders
+	common commonNotes // replaces remarks for Folders
 }
 
 // OpenAll is like Open for several files. Unless there is an error, the caller must call the Closer after reading.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
-	o.Encoding = cmp.Or(o.Encoding, &charset.Encoding{})
 	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
@@ -50,6 +48,9 @@ func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, 
 		c.Close()
 		if errors.Is(err, io.EOF) {
 			err = rowdata.ErrEmpty
+			if len(c.common) > 0 { // Files of Folders have been skipped.
+				err = errBinary
+			}
 		}
 		return nil, nil, fmt.Errorf("%s: %w", parts[c.opened-1].Path, err)
 	}
@@ -66,7 +67,7 @@ func (c *chain) open() error {
 		path := c.parts[c.opened-1].Path
 		switch {
 		case errors.Is(err, errBinary) && c.options.Format == Folders:
-			c.common.add("binary", path, "skipped, because it is not text")
+			c.common.add("binary", path, "skipped, because it is not text. "+utf16Advice)
 		case !errors.Is(err, rowdata.ErrEmpty):
 			return err
 		case isParquet(path): // a Parquet file has a footer even without rows
@@ -82,13 +83,15 @@ func (c *chain) open() error {
 func (c *chain) openNext() (err error) {
 	if c.current != nil {
 		c.read, c.remarks = c.read+c.current.Offset(), c.notesSoFar()
-		c.encodings = c.encodingsSoFar()
 		c.Close()
 	}
 	part, o := &c.parts[c.opened], c.options
 	c.opened, c.current, c.columns, part.before = c.opened+1, nil, nil, c.line
 	if c.file, err = os.Open(part.Path); err != nil {
 		return err
+	}
+	if !part.hasValidNames() {
+		return errFolderName
 	}
 	o.Name = part.Path
 	if c.named {
@@ -115,6 +118,15 @@ func (c *chain) openNext() (err error) {
 		c.dropUnlearnedPartitions(part)
 	}
 	return c.compare(part.Path, r)
+}
+
+var errFolderName = errors.New("the name of a folder gives the file a label or a column, but is not valid UTF-8. " +
+	"Rename the folder; --encoding applies only to the contents of files")
+
+// hasValidNames reports whether the label and the partitions that a part gets from its path are valid UTF-8.
+func (p *Part) hasValidNames() bool {
+	invalid := func(x partition) bool { return !utf8.ValidString(x.column) || !utf8.ValidString(x.value) }
+	return utf8.ValidString(p.label) && !slices.ContainsFunc(p.partition, invalid)
 }
 
 // dropUnlearnedPartitions removes the partitions of a file without a header, except those that the model has learned with
@@ -246,26 +258,12 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 
 // notesSoFar returns the first notes about the parts that have been opened.
 func (c *chain) notesSoFar() []string {
-	if c.current == nil {
-		return c.withNotes(c.remarks, nil)
-	}
-	return c.withNotes(c.remarks, slices.Concat(c.current.general, c.current.notes.Texts()))
-}
-
-// encodingsSoFar is like notesSoFar for the notes about encodings.
-func (c *chain) encodingsSoFar() []string {
-	if c.current == nil {
-		return c.encodings
-	}
-	return c.withNotes(c.encodings, c.current.lines.Decoder().Warnings())
-}
-
-// withNotes returns the earlier notes, followed by the current part's with its path. It limits their number.
-func (c *chain) withNotes(earlier, current []string) []string {
 	const most = 20
-	all := slices.Clone(earlier)
-	for _, note := range current {
-		all = append(all, c.parts[c.opened-1].Path+": "+note)
+	all := slices.Clone(c.remarks)
+	if c.current != nil {
+		for _, note := range slices.Concat(c.current.general, c.current.notes.Texts()) {
+			all = append(all, c.parts[c.opened-1].Path+": "+note)
+		}
 	}
 	return all[:min(len(all), most)]
 }

@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
 // splitter finds the objects in a JSON text, without reading ahead. It does not check their syntax.
 type splitter struct {
 	text    *bufio.Reader
-	decoder *charset.Decoder
 	line    int
 	inArray bool
 	byLine  bool // an object ends with its line, so that reading can continue after a malformed one
@@ -66,7 +64,7 @@ func (s *splitter) next() (value []byte, line int, err error) {
 		case errors.Is(err, io.EOF):
 			return nil, line, errCutOff
 		case err != nil:
-			return nil, line, fmt.Errorf("read: %w", err)
+			return nil, s.line, err
 		case len(s.value) > rowdata.MaxRecord:
 			return nil, line, rowdata.ErrLong
 		case c == '\n' && quoted:
@@ -75,7 +73,7 @@ func (s *splitter) next() (value []byte, line int, err error) {
 		switch s.value = append(s.value, c); {
 		case quoted:
 			quoted = escaped || c != '"'
-			escaped = !escaped && c == '\\' && !s.decoder.EndsWithTrailByte(s.value)
+			escaped = !escaped && c == '\\'
 		case c == '"':
 			quoted = true
 		case c == '\n':
@@ -112,7 +110,7 @@ func (s *splitter) skipLine() error {
 		case errors.Is(err, io.EOF) || err == nil && next[0] == '\n':
 			return badRow{errNoObject, s.value}
 		case err != nil:
-			return fmt.Errorf("read: %w", err)
+			return err
 		}
 		c, _ := s.text.ReadByte() // which has arrived
 		s.value = append(s.value, c)

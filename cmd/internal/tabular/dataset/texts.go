@@ -1,7 +1,6 @@
 package dataset
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -19,7 +18,7 @@ const (
 )
 
 // openTexts starts to read Lines, FastText or a file of Folders.
-func (d *Reader) openTexts(start []byte, o Options) error {
+func (d *Reader) openTexts(o Options) error {
 	names := []string{cmp.Or(o.TextName, "text")}
 	if d.format.Labeled() {
 		names = append(names, cmp.Or(o.LabelName, "label"))
@@ -30,7 +29,7 @@ func (d *Reader) openTexts(start []byte, o Options) error {
 	}
 
 	if d.format == Folders {
-		return d.openDocument(start, o)
+		return d.openDocument(o)
 	}
 	d.next = func() (Row, error) { return d.nextText(o) }
 	return nil
@@ -80,14 +79,10 @@ func (d *Reader) textRow(line int, text, label string, o Options) Row {
 const maxDocument = 1 << 20
 
 // openDocument reads a file that is one row.
-func (d *Reader) openDocument(start []byte, o Options) error {
-	if bytes.IndexByte(start, 0) >= 0 { // Compressed formats, such as PDF, have too few zeros for textinput.IsBinary.
-		return errBinary
-	}
-
+func (d *Reader) openDocument(o Options) error {
 	content, err := io.ReadAll(io.LimitReader(d.lines.Text(), maxDocument+1))
 	if err != nil {
-		return fmt.Errorf("read: %w", err)
+		return d.lines.ErrorAfter(content, err)
 	}
 	if len(content) > maxDocument {
 		content = withoutLastRune(content)
@@ -96,10 +91,8 @@ func (d *Reader) openDocument(start []byte, o Options) error {
 
 	var text strings.Builder
 	text.Grow(len(content))
-	number := d.lines.Number()
 	for line := range strings.SplitSeq(string(content), string(d.lines.End())) {
-		number++
-		text.WriteString(d.lines.Decoder().Convert(strings.Trim(line, "\r\n"), number))
+		text.WriteString(strings.Trim(line, "\r\n"))
 		text.WriteByte('\n')
 	}
 

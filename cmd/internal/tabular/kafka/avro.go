@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/big"
 	"time"
+	"unicode/utf8"
 
 	"github.com/twmb/avro"
 )
@@ -25,7 +26,33 @@ func avroToJSON(schema *avro.Schema, body []byte) ([]byte, error) {
 	if _, isObject := decoded.(map[string]any); !isObject {
 		return nil, errors.New("it is a single value, not a record with fields")
 	}
+	if !hasValidTexts(decoded) { // json.Marshal would replace the invalid bytes.
+		return nil, errAvroText
+	}
 	return json.Marshal(plainValue(decoded))
+}
+
+var errAvroText = errors.New("a string is not valid UTF-8")
+
+// hasValidTexts reports whether all strings and keys in a decoded value are valid UTF-8.
+func hasValidTexts(value any) bool {
+	switch v := value.(type) {
+	case string:
+		return utf8.ValidString(v)
+	case map[string]any:
+		for name, member := range v {
+			if !utf8.ValidString(name) || !hasValidTexts(member) {
+				return false
+			}
+		}
+	case []any:
+		for _, element := range v {
+			if !hasValidTexts(element) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // plainValue replaces the decoded values for which encoding/json has no suitable form. A number that is not finite is missing.

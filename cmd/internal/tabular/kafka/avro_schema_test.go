@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"encoding/json"
+	"errors"
 	"testing"
 )
 
@@ -42,6 +43,18 @@ func TestSchemaIsOnlyUsedToDecode(t *testing.T) {
 	}
 	if got, err := decodeWithFields(`{"name": "x", "type": "Unknown"}`, ""); err == nil {
 		t.Errorf("an unknown type gives %s", got)
+	}
+}
+
+func TestAvroStringsMustBeUTF8(t *testing.T) {
+	for kind, body := range map[string]string{
+		`"string"`:                             "\x02\xe9",
+		`{"type": "array", "items": "string"}`: "\x02\x02\xe9\x00",
+		`{"type": "map", "values": "int"}`:     "\x02\x02\xe9\x02\x00",
+	} {
+		if got, err := decodeWithFields(`{"name": "x", "type": `+kind+`}`, body); !errors.Is(err, errAvroText) {
+			t.Errorf("%s: got %s, %v", kind, got, err)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // Table is a file with rows. The first ones have been read, and the others are read when they are needed.
@@ -248,9 +249,13 @@ func (a Ahead) cost(t *Table, row dataset.Row, packed packedRow) int {
 	return n
 }
 
-// endsEarly reports whether the rows before an error of Read are to be used all the same.
+// endsEarly reports whether the rows before an error of Read are to be used all the same. Those before invalid text are not,
+// because they may have been read in the wrong encoding.
 func (t *Table) endsEarly(err error) bool {
-	return err != nil && !errors.Is(err, io.EOF) && (t.Pipe() || errors.Is(err, ErrInterrupted))
+	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, charset.ErrInvalid) {
+		return false
+	}
+	return t.Pipe() || errors.Is(err, ErrInterrupted)
 }
 
 // Explain adds to an error what can explain it: the notes of the reader, and why the rows have ended early.

@@ -14,7 +14,7 @@ import (
 
 // Lazy rows have the values, the notes and the errors of others.
 func TestLazyRows(t *testing.T) {
-	fields := rapid.SampledFrom([]string{"", " ", "a", "b", "1", " -2.5", "NA", "null", "nulls", "#", "é\u00a0", "-999", `"x,y"`, `"`, "\xe9", "-", strings.Repeat("w", 61)})
+	fields := rapid.SampledFrom([]string{"", " ", "a", "b", "1", " -2.5", "NA", "null", "nulls", "#", "é\u00a0", "-999", `"x,y"`, `"`, "é", "-", strings.Repeat("w", 61)})
 	plain := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		width, separator := rapid.IntRange(1, 12).Draw(rt, "width"), rapid.SampledFrom([]string{",", ";", "\t"}).Draw(rt, "separator")

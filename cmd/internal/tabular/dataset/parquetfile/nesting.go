@@ -7,8 +7,6 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
-
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 )
 
 // nesting gives the values in a column of a Parquet file the names that they have in JSON, such as
@@ -32,7 +30,7 @@ type mapKeys map[string]string
 func nestings(root *parquet.Column) iter.Seq2[*parquet.Column, nesting] {
 	return func(yield func(*parquet.Column, nesting) bool) {
 		for _, c := range root.Columns() {
-			if !(nesting{parts: []string{""}}).field(c, charset.ToUTF8(c.Name()), yield) {
+			if !(nesting{parts: []string{""}}).field(c, c.Name(), yield) {
 				return
 			}
 		}
@@ -65,7 +63,7 @@ func (n nesting) field(c *parquet.Column, suffix string, yield func(*parquet.Col
 	}
 	n.vector = n.vector || isVector(c)
 	for _, child := range c.Columns() {
-		if !n.field(child, "/"+charset.ToUTF8(child.Name()), yield) {
+		if !n.field(child, "/"+child.Name(), yield) {
 			return false
 		}
 	}

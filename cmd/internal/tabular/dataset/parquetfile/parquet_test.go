@@ -245,3 +245,14 @@ func TestWideDeltasOfDuckDB(t *testing.T) {
 		}
 	}
 }
+
+func TestNameMustBeUTF8(t *testing.T) {
+	var b bytes.Buffer
+	w := parquet.NewWriter(&b, parquet.NewSchema("t", parquet.Group{"shop": parquet.Group{"caf\xe9": parquet.Int(32)}}))
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := datasettest.Render(bytes.NewReader(b.Bytes()), dataset.Options{}); err == nil || !strings.Contains(err.Error(), "not valid UTF-8") {
+		t.Errorf("the error is %v", err)
+	}
+}

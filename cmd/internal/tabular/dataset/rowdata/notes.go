@@ -24,7 +24,6 @@ const (
 	Importance     Remark = "has an importance weight, which is ignored"
 	SeveralLabels  Remark = "has several labels, of which only the first counts"
 	BinaryValue    Remark = "has bytes that are no text, which count as missing"
-	Undecodable    Remark = "has bytes that are no characters in the encoding, and have been replaced; see --encoding"
 	EmptyEnd       Remark = "skipped with all that follows, because there are no more values"
 	Totals         Remark = "skipped as the totals of a table"
 	NoResult       Remark = "has a formula without a stored result, which counts as missing; recalculate and save the workbook in a spreadsheet program"

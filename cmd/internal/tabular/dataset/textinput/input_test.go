@@ -13,6 +13,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/charset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/datasettest"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/textinput"
 )
@@ -88,5 +89,64 @@ func TestZstd(t *testing.T) {
 	const gigabyteWindow = "\x28\xb5\x2f\xfd\x00\xa0\x01\x00\x00"
 	if _, err := datasettest.Render(strings.NewReader(gigabyteWindow), dataset.Options{}); !errors.Is(err, zstd.ErrWindowSizeExceeded) {
 		t.Errorf("a large window: %v", err)
+	}
+}
+
+// The decoder takes a few kilobytes at a time. The rest has arrived all the same, although the pipe is empty.
+func TestPipeWithUndecodedLines(t *testing.T) {
+	t.Parallel()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	defer w.Close()
+
+	const count = 1500
+	text := strings.Repeat("東京,1\n", count)
+	io.WriteString(w, text)
+	lines, err := textinput.Open(textinput.NewInput(t.Context(), r))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines.Decode(charset.Encoding{})
+	if got := lines.Upcoming(); got != text {
+		t.Fatalf("%d bytes are upcoming, want %d", len(got), len(text))
+	}
+
+	for range 2 {
+		for i := range count {
+			if !lines.Await(0) {
+				t.Fatalf("line %d has not arrived", i+1)
+			}
+			if line, err := lines.Read(); line != "東京,1" || err != nil {
+				t.Fatalf("%q, %v", line, err)
+			}
+		}
+		io.WriteString(w, text)
+	}
+}
+
+func TestPipeThatPausesWithinACharacter(t *testing.T) {
+	t.Parallel()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	defer w.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	io.WriteString(w, "a\n")
+	d, err := dataset.Open(ctx, r, dataset.Options{Format: dataset.Lines})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct{ want, next string }{{"a", "東京\n\xe5"}, {"東京", "\xa4\xa7\n"}, {"大", ""}} {
+		if row, err := d.Read(); err != nil || row.Values[0].Text != step.want {
+			t.Fatalf("%v, %v, want %s", row, err, step.want)
+		}
+		io.WriteString(w, step.next)
 	}
 }

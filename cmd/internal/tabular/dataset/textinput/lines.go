@@ -30,7 +30,7 @@ type Lines struct {
 	again  []string        // lines to read once more, the next one last
 	block  strings.Builder // has the latest lines, which saves an allocation for each
 
-	decoder charset.Decoder
+	undecoded *bufio.Reader // the source of text, once Decode has been called; otherwise nil
 
 	// Eager is set if the sample needs only one line, and no pause. A program may await the answer to a text before it writes
 	// another one to the pipe.
@@ -55,9 +55,6 @@ func (l *Lines) Input() *Input { return l.input }
 // Text returns the rest of the decompressed file, for a format that is not read line by line.
 func (l *Lines) Text() *bufio.Reader { return l.text }
 
-// Decoder returns the decoder that converts the lines.
-func (l *Lines) Decoder() *charset.Decoder { return &l.decoder }
-
 // End returns the byte that ends each line.
 func (l *Lines) End() byte { return l.end }
 
@@ -70,14 +67,14 @@ func (l *Lines) Magic() []byte { return peekMagic(l.text) }
 // Of returns a separate reader for start, which is a result of Sample. Reading it does not affect l.
 func (l *Lines) Of(start []byte) *Lines {
 	text := bufio.NewReaderSize(bytes.NewReader(start), len(start))
-	return &Lines{input: &Input{}, text: text, end: l.end, number: l.number, decoder: l.decoder.ForSample()}
+	return &Lines{input: &Input{}, text: text, end: l.end, number: l.number}
 }
 
 // Sample skips some lines, and returns up to SampleSize of the following bytes without reading them. The result ends with
 // a complete line, unless its first line is too long for that.
 func (l *Lines) Sample(skip int) ([]byte, error) {
 	start, err := l.peek(2 + skip)
-	if breaks := bytes.Count(start, []byte("\n")); bytes.Count(start, []byte("\r")) > 2*breaks {
+	if endsWithReturns(start) {
 		l.end = '\r'
 	}
 	for ; skip > 0 && (err == nil || errors.Is(err, io.EOF)); skip-- {
@@ -89,7 +86,6 @@ func (l *Lines) Sample(skip int) ([]byte, error) {
 			return nil, err
 		}
 	}
-	l.decoder.Examine("", start, errors.Is(err, io.EOF))
 	if errors.Is(err, io.EOF) {
 		return start, nil
 	}
@@ -104,7 +100,7 @@ func (l *Lines) Sample(skip int) ([]byte, error) {
 func (l *Lines) peek(some int) ([]byte, error) {
 	var end time.Time
 	for {
-		start, _ := l.text.Peek(l.text.Buffered())
+		start := l.Arrived()
 		breaks := max(bytes.Count(start, []byte("\n")), bytes.Count(start, []byte("\r")))
 		if l.Eager && l.input.pipe != nil && hasFilledLine(start) {
 			return start, nil
@@ -121,9 +117,23 @@ func (l *Lines) peek(some int) ([]byte, error) {
 		if start, err := l.text.Peek(len(start) + 1); errors.Is(err, io.EOF) {
 			return start, err
 		} else if err != nil {
-			return nil, fmt.Errorf("read: %w", err)
+			return nil, l.ErrorAfter(start, err)
 		}
 	}
+}
+
+// ErrorAfter adds the number of the line to an error of reading. text is what has come between the last line and the error.
+func (l *Lines) ErrorAfter(text []byte, err error) error {
+	end := l.end
+	if endsWithReturns(text) {
+		end = '\r'
+	}
+	return rowdata.AtLine(l.number+1+bytes.Count(text, []byte{end}), err)
+}
+
+// endsWithReturns reports whether most lines of a text end with a carriage return alone.
+func endsWithReturns(text []byte) bool {
+	return bytes.Count(text, []byte("\r")) > 2*bytes.Count(text, []byte("\n"))
 }
 
 // hasFilledLine reports whether a text has a complete line that is not blank.
@@ -132,22 +142,22 @@ func hasFilledLine(text []byte) bool {
 	return len(bytes.TrimSpace(complete)) > 0
 }
 
-// Binary reports whether the bytes that have arrived include a zero byte.
-func (l *Lines) Binary() bool {
+// Arrived returns the bytes that are in the buffer, without reading them. They are valid until the next read.
+func (l *Lines) Arrived() []byte {
 	start, _ := l.text.Peek(l.text.Buffered())
-	return bytes.IndexByte(start, 0) >= 0
-}
-
-// IsBinary reports whether a sample has too many zero bytes for a text. Some exports leave a few in their values.
-func IsBinary(start []byte) bool {
-	first, _, _ := bytes.Cut(start, []byte("\n"))
-	return bytes.IndexByte(first, 0) >= 0 || 20*bytes.Count(start, []byte{0}) > len(start)
+	return start
 }
 
 // arrives reports whether more bytes arrive before the time end.
 func (l *Lines) arrives(end time.Time) bool {
-	return time.Now().Before(end) && l.input.ready(time.Until(end))
+	return time.Now().Before(end) && l.ready(time.Until(end))
 }
+
+// ready waits until there are bytes to add to the buffer, and reports whether that has happened within the limit.
+func (l *Lines) ready(limit time.Duration) bool { return l.hasUndecoded() || l.input.ready(limit) }
+
+// hasUndecoded reports whether bytes have arrived that the decoder has not taken yet. It takes only a few kilobytes at a time.
+func (l *Lines) hasUndecoded() bool { return l.undecoded != nil && l.undecoded.Buffered() > 0 }
 
 // Await waits until another line has arrived or the input has ended, and reports whether that has happened within the
 // limit.
@@ -156,11 +166,11 @@ func (l *Lines) Await(limit time.Duration) bool {
 		return true
 	}
 	for end := time.Now().Add(limit); ; {
-		text, _ := l.text.Peek(l.text.Buffered())
+		text := l.Arrived()
 		if len(text) == SampleSize || bytes.IndexByte(bytes.TrimLeft(text, rowdata.Separators+"\r\n"), l.end) >= 0 {
 			return true
 		}
-		if !l.input.ready(time.Until(end)) {
+		if !l.ready(time.Until(end)) {
 			return false
 		}
 		if _, err := l.text.Peek(len(text) + 1); err != nil { // the next read returns the error again
@@ -188,7 +198,7 @@ func (l *Lines) Read() (string, error) {
 		line = append(long, line...)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		return "", fmt.Errorf("read line %d: %w", l.number+1, err)
+		return "", rowdata.AtLine(l.number+1, err)
 	}
 	if len(line) == 0 {
 		return "", io.EOF
@@ -203,8 +213,7 @@ func (l *Lines) Read() (string, error) {
 	}
 	l.block.Write(line)
 	// A byte order mark remains where files were joined.
-	text := strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")
-	return l.decoder.Convert(text, l.number), nil
+	return strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff"), nil
 }
 
 // Upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
@@ -218,25 +227,23 @@ func (l *Lines) Upcoming() string {
 	if !complete {
 		text = text[:bytes.LastIndexByte(text, l.end)+1]
 	}
-	if !l.decoder.HasASCIITrailBytes() {
-		b.Write(text)
-		return b.String()
-	}
-	for line := range strings.SplitAfterSeq(string(text), string(l.end)) {
-		b.WriteString(l.decoder.Apply(line))
-	}
+	b.Write(text)
 	return b.String()
 }
 
 // ahead returns the next bytes that fit into the buffer, without reading them or waiting for a pipe.
 // complete is whether the file ends with them.
 func (l *Lines) ahead() (text []byte, complete bool) {
-	size := l.text.Size()
-	if l.input.pipe != nil {
-		size = l.text.Buffered()
+	for {
+		text = l.Arrived()
+		mayWait := l.input.pipe != nil && !l.hasUndecoded()
+		if mayWait || len(text) == l.text.Size() {
+			return text, false
+		}
+		if text, err := l.text.Peek(len(text) + 1); err != nil { // errors come back with the next read
+			return text, errors.Is(err, io.EOF)
+		}
 	}
-	text, err := l.text.Peek(size) // errors come back with the next read
-	return text, errors.Is(err, io.EOF)
 }
 
 // Unread puts back the lines that were read last, so that Read returns them again.
@@ -247,10 +254,8 @@ func (l *Lines) Unread(all []string) {
 	l.number -= len(all)
 }
 
-// DecodeAs gives the lines the decoder of their file, and removes a byte order mark.
-func (l *Lines) DecodeAs(f charset.File) (err error) {
-	f.Ahead = l.ahead
-	l.decoder = charset.NewDecoder(f)
-	l.text, err = l.decoder.Transcode(l.text, peekMagic(l.text))
-	return err
+// Decode converts the text from an encoding to UTF-8. It must be called before the first read.
+func (l *Lines) Decode(e charset.Encoding) {
+	l.undecoded = l.text
+	l.text = bufio.NewReaderSize(e.NewReader(l.undecoded), SampleSize)
 }

@@ -1,0 +1,65 @@
+package charset
+
+import (
+	"bytes"
+	"errors"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
+)
+
+// replacement is what the decoders of x/text write for invalid bytes. They have no option to fail instead.
+const replacement = "\ufffd"
+
+// strict is a decoder that fails where it would write a replacement.
+type strict struct {
+	transform.Transformer
+
+	// genuine is the character U+FFFD in the encoding, or nil if that lacks it. Only UTF-16, UTF-32 and GB 18030 have it, whose
+	// decoders keep no state between characters.
+	genuine []byte
+}
+
+// Transform implements transform.Transformer.
+func (s strict) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	nDst, nSrc, err = s.Transformer.Transform(dst, src, atEOF)
+
+	for written, read := 0, 0; ; {
+		valid := bytes.Index(dst[written:nDst], []byte(replacement))
+		if valid < 0 {
+			return nDst, nSrc, err
+		}
+		if s.genuine == nil {
+			return valid, 0, encoding.ErrInvalidUTF8
+		}
+
+		// With room for only the text before the character, the decoder stops at its bytes.
+		_, before, _ := s.Transformer.Transform(dst[written:written+valid], src[read:], atEOF)
+		written += valid
+		read += before
+		if !bytes.HasPrefix(src[read:], s.genuine) {
+			return written, read, encoding.ErrInvalidUTF8
+		}
+		written += len(replacement)
+		read += len(s.genuine)
+	}
+}
+
+// stream adapts a decoder to a transform.Reader.
+type stream struct {
+	transform.Transformer
+	encoding Encoding
+}
+
+// Transform implements transform.Transformer.
+func (s stream) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	nDst, nSrc, err = s.Transformer.Transform(dst, src, atEOF)
+	switch {
+	case errors.Is(err, encoding.ErrInvalidUTF8):
+		err = s.encoding.invalid()
+	case errors.Is(err, transform.ErrShortSrc) && nDst > 0:
+		// The reader would hold back this text until the rest of the next character has come through a pipe.
+		err = transform.ErrShortDst
+	}
+	return nDst, nSrc, err
+}
