@@ -41,23 +41,12 @@ class Owner(unittest.TestCase):
             self.assertEqual(services.stat.sum("x"), 100)
         self.assertRaises(ProcessLookupError, os.kill, server, 0)
 
-    def test_stop_is_like_a_finalizer(self):
-        program = jubatus.program.Program("stat", CONFIG)
-        stop = program.stop
-        self.assertEqual((stop.alive, stop.atexit, stop.peek()[0]), (True, True, program))
-
-        stop()
-        self.assertEqual((stop.alive, stop.atexit, stop.peek(), stop.detach()), (False, False, None, None))
-
-    def test_the_caller_ends_a_detached_server(self):
+    def test_stop_ends_the_server(self):
         program = jubatus.program.Program("stat", CONFIG)
         with jubatus.connect(str(program.address), timeout=0) as connection:
-            _, end, args, kwargs = program.stop.detach()
-            program.stop()
-            self.assertFalse(program.stop.alive)
             server = pid(connection.stat)
 
-        end(*args, **kwargs)
+        program.stop()
         self.assertRaises(ProcessLookupError, os.kill, server, 0)
 
     def test_a_signal_handler_can_call_while_its_thread_waits(self):
@@ -113,17 +102,16 @@ class Owner(unittest.TestCase):
         output = subprocess.check_output([sys.executable, "-c", code], stderr=subprocess.STDOUT)
         self.assertEqual(output, b"True\n")
 
-    def test_program_without_the_option(self):
+    def test_wrapper_that_replaces_standard_input(self):
         with tempfile.TemporaryDirectory() as folder:
-            earlier = pathlib.Path(folder, "jubatus")
-            earlier.write_text('#!/bin/sh\ncase "$*" in *--owned*) echo "undefined option: --owned"; exit 1;; esac\n'
-                               'exec %s "$@"' % shlex.quote(os.environ["JUBATUS_PROGRAM"]))
-            earlier.chmod(0o700)
-            with jubatus.local(CONFIG, program=earlier, timeout=0) as services:
+            wrapper = pathlib.Path(folder, "jubatus")
+            wrapper.write_text('#!/bin/sh\nexec %s "$@" </dev/null' % shlex.quote(os.environ["JUBATUS_PROGRAM"]))
+            wrapper.chmod(0o700)
+            with jubatus.local(CONFIG, program=wrapper, timeout=0) as services:
                 server = pid(services.stat)
             self.assertRaises(ProcessLookupError, os.kill, server, 0)
             with self.assertRaisesRegex(jubatus.StartError, "window_size"):
-                jubatus.local({}, program=earlier).stat
+                jubatus.local({}, program=wrapper).stat
 
 
 if __name__ == "__main__":

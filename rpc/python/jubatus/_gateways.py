@@ -104,7 +104,7 @@ class Channel(Client):
             self._socket.settimeout(timeout)
 
     def ping(self) -> int:
-        """Returns the gateway's standing, or raises an RPCError. Servers and older gateways lack the method."""
+        """Returns the gateway's standing, or raises an RPCError. Servers and the original's proxies lack the method."""
         future = self.call_async(_PING)
         future.join()
         if isinstance(future.error, errors.RPCError):

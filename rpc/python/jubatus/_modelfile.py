@@ -45,7 +45,7 @@ def rewrite(content: bytes, config: Dict[str, Any], note: Dict[str, Any]) -> byt
     """Returns the same model with another configuration and note."""
     start, system, user = _split(content)
 
-    # A server's exports keep the configuration, but not the id. All releases refuse unknown keys in a configuration,
+    # A server's exports keep the configuration, but not the id. Servers refuse unknown keys in a configuration,
     # so the note is the unit of the estimator's own column of weights, where it has no effect.
     text = _NOTE + json.dumps(note)
     columns = config.get("columns") or {}

@@ -17,10 +17,10 @@ from .rpc import Address
 HOST = "127.0.0.1"
 _ATTEMPTS = 5  # to start a server
 
-# What a program prints if it is too old for --owned, or if a wrapper script has replaced its standard input.
-_NOT_OWNABLE = "undefined option: --owned", "owned needs a socket"
+# What the program prints if a wrapper script has replaced its standard input.
+_NOT_OWNABLE = "owned needs a socket"
 
-# Programs before 1.6.0 lack the option --owned. This script runs one until its standard input ends.
+# The option --owned does not work through such a wrapper. This script runs it until its own standard input ends.
 _UNTIL_EOF = """
 exec 3<&0
 "$@" </dev/null 3<&- & program=$!
@@ -91,9 +91,9 @@ def start(command: List[str]) -> Tuple[Process, Address]:
     try:
         return _start_owned(command)
     except Ended as ended:
-        if not any(text in str(ended) for text in _NOT_OWNABLE):  # the exit code is that of any other failure
+        if _NOT_OWNABLE not in str(ended):  # the exit code is that of any other failure
             raise
-    return _start_earlier(command)
+    return _start_wrapped(command)
 
 
 class TemporaryFolder:
@@ -125,8 +125,8 @@ def _start_owned(command: List[str]) -> Tuple[Process, Address]:
     raise Ended(output)
 
 
-def _start_earlier(command: List[str]) -> Tuple[Process, Address]:
-    """Starts a server of a release before 1.6.0 on a free port, which another process may take first."""
+def _start_wrapped(command: List[str]) -> Tuple[Process, Address]:
+    """Starts a server through a wrapper script on a free port, which another process may take first."""
     logs_elsewhere = any(word.startswith(("--log_file", "--log_config", "-g")) for word in command)
     for _ in range(_ATTEMPTS):
         with tempfile.TemporaryFile() as log, contextlib.ExitStack() as cleanup:

@@ -84,7 +84,7 @@ class ModelColumns(Columns):
         given = set(table.names)
         enclosing = _all_roots(given)
         missing = {key for key in self.common if key not in enclosing and not roots(key) & given}
-        if missing and table.tuples and self._are_positions(table.width):  # clients before 1.6.0 ignored these names
+        if missing and table.tuples and self._are_positions(table.width):  # the model has learned them as lists
             return dict(zip(table.names, _numbers(0, table.width)))
         if missing and table.ordered:
             raise ValueError("X lacks columns that the model has learned: " + _some(missing))

@@ -76,8 +76,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
     _declared: Optional[Dict[str, Any]]  # the configuration, if it can declare columns
-    _present_forms = False  # whether the model is known to have no values in the forms of clients before 1.6.0
-    ngrams = False  # for the pickles of clients before 1.8.0
+    _present_forms = False  # whether the model is known to have no values in their earlier forms
+    ngrams = False  # for stored pickles that lack the attribute
 
     def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
                  shuffle: bool = True, program: Optional[_modelfile.Path] = None, ngrams: bool = False) -> None:
@@ -295,10 +295,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             _ngrams.declare(table, self._columns, columns, self._key)
 
     def _declare_times(self, table: _tables.Table) -> None:
-        """Replaces the empty model by one that knows the zones and notations of undeclared columns.
-
-        It has as many of them as the program accepts: zones need 1.6.0, and notations 1.7.0.
-        """
+        """Replaces the empty model by one that knows the zones and notations of undeclared columns."""
         if self._declared is None:
             return
         columns = self._declared["columns"]
@@ -312,10 +309,10 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         dated = {self._key(name): {"kind": "time", "notation": notation, "guessed": True}
                  for name, notation in _dates.of(table, self._columns, undeclared).items()}
 
-        if dated and self._try_config(dict(self._declared, columns={**columns, **zoned, **dated})):
+        if zoned and self._try_config(dict(self._declared, columns={**columns, **zoned, **dated})):
             return
-        if zoned:
-            self._try_config(dict(self._declared, columns={**columns, **zoned}))
+        if dated:
+            self._try_config(dict(self._declared, columns={**columns, **dated}))
 
     def _try_config(self, declared: Dict[str, Any]) -> bool:
         """Replaces the empty model by one with a configuration, and reports whether the program has accepted that."""
@@ -323,7 +320,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         try:
             model.client(self.program)
         except _program.StartError:
-            return False  # the program is too old or lacks a zone; the next start reports any other cause
+            return False  # the program lacks a zone; the next start reports any other cause
         self._declared = declared
         self._model = model
         return True

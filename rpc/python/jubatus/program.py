@@ -6,7 +6,7 @@ import shutil
 import threading
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _installed, _locks, _pool, _process, _stop
+from . import _installed, _locks, _pool, _process
 from ._modelfile import Path as _Path
 from .common.client import ClientBase
 from .errors import Error
@@ -90,7 +90,7 @@ class Program:
             except OSError as error:
                 raise StartError("cannot run %s: %s. %s" % (command[0], error.strerror, _installed.ADVICE)) from error
         self.address: Address = address
-        self.stop = _stop.Stop(self, self._process)
+        self.stop = self._process.stop
 
 
 def _forked() -> None:

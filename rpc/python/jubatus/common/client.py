@@ -49,11 +49,6 @@ class Client:
         def finish() -> Any:
             try:
                 result = future.get()
-            except TypeMismatch:
-                if method != "get_evaluation" or not args:
-                    raise
-                # A proxy before 1.5.0 cannot merge the optional fields of newer servers.
-                return Client.begin(self, method, [], ret_type, [])()
             finally:
                 if method in ("clear", "load"):
                     _forms.forget(self)
