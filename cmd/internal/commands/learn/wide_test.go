@@ -2,7 +2,6 @@ package learn
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -39,34 +38,40 @@ func TestFullWidthDigitsInFiles(t *testing.T) {
 	}
 }
 
-func TestColumnOfFullWidthDigitsStaysText(t *testing.T) {
-	folder(t, map[string]string{"t.csv": repeat("floor,y", 40, func(i int) string { return widen(fmt.Sprint(i%4)) + []string{",a", ",b"}[i%2] })})
-	for option, want := range map[string]string{"": `"category"`, " --number floor": `"number"`} {
-		resultOf(t, "", strings.Fields("t.csv --label y --linear"+option)...)
-		if config, err := os.ReadFile("t.json"); err != nil || !strings.Contains(string(config), want) {
-			t.Errorf("%q: the configuration is %s, %v", option, config, err)
+// floors is a table in which every nth value of the column x has full-width digits.
+func floors(n int) string {
+	return repeat("x,y", 200, func(i int) string {
+		x := fmt.Sprint(i * 7 % 8)
+		if i%n == 0 {
+			x = widen(x)
+		}
+		return x + []string{",a", ",b"}[i%2]
+	})
+}
+
+func TestFullWidthDigitsAreNumbers(t *testing.T) {
+	for _, options := range []string{"--linear", "--config second.json"} {
+		for _, every := range []int{1, 3, 40} {
+			folder(t, map[string]string{"t.csv": floors(every), "second.json": `{"edition": 2, "method": "adaptive"}`})
+			result := resultOf(t, "", strings.Fields("t.csv --label y "+options)...)
+			if kind := kinds(t, "t.jubatus")["x"]; kind != "number" || len(result.Warnings) > 0 {
+				t.Errorf("%s, one in %d: the kind is %s, with the warnings %q", options, every, kind, result.Warnings)
+			}
 		}
 	}
 }
 
-// A server of edition 2 would refuse to load a model whose column had changed its kind.
-func TestFullWidthDigitsChangeNoKindInEdition2(t *testing.T) {
-	for every, want := range map[int]string{3: `"x": "text"`, 40: `"x": "number"`} {
-		table := repeat("x,y", 200, func(i int) string {
-			x := fmt.Sprint(i * 7 % 90)
-			if i%every == 0 {
-				x = widen(x)
-			}
-			return x + []string{",a", ",b"}[i%2]
-		})
-		folder(t, map[string]string{"t.csv": table, "second.json": `{"edition": 2, "method": "adaptive"}`})
+// A stored model may have learned such a column as texts.
+func TestFullWidthDigitsOfStoredModel(t *testing.T) {
+	const first = `{"method": "PA", "converter": {"string_rules": [{"key": "*", "type": "str", "sample_weight": "bin", "global_weight": "bin"}]}}`
+	for _, options := range []string{"--linear", "--config first.json"} {
+		folder(t, map[string]string{"t.csv": floors(1), "first.json": first})
+		resultOf(t, "", strings.Fields("t.csv --label y --text x "+options)...)
 
-		result := resultOf(t, "", "t.csv", "--label", "y", "--config", "second.json")
-		if config, err := os.ReadFile("t.json"); err != nil || !strings.Contains(string(config), want) {
-			t.Errorf("one in %d: the configuration is %s, %v", every, config, err)
-		}
-		if every == 40 && len(result.Warnings) > 0 {
-			t.Errorf("one in %d: %v", every, result.Warnings)
+		_, summary := predicted(t, "", "t.jubatus", "t.csv", "--label", "y")
+		expect(t, summary, "Right: 100.0 %")
+		if learned := resultOf(t, "", strings.Fields("t.csv --label y --from t.jubatus")...).Results[0].Learned; learned.Accuracy != 1 {
+			t.Errorf("%s: the continued model has the result %+v", options, learned)
 		}
 	}
 }
