@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -14,6 +15,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 )
 
 func inEncoding(t *testing.T, e encoding.Encoding, text string) string {
@@ -121,6 +124,22 @@ func TestInvalidTextInPipeSavesNothing(t *testing.T) {
 		t.Errorf("code %d, and the model has the error %v", code, err)
 	}
 	expect(t, stderr, "line 20002: ", "--encoding")
+}
+
+func TestInvalidRecordIsRejected(t *testing.T) {
+	folder(t, nil)
+	topic := kafkatest.Start(t).Topic(t, 1)
+	topic.Write(t, `{"x": 1, "y": "café"}`, "{\"x\": 1, \"y\": \"caf\xe9\"}", `{"x": 2, "y": "tea"}`)
+
+	code, _, stderr := execute("", topic.URL, "--label", "y", "--out", "m")
+	if code != 0 {
+		t.Fatalf("code %d:\n%s", code, stderr)
+	}
+	expect(t, stderr, "not valid UTF-8")
+	labels, err := openClassifier(t, "m.jubatus").GetLabels(t.Context())
+	if err != nil || !maps.Equal(labels, map[string]uint64{"café": 1, "tea": 1}) {
+		t.Errorf("learned %v, %v", labels, err)
+	}
 }
 
 func TestNamesOfFoldersMustBeUTF8(t *testing.T) {

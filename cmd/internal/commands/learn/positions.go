@@ -20,7 +20,7 @@ import (
 
 // This file reads and stores how far a model has learned its topics.
 
-// positionsOf returns those of a model. The state is zero for release 1.4.0, the original and push mixers, which store none.
+// positionsOf returns those of a model. The state is zero for the original and for push mixers, which store none.
 func (r *run) positionsOf(ctx context.Context, m *estimator.Model) (positions.State, error) {
 	result, err := m.Transport().Call(ctx, positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), r.name), true)
 	if outcome.Has(err, outcome.NoMethod, outcome.ProxyNoMethod, outcome.WrongType) {

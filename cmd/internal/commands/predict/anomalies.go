@@ -18,7 +18,7 @@ const (
 
 	followedSeries     = "Each row continues its series, so a lasting fault raises one alarm. To list all of its rows, add --row_by_row."
 	followedBelowAlarm = "Each row continues its series, so the rows after a fault can reach the threshold, too. To score each by itself, add --row_by_row."
-	legacySeries       = "This model is from before release 1.6.0, so each row is scored by itself. To follow its series, add --learn."
+	legacySeries       = "This is a legacy model, so each row is scored by itself. To follow its series, add --learn."
 )
 
 // thresholdFlag returns the option that says which rows are alarms.
@@ -50,8 +50,8 @@ func checkScoring(c *cli.Context, m *estimator.Model) error {
 }
 
 // chooseScoring sets how an anomaly detector is asked. The score of a point depends on those before it, so the private copy of a
-// file with series learns the rows. A server only does that on request. So does a model from before release 1.6.0, whose scripts
-// expect an alarm for each row of a fault.
+// file with series learns the rows. A server only does that on request. So does a stored model with the status
+// legacy_model, for which docs/engines/anomaly.md promises that each row is scored by itself.
 func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warnings []string) {
 	m := p.model
 	m.Scoring.Explain, m.Scoring.Learn = c.Bool("explain"), c.Bool("learn")

@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset/rowdata"
 )
 
-// Forms describes the values that a model has learned. Releases before 1.6.0 have taught it the logical types as they
-// are written, and it would not recognize the converted values.
+// Forms describes the values that a model has learned. A stored model may have learned the logical types as they are written,
+// and would not recognize the converted values.
 type Forms struct {
 	RawTimes bool               // Whether all dates and times are counts, for a model that records no columns.
 	Numbers  map[string]float64 // The largest value of each column of numbers.

@@ -35,7 +35,7 @@ func (s Scoring) Lowered() bool { return s.Threshold > 0 && s.Threshold < tails.
 // DetectorStatus describes the model of an anomaly detector.
 type DetectorStatus struct {
 	Series bool // whether scores depend on the preceding rows
-	Legacy bool // whether it is from before release 1.6.0
+	Legacy bool // whether it is a stored model that compares each point with the previous one, whatever their times
 
 	DroppedPoints int // of series that it has not followed, on all servers together
 }
@@ -160,7 +160,7 @@ func (m *Model) scoreAlone(ctx context.Context, x *examples.Example) (Answer, er
 func (m *Model) explain(ctx context.Context, row client.Datum, alone bool) (Answer, error) {
 	explanation, err := m.detector(scoring.Options{Alone: alone, Threshold: m.Scoring.Threshold}).Explain(ctx, row)
 	if err != nil {
-		return Answer{}, fmt.Errorf("explain the score, which needs release 1.6.0: %w", err)
+		return Answer{}, fmt.Errorf("explain the score: %w", err)
 	}
 	return Answer{Value: explanation.Score, Label: joinReasons(explanation.Reasons)}, nil
 }
@@ -207,8 +207,8 @@ func (m *Model) latestTime(d client.Datum) (latest float64) {
 	return latest
 }
 
-// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. Models from before
-// 1.6.0 would otherwise find a gap between their last point and each row.
+// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. A stored model with the
+// status legacy_model would otherwise find a gap between their last point and each row.
 func (m *Model) backdated(d client.Datum) client.Datum {
 	for key, zone := range m.times {
 		if t, ok := timeIn(zone, d[key]); ok && t.Year() > 1400 {

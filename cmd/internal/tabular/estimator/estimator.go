@@ -145,7 +145,7 @@ func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, e
 	return all, err == nil, err
 }
 
-// Skew returns how some encoded data differ from the examples, by the keys of the columns. Servers before 1.6.0 find nothing.
+// Skew returns how some encoded data differ from the examples, by the keys of the columns.
 func (m *Model) Skew(ctx context.Context, data [][]byte) (map[string]string, error) {
 	result, err := m.Transport().Call(ctx, "get_columns", optional.SkewOfData(m.name, data), true)
 	if err != nil {

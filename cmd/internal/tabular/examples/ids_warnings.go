@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-// isID decides which columns are left out. It cannot recognize further names, because scripts would then get other models.
-// So this file only warns of those.
+// isID decides which columns are left out. These further names are weaker evidence, and leaving out a measurement would harm
+// a model more than learning an id does. So they only cause a warning.
 var (
 	// namedID matches names with the word id, such as CustomerID, customer-id and ID_cliente.
 	namedID = regexp.MustCompile(`(?i:(^|[^\pL])(id|uuid|uid)($|[^\pL]))|\p{Ll}I[Dd]($|[^\p{Ll}])|^(ID|[Ii]d)\p{Lu}\p{Ll}`)

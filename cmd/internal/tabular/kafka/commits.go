@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The metadata of a commit begin with one of these marks. A claim follows the first two from release 1.5.0 on, and then the
-// value of --since, if it is set.
+// The metadata of a commit begin with one of these marks. A claim follows the first two, and then the value of --since, if it is
+// set. Brokers keep commits for a long time, and the oldest ones have no claim.
 const (
 	markActive   = "jubatus active"   // A consumer may have processed a batch after the offset.
 	markReleased = "jubatus released" // The consumer has stopped exactly at the offset.

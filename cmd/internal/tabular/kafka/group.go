@@ -20,8 +20,8 @@ const (
 )
 
 // groupFor returns the group of the consumers with an owner. Unless --group is set, its name ends with the owner, so that
-// two models of one name do not share the records. The shorter name of release 1.4.0 stays in use where it has offsets, or
-// where only that name is permitted.
+// two models of one name do not share the records. The name without the owner stays in use where only that is permitted,
+// or where it has offsets, because a new group would learn the topic again.
 func (b brokers) groupFor(ctx context.Context, meta topicMetadata, owner string) (string, error) {
 	t := b.topic
 	if t.group != "" || owner == noOwner {

@@ -78,7 +78,7 @@ func (k storedProgress) resume() resumption {
 		}
 
 	case !claim.stored && mayBeOwn:
-		// The model has learned up to the commit without storing a position, as with release 1.4.0.
+		// The model has learned up to the commit without storing a position, so only the commit shows how far.
 		r.start = start{offset: max(c.offset, r.offset)}
 		r.origin = c.offset
 		r.since = c.since()

@@ -38,8 +38,8 @@ func isListOf(c *parquet.Column, kind parquet.Kind) bool {
 	return c.Leaf() && c.Type().Kind() == kind && c.MaxRepetitionLevel() == outside+1
 }
 
-// learnedAsStruct reports whether a model may have learned the fields of a vector as separate columns, as releases before
-// 1.6.0 read them. field is any field of that vector.
+// learnedAsStruct reports whether a stored model may have learned the fields of a vector as separate columns, and would not
+// recognize a list. field is any field of that vector.
 func learnedAsStruct(field nesting, o Options) bool {
 	name := strings.Join(field.parts, "[0]")
 	vector := name[:strings.LastIndexByte(name, '/')+1]
