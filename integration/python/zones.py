@@ -89,6 +89,12 @@ class Zones(unittest.TestCase):
         with mock.patch("jubatus._zones._name", return_value="Mars/Olympus"):
             self.assertEqual(zones(frame(TIMES)), {})
 
+    def test_a_refused_zone_leaves_the_notations(self):
+        table = pd.DataFrame({"at": TIMES, "day": ["%d.12.2017" % (1 + i % 28) for i in range(len(TIMES))]})
+        with mock.patch("jubatus._zones._name", return_value="Mars/Olympus"):
+            estimator = JubatusClassifier().fit(table, [i % 2 for i in range(len(table))])
+        self.assertEqual(estimator._declared["columns"]["day"]["notation"], "dmy")
+
 
 if __name__ == "__main__":
     unittest.main()
