@@ -150,6 +150,11 @@ func TestSilenceOfFilesInventsNoLabels(t *testing.T) {
 	expectSilenceError(t, pipeOf(t, views)+options+"clicks.csv")
 	expectSilenceError(t, "early.csv --test "+pipeOf(t, log(40, 200, 1))+options+"clicks.csv")
 
+	// A server learns the events of a pipe at once, so the reading must stop at a silence. The outcomes after it stay unused.
+	writeFiles(t, map[string]string{"resumed.csv": clicks + log(300, 400, 2)})
+	_, _, stderr := execute("", strings.Fields(pipeOf(t, log(0, 400, 1))+options+"resumed.csv")...)
+	expect(t, stderr, "50 joined", "has no outcomes from")
+
 	for args, want := range map[string]int{
 		"views.csv" + options + pipeOf(t, clicks):                       89,
 		pipeOf(t, views) + " --ignore-silence" + options + "clicks.csv": 200,

@@ -194,7 +194,9 @@ func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, events eventTab
 			return err
 		}
 		if events.piped {
-			f.piped.pass(window)
+			if err := f.passPiped(window); err != nil {
+				return err
+			}
 		}
 	}
 	label, joined := f.outcomes.match(f.outcomes.key(id), window)

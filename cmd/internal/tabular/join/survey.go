@@ -87,11 +87,24 @@ func (f *Files) Uncovered() error {
 // CheckPipes returns an error if the events that have come from a pipe so far show a silence. A pipe cannot be surveyed, so
 // these events have got the label Otherwise.
 func (f *Files) CheckPipes() error {
-	share := max(f.share, float64(f.joined)/float64(max(f.events, 1)))
-	silences, events := f.piped.silences(share)
-	if events == 0 {
+	silences, _ := f.piped.silences(f.shareSoFar())
+	if len(silences) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s has no outcomes %s, so the labels of %s events are unknown. To leave them out, read the events from a file "+
-		"instead of a pipe. If they really had no outcomes, add --ignore-silence", f.options.Outcomes, silences[0], display.Count(events))
+	return fmt.Errorf("%s has no outcomes %s, so the labels of that period's events are unknown. To leave them out, read the events "+
+		"from a file instead of a pipe. If they really had no outcomes, add --ignore-silence", f.options.Outcomes, silences[0])
+}
+
+// passPiped counts an event from a pipe. It fails as soon as its gap is a silence, because a server learns such events at once.
+func (f *Files) passPiped(window period) error {
+	f.piped.pass(window)
+	if !f.piped.runs[f.piped.find(window.from)].endsInSilence(f.shareSoFar()) {
+		return nil
+	}
+	return f.CheckPipes()
+}
+
+// shareSoFar returns the share of events that are expected to have an outcome.
+func (f *Files) shareSoFar() float64 {
+	return max(f.share, float64(f.joined)/float64(max(f.events, 1)))
 }

@@ -140,10 +140,13 @@ func (t *timeline) forget(before int64) {
 // events that have an outcome.
 func (t *timeline) silences(rate float64) (all []period, events int) {
 	for i, r := range t.runs {
-		if float64(r.passed)*rate >= silentOutcomes {
+		if r.endsInSilence(rate) {
 			all = append(all, t.gap(i, 1))
 			events += r.passed
 		}
 	}
 	return all, events
 }
+
+// endsInSilence reports whether the gap after a run is a silence. rate is the share of events that have an outcome.
+func (r *run) endsInSilence(rate float64) bool { return float64(r.passed)*rate >= silentOutcomes }
