@@ -24,6 +24,7 @@ const (
 
 // After a crash of both, an agent starts its server with the same state directory, which has rows that no other file has.
 // The directory also records that the model descends from the file "unshared", so the server replaces that file.
+// A server of format 6 had no such directory, so its successor begins with that file.
 func TestAgentOnZooKeeper(t *testing.T) {
 	eachFormat(t, "agent", func(t *testing.T, dir string) {
 		p := current(t)

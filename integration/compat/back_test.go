@@ -1,27 +1,24 @@
 package compat
 
-// This file opens the data of the present program with earlier releases.
+// This file opens the data of the present program with the latest release.
 
 import (
 	"bytes"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// earliestWayBack is the earliest release to which users can go back.
-const earliestWayBack = "1.4.0"
-
-// An earlier release opens each model file. It gives the same answers with a state directory, or refuses that as a later
+// The latest release opens each model file. It gives the same answers with a state directory, or refuses that as a later
 // format and leaves it alone. If this fails, a format has changed without a new version.
 func TestEarlierReleasesOpenNewData(t *testing.T) {
-	need.System(t)
 	t.Parallel()
+	old := latest.program(t)
 	w := writer{program: current(t)}
 	for _, table := range service.Services() {
 		w.samples = append(w.samples, w.recommended(t, table.Type))
@@ -40,10 +37,8 @@ func TestEarlierReleasesOpenNewData(t *testing.T) {
 		}
 		record(t, dir, calls.reads(""), w.stateOpener(s, dir))
 
-		eachReleaseSince(t, earliestWayBack, func(t *testing.T, old program) {
-			writer{program: old}.standalone(t, s.engine, "-m", filepath.Join(dir, modelFile))
-			expectAnswersOrLaterFormat(t, old, s.engine, copyDir(t, dir))
-		})
+		writer{program: old}.standalone(t, s.engine, "-m", filepath.Join(dir, modelFile))
+		expectAnswersOrLaterFormat(t, old, s.engine, copyDir(t, dir))
 	})
 }
 
@@ -64,9 +59,7 @@ func expectAnswersOrLaterFormat(t *testing.T, old program, engine, dir string) {
 		expectAnswers(t, dial(t, server.addr), dir)
 		return
 	}
-	log := string(readFile(t, server.log))
-	laterMethod := engine == "nearest_neighbor" && strings.Contains(log, `there is no method "clear_row": a later release may have recorded it`)
-	if !laterMethod && !strings.Contains(log, "has format version") {
+	if !strings.Contains(string(readFile(t, server.log)), "has format version") {
 		t.Error("the server has ended without naming a later format")
 	}
 	if !bytes.Equal(before, tarOf(t, dir)) {
@@ -76,54 +69,53 @@ func expectAnswersOrLaterFormat(t *testing.T, old program, engine, dir string) {
 
 // The manual's way back keeps what a cluster has learned before and after its upgrade.
 func TestWayBack(t *testing.T) {
-	need.System(t)
 	t.Parallel()
+	old := latest.program(t)
 	manual := string(readFile(t, root, "docs/guides/upgrade.md"))
 
-	eachReleaseSince(t, earliestWayBack, func(t *testing.T, old program) {
-		upgraded := program{current(t).path, old.home}
-		follow := func(p program, line string) {
-			t.Helper()
-			if !strings.Contains(manual, "$ jubatus "+line+"\n") {
-				t.Fatalf("the manual lacks the command %q", line)
-			}
-			p.run(t, strings.Fields(line))
+	upgraded := program{current(t).path, old.home}
+	follow := func(p program, beginning string) {
+		t.Helper()
+		line := regexp.MustCompile(`(?m)^\$ jubatus (` + regexp.QuoteMeta(beginning) + `.*)$`).FindStringSubmatch(manual)
+		if line == nil {
+			t.Fatalf("the manual lacks the command %q", beginning)
 		}
-		agent, slot := porttest.Reserve(t, gatewayOffset+1), porttest.Reserve(t, 2)
-		gateway := address(agent + gatewayOffset)
-		up := func(p program) *process {
-			machine := p.start(t, agent, "up", "--address", host, "--port", agent, "--coord_port", slot, "--gateway_port", agent+gatewayOffset)
-			machine.await(t, "the gateway listens", func() bool { return isOpen(gateway) })
-			waitForCommand(t, "the machine is connected", func() bool {
-				list, _ := p.try("machine", "list")
-				return strings.Contains(list, " running")
-			})
-			return machine
-		}
-		expect := func(labels string) {
-			t.Helper()
-			waitUntil(t, "the labels are "+labels, func() bool {
-				_, got := request("GET", "http://"+gateway+"/v1/mail/get_labels")
-				return strings.TrimSpace(got) == labels
-			})
-		}
+		p.run(t, strings.Fields(line[1]))
+	}
+	agent, slot := porttest.Reserve(t, gatewayOffset+1), porttest.Reserve(t, 2)
+	gateway := address(agent + gatewayOffset)
+	up := func(p program) *process {
+		machine := p.start(t, agent, "up", "--address", host, "--port", agent, "--coord_port", slot, "--gateway_port", agent+gatewayOffset)
+		machine.await(t, "the gateway listens", func() bool { return isOpen(gateway) })
+		waitForCommand(t, "the machine is connected", func() bool {
+			list, _ := p.try("machine", "list")
+			return strings.Contains(list, " running")
+		})
+		return machine
+	}
+	expect := func(labels string) {
+		t.Helper()
+		waitUntil(t, "the labels are "+labels, func() bool {
+			_, got := request("GET", "http://"+gateway+"/v1/mail/get_labels")
+			return strings.TrimSpace(got) == labels
+		})
+	}
 
-		machine := up(old)
-		old.run(t, "model", "create", "mail", "--type", "classifier")
-		old.run(t, "call", gateway, "mail", "train", `[["before", {"x": 1}]]`)
-		follow(old, "cluster backup before-upgrade.tar")
-		machine.stop(t, syscall.SIGTERM)
+	machine := up(old)
+	old.run(t, "model", "create", "mail", "--type", "classifier")
+	old.run(t, "call", gateway, "mail", "train", `[["before", {"x": 1}]]`)
+	follow(old, "cluster backup before-upgrade.tar")
+	machine.stop(t, syscall.SIGTERM)
 
-		machine = up(upgraded)
-		expect(`{"before":1}`)
-		upgraded.run(t, "call", gateway, "mail", "train", `[["after", {"x": 2}]]`)
-		follow(upgraded, "model export mail latest.jubatus --without-zones")
-		machine.stop(t, syscall.SIGTERM)
+	machine = up(upgraded)
+	expect(`{"before":1}`)
+	upgraded.run(t, "call", gateway, "mail", "train", `[["after", {"x": 2}]]`)
+	follow(upgraded, "model export mail latest.jubatus")
+	machine.stop(t, syscall.SIGTERM)
 
-		up(old)
-		follow(old, "cluster restore --force before-upgrade.tar")
-		expect(`{"before":1}`)
-		follow(old, "cluster load latest.jubatus classifier/mail")
-		expect(`{"after":1,"before":1}`)
-	})
+	up(old)
+	follow(old, "cluster restore --force before-upgrade.tar")
+	expect(`{"before":1}`)
+	follow(old, "cluster load latest.jubatus classifier/mail")
+	expect(`{"after":1,"before":1}`)
 }

@@ -1,10 +1,10 @@
-"""The steps of TestReleasedPythonClients, for the client of any release from 1.5.0 on.
+"""The steps of TestModelsOfPythonClients, for the client of any release from 1.5.0 on.
 
 Usage: clients_steps.py train|resume RELEASE
 
 train writes models to the working directory, with the values that RELEASE takes. resume queries copies of them, and
 continues to train these. Both print JSON: the results by their names, and the names of the values that a classifier
-tells apart.
+distinguishes. After further training, only the columns are results, because a later program may learn other weights.
 """
 
 import json
@@ -35,6 +35,23 @@ ENGINES = {
 }
 
 
+def count_columns(model):
+    return {column.key: column.count for column in model.get_columns()}
+
+
+def save(estimator, file):
+    if hasattr(estimator, "save"):
+        estimator.save(file)
+    else:  # the client of 1.5.0
+        file.write_bytes(estimator.__getstate__()["_saved"])
+
+
+def columns_of(estimator):
+    save(estimator, pathlib.Path("continued.jubatus"))
+    with jubatus.local("continued.jubatus") as server:
+        return count_columns(server.classifier if isinstance(estimator, JubatusClassifier) else server.regression)
+
+
 class Steps:
     def __init__(self, release, resuming):
         self.release = release
@@ -46,7 +63,7 @@ class Steps:
         return jubatus.local(name + ".jubatus" if self.resuming else config, "--datadir", ".", timeout=0)
 
     def finish(self, name, model):
-        self.results[name + ": columns"] = {column.key: column.count for column in model.get_columns()}
+        self.results[name + ": columns"] = count_columns(model)
         if not self.resuming:
             path, = model.save("trained").values()
             shutil.move(path, name + ".jubatus")
@@ -104,10 +121,7 @@ class Steps:
         if not self.resuming:
             fitted = kind().fit(X, SIDES)
             pickled.write_bytes(pickle.dumps(fitted))
-            if has_files:
-                fitted.save(file)
-            else:
-                file.write_bytes(fitted.__getstate__()["_saved"])
+            save(fitted, file)
             return
 
         def ask(estimator):
@@ -116,8 +130,8 @@ class Steps:
         unpickled = pickle.loads(pickled.read_bytes())
         self.results[name + ": pickle"] = ask(unpickled)
         self.results[name + ": load"] = ask(kind.load(file) if has_files else unpickled)
-        self.results[name + ": partial_fit"] = ask(unpickled.partial_fit(X[:2], BOTH))
-        self.results[name + ": config"] = ask(kind(str(file), passes=1).fit(X[:2], BOTH))
+        self.results[name + ": partial_fit"] = columns_of(unpickled.partial_fit(X[:2], BOTH))
+        self.results[name + ": config"] = columns_of(kind(str(file), passes=1).fit(X[:2], BOTH))
 
     def run(self):
         for name in ENGINES:

@@ -8,26 +8,30 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
-// A release's Python client and program learn every kind of value. With these models, the present client must get
-// the same results as the release's. Both use the present program for that, so that any difference is the client's.
-func TestReleasedPythonClients(t *testing.T) {
-	eachTwin(t, func(t *testing.T, r release, old program) {
-		need.Tools(t, "python3")
-		now := current(t)
-		source := checkout(t, r.commit)
-		steps := clientSteps{release: r.number, dir: t.TempDir()}
+// The names of files in the fixture "clients".
+const (
+	releaseFile = "release"     // the number of the release whose client has taught the models
+	reportFile  = "report.json" // what that client has got from them
+)
 
-		trained := steps.run(t, "train", source, old)
-		want := steps.run(t, "resume", source, now)
-		got := steps.run(t, "resume", root, now)
+// A release's Python client has taught every kind of value to servers and estimators. With their model files and pickles,
+// the present client must send each value in the form that the model has learned, and so get the release's results.
+func TestModelsOfPythonClients(t *testing.T) {
+	need.System(t)
+	eachFormat(t, "clients", func(t *testing.T, dir string) {
+		var want clientReport
+		readJSON(t, &want, dir, reportFile)
+		steps := clientSteps{release: string(readFile(t, dir, releaseFile)), dir: dir}
+		got := steps.run(t, "resume", root, current(t))
 
-		for _, name := range trained.Learned {
+		for _, name := range want.Learned {
 			if !slices.Contains(got.Learned, name) {
 				t.Errorf("%s: the release predicts the right labels, but the present client and program do not", name)
 			}
@@ -38,6 +42,22 @@ func TestReleasedPythonClients(t *testing.T) {
 			}
 		}
 	})
+}
+
+// clients writes that fixture.
+func (w writer) clients(t *testing.T, dir string) {
+	source := checkout(t, *writeCommit)
+	number := regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(w.run(t, "--version"))
+	writeFile(t, []byte(number), dir, releaseFile)
+
+	clientSteps{number, dir}.run(t, "train", source, w.program)
+
+	// Programs after 1.5.0 read bytes as a string if they are UTF-8, and count them in other columns, whatever the client is.
+	resuming := w.program
+	if number == "1.5.0" {
+		resuming = current(t)
+	}
+	writeJSON(t, clientSteps{number, copyDir(t, dir)}.run(t, "resume", source, resuming), dir, reportFile)
 }
 
 // clientSteps runs clients_steps.py on the models of a release, which are in dir.
@@ -52,6 +72,7 @@ type clientReport struct {
 // run runs a step with the client of a source tree, which starts the program p.
 func (s clientSteps) run(t *testing.T, step, source string, p program) (report clientReport) {
 	t.Helper()
+	need.Tools(t, "python3")
 	client, err := filepath.Abs(filepath.Join(source, "rpc", "python"))
 	check(t, err)
 

@@ -1,4 +1,7 @@
-"""Every kind of value that the Python client takes, for clients_steps.py. Each comes as two values that differ."""
+"""Every kind of value that the Python client takes, for clients_steps.py. Each comes as two values that differ.
+
+The fixtures "clients" have learned these values, so none of them may change.
+"""
 
 import collections
 import dataclasses

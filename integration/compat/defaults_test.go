@@ -6,7 +6,6 @@ package compat
 import (
 	"encoding/json"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -115,27 +114,6 @@ func TestWantedModels(t *testing.T) {
 		for _, server := range servers {
 			expectOwnConfig(t, dial(t, server), "mail", filepath.Join(dir, "models", "classifier", "mail"))
 		}
-	})
-}
-
-// A machine of release 1.3.0 lacks the edition of the starters. The commands say so, and change nothing.
-func TestStartersWithAnEarlierMachine(t *testing.T) {
-	need.System(t) // it builds the release
-	eachArchive(t, "format3/wanted", func(t *testing.T, dir string) {
-		old, now := releasesSince("1.3.0")[0].program(t), current(t)
-		old.home, now.home = dir, dir
-		old.resumeModels(t, dir)
-		starter := writeFile(t, []byte(now.run(t, "config", "classifier")), t.TempDir(), configFile)
-		for _, args := range [][]any{{"model", "create", "later", "--type", "stat"}, {"model", "update", "mail", "--config", starter, "--yes"}} {
-			if _, err := now.try(args...); err == nil || !strings.Contains(err.Error(), "lacks edition 3") {
-				t.Errorf("%v: %v", args, err)
-			}
-		}
-		if out, err := now.try("cluster", "check"); err == nil || !regexp.MustCompile(`the machine \S+ runs an earlier release`).MatchString(out) {
-			t.Errorf("check does not name the machine: %v: %s", err, out)
-		}
-		earlier := writeFile(t, []byte(old.run(t, "config", "stat")), t.TempDir(), configFile)
-		now.run(t, "model", "create", "later", "--type", "stat", "--config", earlier)
 	})
 }
 

@@ -38,9 +38,9 @@ func (e *ensemble) server(t testing.TB, engine, name string, port int, args ...a
 	return e.listen(t, "juba"+engine, port, append(common, args...)...)
 }
 
-func (e *ensemble) proxy(t testing.TB, engine string) *process {
+func (e *ensemble) proxy(t testing.TB, engine string, args ...string) *process {
 	t.Helper()
-	return e.listen(t, "juba"+engine+"_proxy", porttest.Reserve(t, 1), e.list, "--coord_slot", "none", "--timeout", 600)
+	return e.listen(t, "juba"+engine+"_proxy", porttest.Reserve(t, 1), e.list, "--coord_slot", "none", "--timeout", 600, args)
 }
 
 // tree connects to the coordination service.

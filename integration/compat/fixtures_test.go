@@ -19,29 +19,51 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/internal/testkit/listtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 const (
 	extension = ".tar.zst"
 	checksums = "testdata/SHA256SUMS"
-
-	commandLists = "testdata/commands/*.txt"
 )
 
 func TestFixturesAreUnchanged(t *testing.T) {
 	t.Parallel()
 	var got []string
-	for _, path := range append(glob(t, "testdata", "*", "*"+extension), glob(t, commandLists)...) {
+	for _, path := range glob(t, "testdata", "*", "*"+extension) {
 		got = append(got, checksumLine(t, path))
 	}
-	want := listtest.Read(t, checksums)
+	want := entries(string(readFile(t, checksums)))
 	slices.Sort(got)
 	slices.Sort(want)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("fixtures must never change; restore them from git (-%s +files):\n%s", checksums, diff)
 	}
+}
+
+// A fixture must not be replaced or deleted together with its checksum, either.
+func TestChecksumsAreUnchanged(t *testing.T) {
+	t.Parallel()
+	const path = "integration/compat/" + checksums
+	commit := resolve(t, latest.commit)
+	later, err := git("log", "--format=%H", commit+"..HEAD", "--", path)
+	check(t, err)
+
+	present := entries(string(readFile(t, checksums)))
+	for _, commit := range append(strings.Fields(string(later)), commit) {
+		earlier, err := git("show", commit+":"+path)
+		check(t, err)
+		for _, line := range entries(string(earlier)) {
+			if strings.HasSuffix(line, extension) && !slices.Contains(present, line) {
+				t.Errorf("%s has lost a line of commit %.8s: %s", checksums, commit, line)
+			}
+		}
+	}
+}
+
+// entries returns the lines of a list, without comments and empty lines.
+func entries(list string) []string {
+	return slices.DeleteFunc(strings.Split(list, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
 
 func checksumLine(t testing.TB, path string) string {

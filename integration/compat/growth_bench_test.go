@@ -1,6 +1,8 @@
 package compat
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // growthCase is the updates of a recommended method, spread over a number of keys.
@@ -28,15 +31,6 @@ func (s step) keyed(keys int) object {
 	row := s.point()
 	row["customer"] = s.key(keys)
 	return row
-}
-
-// grouped is a vector near one of some centers.
-func (s step) grouped(groups, size int) object {
-	center, vector := newStep(-1-s.n%groups), make([]float64, size)
-	for i := range vector {
-		vector[i] = s.around(center.NormFloat64(), 0.5)
-	}
-	return object{"embedding": vector}
 }
 
 var growthCases = []growthCase{
@@ -80,7 +74,7 @@ func BenchmarkGoalGrowth(b *testing.B) {
 
 	b.Run("models", func(b *testing.B) {
 		cost := func(models int) growthCost {
-			c := startTrickle(b, current(b), 1, models, "--max_servers", "100")
+			c := startTrickle(b, models, "--max_servers", "100")
 			return growthCost{c.cost(b), megabytes(b, "RssAnon", c.pids...)}
 		}
 		usual, large := cost(10), cost(100)
@@ -102,25 +96,62 @@ func (c growthCost) compare(b *testing.B, subject string, size int, unit string,
 
 // cost returns a new server's CPU time for the updates, and its peak memory.
 func (c growthCase) cost(b *testing.B, rows, keys int) growthCost {
-	p := current(b)
-	m := storedModel{workload: workload{engine: c.engine}, limit: 4 << 30}
-	s := m.start(b, p, m.configOf(b, p), b.TempDir())
+	p, port := current(b), porttest.Reserve(b, 1)
+	config := writeFile(b, []byte(p.run(b, "config", c.engine)), b.TempDir(), configFile)
+	s := p.listen(b, "juba"+c.engine, port, "-f", config, "--state", b.TempDir(), "--max_model", 4<<30, "--timeout", 600).ready(b)
 	defer s.stop(b, syscall.SIGKILL)
 
-	var calls []httpCall
+	var setUp, updates []httpCall
 	for i := range keys {
 		if c.setUp != nil {
-			calls = append(calls, c.setUp(newStep(i).key(keys)))
+			setUp = append(setUp, c.setUp(newStep(i).key(keys)))
 		}
 	}
 	for i := range rows {
-		calls = append(calls, c.update(newStep(i), keys))
+		updates = append(updates, c.update(newStep(i), keys))
 	}
 
 	pid := s.cmd.Process.Pid
 	before := processorSeconds(b, pid)
-	s.mustLearn(b, calls)
+	stream(b, s.addr, setUp)
+	stream(b, s.addr, updates)
 	return growthCost{processorSeconds(b, pid) - before, megabytes(b, "VmHWM", pid)}
+}
+
+// httpCall is a method with the body of its request.
+type httpCall struct {
+	method string
+	body   any
+}
+
+func post(method string, args ...any) httpCall {
+	if len(args) == 1 {
+		return httpCall{method, args[0]}
+	}
+	return httpCall{method, args}
+}
+
+// stream makes calls of one method in a single request. All must succeed.
+func stream(b *testing.B, addr string, calls []httpCall) {
+	if len(calls) == 0 {
+		return
+	}
+	var lines bytes.Buffer
+	for _, c := range calls {
+		check(b, json.NewEncoder(&lines).Encode(c.body))
+	}
+	response, err := httpClient.Post("http://"+addr+"/v1/"+calls[0].method, "application/x-ndjson", &lines)
+	check(b, err)
+	defer response.Body.Close()
+
+	results := json.NewDecoder(response.Body)
+	for _, c := range calls {
+		var result any
+		check(b, results.Decode(&result))
+		if fields, _ := result.(object); fields["error"] != nil {
+			b.Fatalf("%s %v: %v", c.method, c.body, fields["error"])
+		}
+	}
 }
 
 // megabytes returns the sum of a field in the status of some processes.

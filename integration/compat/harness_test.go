@@ -1,5 +1,5 @@
-// Package compat checks that what was written for a release, or stored by it, still
-// works. testdata/README.md describes the lists and fixtures.
+// Package compat checks that the stored data of every release open, that a cluster can be upgraded from the latest
+// release, and that what its user docs show still works. testdata/README.md describes these guards.
 package compat
 
 import (

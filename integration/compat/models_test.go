@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
@@ -77,10 +78,28 @@ func expectModel(t *testing.T, c caller, dir string) {
 
 // Each directory has a checkpoint, and the journal of a server that was killed. The stored
 // calls include further updates, whose effect depends on the state of random generators.
-func TestStateDirectories(t *testing.T) {
-	eachFormat(t, "states", func(t *testing.T, dir string) {
-		sampleCases(t, dir, func(t *testing.T, engine, dir string) {
-			expectRelearned(t, engine, openState(t, engine, dir), dir)
+func TestStateDirectories(t *testing.T) { eachFormat(t, "states", expectStates) }
+
+// Later formats have such directories only for the configurations of "jubatus config".
+func TestStateDirectoriesOfStarters(t *testing.T) { eachFormat(t, "starters", expectStates) }
+
+func expectStates(t *testing.T, dir string) {
+	sampleCases(t, dir, func(t *testing.T, engine, dir string) {
+		expectRelearned(t, engine, openState(t, engine, dir), dir)
+	})
+}
+
+// Models with many rows or series keep their answers, also after this program has stored them again.
+func TestContinuedModels(t *testing.T) {
+	need.Long(t)
+	eachFormat(t, "continued", func(t *testing.T, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+			saved := filepath.Join(dir, savedDir)
+			expectAnswers(t, openModel(t, engine, filepath.Join(saved, modelFile)), saved)
+
+			// A server writes a checkpoint when it stops.
+			t.Run("first start", func(t *testing.T) { expectAnswers(t, openState(t, engine, dir), dir) })
+			t.Run("second start", func(t *testing.T) { expectAnswers(t, openState(t, engine, dir), dir) })
 		})
 	})
 }

@@ -9,7 +9,6 @@ with jubatus.connect(sys.argv[1]) as server:
     c.train([("a", {"id": 921282716561251189}), ("b", {"id": 5})] * 20)
     answer = c.predict({"id": 5})
     _, label, _ = answer
-    print(label, type(getattr(answer, "probability", None)).__name__, type(answer)(*answer).label)
-    if hasattr(c, "get_columns") and '"edition"' in c.get_config():
-        column, = c.get_columns()
-        print(len(list(column)), getattr(column, "dropped", None))
+    print(label, type(answer.probability).__name__, type(answer)(*answer).label)
+    column, = c.get_columns()
+    print(len(list(column)), column.dropped)

@@ -1,6 +1,6 @@
 package compat
 
-// This file opens the records in etcd that formats 8 and 9 have added.
+// This file opens the saves of clusters, and the records in etcd that formats 8 and 9 have added.
 
 import (
 	"fmt"
@@ -63,7 +63,12 @@ func TestSupersededFiles(t *testing.T) {
 func (p program) expectLatestLabels(t testing.TB, dir string) {
 	e, servers := p.resumeSavers(t, dir, "classifier", savers)
 	e.renameRecordedFiles(t, servers)
-	c := dial(t, servers[savers-1].addr)
+	expectBothLabels(t, servers)
+}
+
+// expectBothLabels checks that a load through the last server gives a classifier the labels of both its saves.
+func expectBothLabels(t testing.TB, servers []*process) {
+	c := dial(t, servers[len(servers)-1].addr)
 	call[bool](t, c, "clear", clusterName)
 	call[bool](t, c, "load", clusterName, saveID)
 	mix(t, servers...)
@@ -105,6 +110,18 @@ func (p program) expectAgreement(t testing.TB, dir string) {
 	if len(first) == 0 || !maps.Equal(first, second) {
 		t.Errorf("the servers have the labels %v and %v, want the same ones", first, second)
 	}
+}
+
+// Saves from before release 1.8.0 have no record, so only the servers' files say what belongs to them.
+func TestSavesWithoutRecords(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "unrecorded", func(t *testing.T, dir string) { current(t).expectUnrecorded(t, dir) })
+}
+
+func (p program) expectUnrecorded(t testing.TB, dir string) {
+	p.expectLatestSave(t, filepath.Join(dir, "recommender"))
+	_, servers := p.resumeSavers(t, filepath.Join(dir, "classifier"), "classifier", savers)
+	expectBothLabels(t, servers)
 }
 
 // resumeSavers starts the ensemble and the n servers of a fixture with saved files.

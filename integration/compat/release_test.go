@@ -5,60 +5,31 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
-	"github.com/jubatus/jubatus-go/internal/version"
 )
 
-// release is one from which a running cluster can be upgraded.
-type release struct {
-	number    string
-	commit    string
-	config    string // of the cluster in TestRollingUpgrade
-	manifests bool   // whether it supports them
-}
+// latest is the latest release. A running cluster can be upgraded from it, and what its user docs show must keep working.
+// .ci/deploy/run reads this line, too.
+var latest = release{number: "1.9.0", commit: "4312b875"}
 
-// releases has all of them. .ci/api names them, too.
-var releases = []release{
-	// This method learns few weights, although each update has a label of its own.
-	{"1.2.0", "e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
-	{"1.3.0", "272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
-	{"1.4.0", "b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"1.5.0", "bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"1.7.0", "77ec528f", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"1.8.0", "a828ab2a", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"1.9.0", "4312b875", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-}
+type release struct{ number, commit string }
 
-// firstInCI is the earliest release whose program runs in each CI. Building and running the earlier ones takes
-// minutes, so that is left to the stage long.
-const firstInCI = "1.6.0"
-
-// program returns the release's program, or skips the test if that is left to the stage long.
+// program returns the release's program. Only CI builds that.
 func (r release) program(t testing.TB) program {
 	t.Helper()
-	if version.Before(r.number, firstInCI) && os.Getenv("JUBATUS_TEST_OLD_RELEASES") != "1" {
-		t.Skip("builds the release " + r.number + "; runs with JUBATUS_TEST_OLD_RELEASES=1")
-	}
+	need.System(t)
 	return released(t, r.commit)
 }
 
-// releasesSince returns the release with a number, and all later ones.
-func releasesSince(number string) []release {
-	return releases[slices.IndexFunc(releases, func(r release) bool { return r.number == number }):]
-}
-
-// eachReleaseSince runs a subtest with the program of each of these releases.
-func eachReleaseSince(t *testing.T, number string, test func(t *testing.T, old program)) {
-	need.System(t) // it builds the releases
-	for _, r := range releasesSince(number) {
-		t.Run(r.number, func(t *testing.T) { test(t, r.program(t)) })
+func TestLatestReleaseHasItsNumber(t *testing.T) {
+	t.Parallel()
+	if out := latest.program(t).run(t, "--version"); !strings.Contains(out, " "+latest.number+" ") {
+		t.Errorf("the commit %s is not the release %s: %s", latest.commit, latest.number, out)
 	}
 }
 

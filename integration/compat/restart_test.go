@@ -16,9 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// statelessRelease is 1.6.0, the last release whose agents give no state directories to servers on ZooKeeper.
-const statelessRelease = "9bcbd4d0"
-
 // Servers that their agents restart keep every acknowledged update, also in the restart that upgrades them.
 func TestRestartsLoseNothing(t *testing.T) {
 	need.System(t)
@@ -29,7 +26,7 @@ func TestRestartsLoseNothing(t *testing.T) {
 
 	for _, backend := range []string{"zookeeper", "etcd"} {
 		t.Run(backend, func(t *testing.T) { testRestarts(t, backend, now, now) })
-		t.Run(backend+" from 1.6.0", func(t *testing.T) { testRestarts(t, backend, released(t, statelessRelease), now) })
+		t.Run(backend+" from the release", func(t *testing.T) { testRestarts(t, backend, latest.program(t), now) })
 	}
 }
 

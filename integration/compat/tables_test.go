@@ -1,6 +1,6 @@
 package compat
 
-// This file opens the files of "jubatus learn" with local dates or with neighbors.
+// This file opens the files of "jubatus learn" with local dates, with neighbors, or without a label.
 
 import (
 	"encoding/json"
@@ -10,38 +10,19 @@ import (
 	"testing"
 )
 
-const (
-	answersFile = "answers.json" // the output of "jubatus predict" for rowsFile
+// answersFile has the output of "jubatus predict" for rowsFile.
+const answersFile = "answers.json"
 
-	// These models have learned dates as texts. The file of the first did not prove their order, so its id ends in "dates=text".
-	// The second has replaced a model with texts in that column.
-	unprovenDates  = "regression/unproven"
-	inheritedDates = "regression/inherited"
-)
+// The models "unproven" and "inherited" have learned dates as texts, and must still get them as texts.
+func TestLearnedTables(t *testing.T) { eachFormat(t, "tables", expectPredictions) }
 
-func TestLearnedTables(t *testing.T) {
-	eachFormat(t, "tables", func(t *testing.T, dir string) {
-		p := current(t)
-		eachCase(t, dir, func(t *testing.T, _, dir string) {
-			if diff := difference(t, readFile(t, dir, answersFile), p.answers(t, dir)); diff != "" {
-				t.Errorf("answers (-release +now):\n%s", diff)
-			}
-		})
-	})
-}
+func TestLearnedWithoutLabels(t *testing.T) { eachFormat(t, "unlabeled", expectPredictions) }
 
-// The id of a model says whether the run that replaces it may declare the notation of its dates.
-func TestReplacingModelsWithTextDates(t *testing.T) {
-	eachFormat(t, "tables", func(t *testing.T, dir string) {
-		p := current(t)
-		proven := datedSales(t, 0, 300, 28, t.TempDir())
-
-		for name, want := range map[string]bool{unprovenDates: true, inheritedDates: false} {
-			p.run(t, "learn", proven, "--label", "sales", "--linear", "--out", filepath.Join(dir, name, "model"))
-			config := call[string](t, openModel(t, "regression", filepath.Join(dir, name, modelFile)), "get_config", "")
-			if strings.Contains(config, `"dmy"`) != want {
-				t.Errorf("%s is replaced by a model with %s; want a notation = %v", name, config, want)
-			}
+func expectPredictions(t *testing.T, dir string) {
+	p := current(t)
+	eachCase(t, dir, func(t *testing.T, _, dir string) {
+		if diff := difference(t, readFile(t, dir, answersFile), p.answers(t, dir)); diff != "" {
+			t.Errorf("answers (-release +now):\n%s", diff)
 		}
 	})
 }

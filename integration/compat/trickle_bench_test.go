@@ -3,10 +3,8 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,12 +14,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// trickleBaseline is release 1.6.0, which opens connections for each MIX.
-const trickleBaseline = "9bcbd4d0"
-
 // A model's only server costs little more in a cluster than alone, at an update a second.
 func BenchmarkGoalTrickleSoleServer(b *testing.B) {
-	cluster := startTrickle(b, current(b), 1, 1)
+	cluster := startTrickle(b, 1)
 	cluster.pids = cluster.pids[1:] // without the agent
 
 	port := porttest.Reserve(b, 1)
@@ -31,36 +26,19 @@ func BenchmarkGoalTrickleSoleServer(b *testing.B) {
 	goal.Median(b, "CPU time of an update a second, a sole server in a cluster / standalone", trickleRatios(b, cluster, alone), 3)
 }
 
-// The cost of ten such models on three machines includes agents, gateways and etcd.
-func BenchmarkGoalTrickleTenModels(b *testing.B) {
-	before, now := startTrickle(b, released(b, trickleBaseline), 3, 10), startTrickle(b, current(b), 3, 10)
-	goal.Median(b, "CPU time of ten models of three servers, an update a second each / 1.6.0", trickleRatios(b, now, before), 0.6)
-}
-
 // trickle is some classifiers that each get an update a second.
 type trickle struct {
 	urls []string // to which a method is appended
-	pids []int    // of the agents, and then of the servers
+	pids []int    // of the agent, and then of the servers
 	sent int
 }
 
-// startTrickle starts a cluster in which each model has a server on each machine.
-func startTrickle(b *testing.B, p program, machines, models int, options ...string) *trickle {
-	c := new(trickle)
-	var gateway string
-	for i := range machines {
-		machine, join := p, []string(nil)
-		if i > 0 {
-			machine.home = b.TempDir()
-			join = strings.Fields(regexp.MustCompile(`--join \S+`).FindString(p.run(b, "cert", "token")))
-		}
-
-		ip, port := fmt.Sprint("127.0.0.", 1+i), porttest.Reserve(b, 20+models)
-		agent := machine.start(b, port, "up", "--address", ip, "--gateway_port", port, "--coord_port", port+1, "--port", port+3, join, options)
-		agent.addr = net.JoinHostPort(ip, strconv.Itoa(port))
-		gateway = agent.ready(b).addr
-		c.pids = append(c.pids, agent.cmd.Process.Pid)
-	}
+// startTrickle starts a cluster of one machine, on which each model has a server.
+func startTrickle(b *testing.B, models int, options ...string) *trickle {
+	p, port := current(b), porttest.Reserve(b, 20+models)
+	agent := p.start(b, port, "up", "--address", host, "--gateway_port", port, "--coord_port", port+1, "--port", port+3, options)
+	gateway := agent.ready(b).addr
+	c := &trickle{pids: []int{agent.cmd.Process.Pid}}
 	waitForCommand(b, "the cluster is complete", func() bool {
 		_, err := p.try("cluster", "check")
 		return err == nil
@@ -68,7 +46,7 @@ func startTrickle(b *testing.B, p program, machines, models int, options ...stri
 
 	for i := range models {
 		name := fmt.Sprint("customer", i)
-		p.run(b, "model", "create", name, "--type", "classifier", "--servers", machines)
+		p.run(b, "model", "create", name, "--type", "classifier", "--servers", 1)
 		c.urls = append(c.urls, "http://"+gateway+"/v1/"+name+"/")
 	}
 	for _, url := range c.urls {

@@ -7,15 +7,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// Anomaly detectors of a release and of the working tree copy the model from each other, and both lead a MIX. The new ones
-// share their relations meanwhile. Results keep their released fields unless a call asks for more.
+// Anomaly detectors of the latest release and of the working tree copy the model from each other, both lead a MIX, and they
+// share their relations. Results keep their released fields unless a call asks for more.
 func TestRollingUpgradeOfAnomalies(t *testing.T) {
 	t.Parallel()
-	eachReleaseSince(t, "1.5.0", mixAnomalies)
-}
-
-func mixAnomalies(t *testing.T, old program) {
-	now := current(t)
+	old, now := latest.program(t), current(t)
 	e := now.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
 	e.configure(t, sample{"anomaly", "tails", `{"edition": 3, "method": "tails"}`}, t.TempDir())
 	reading := func(in, out float64) []any {
@@ -36,13 +32,7 @@ func mixAnomalies(t *testing.T, old program) {
 			rows[i] = reading(x, x+r.NormFloat64()/100)
 		}
 		servers = append([]*process{joined}, servers...)
-
-		// A copy from a server of 1.5.0 lacks the relations. It begins to learn them when a MIX brings some of the founder's.
-		founder := servers[len(servers)-1]
-		call[[]string](t, dial(t, founder.addr), "add_bulk", clusterName, rows[:1])
-		mix(t, servers...)
-
-		call[[]string](t, dial(t, joined.addr), "add_bulk", clusterName, rows[1:])
+		call[[]string](t, dial(t, joined.addr), "add_bulk", clusterName, rows)
 		mix(t, servers...)
 	}
 
@@ -53,7 +43,7 @@ func mixAnomalies(t *testing.T, old program) {
 			}
 		}
 	}
-	for _, s := range []*process{servers[0], servers[2]} {
+	for _, s := range servers {
 		c := dial(t, s.addr)
 		id := call[[]any](t, c, "add", clusterName, reading(0.25, -0.25))[0].(string)
 		plain, full := call[map[string][]any](t, c, "get_anomalies", clusterName), call[map[string][]any](t, c, "get_anomalies", clusterName, true)

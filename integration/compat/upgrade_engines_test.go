@@ -6,28 +6,23 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// besideReleases runs a subtest for each release from 1.5.0 on, in a cluster with a server of that release and one of the working tree.
-func besideReleases(t *testing.T, s sample, test func(t *testing.T, old, now *process)) {
-	t.Parallel()
-	eachReleaseSince(t, "1.5.0", func(t *testing.T, p program) {
-		e := p.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
-		e.configure(t, s, t.TempDir())
-		old := e.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+// startBesideRelease starts a cluster with a server of the latest release and one of the working tree.
+func startBesideRelease(t *testing.T, s sample) (old, now *process) {
+	e := latest.program(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+	e.configure(t, s, t.TempDir())
+	old = e.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
 
-		upgraded := *e
-		upgraded.program = current(t)
-		now := upgraded.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
-		mix(t, old, now)
-		test(t, old, now)
-	})
+	upgraded := *e
+	upgraded.program = current(t)
+	now = upgraded.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+	mix(t, old, now)
+	return old, now
 }
 
 // Each release learns the best arm for one kind of visitor, and gets that for the other by MIX.
 func TestRollingUpgradeOfBandit(t *testing.T) {
-	besideReleases(t, sample{"bandit", "adaptive", `{"edition": 3, "method": "adaptive"}`}, mixBandits)
-}
-
-func mixBandits(t *testing.T, old, now *process) {
+	t.Parallel()
+	old, now := startBesideRelease(t, sample{"bandit", "adaptive", `{"edition": 3, "method": "adaptive"}`})
 	servers := map[string]caller{"old": dial(t, old.addr), "new": dial(t, now.addr)} // by the arm that is best in their logs
 	visitor := func(likes string) []any { return []any{[][]string{{"likes", likes}}, []any{}, []any{}} }
 	for _, c := range servers {
@@ -65,12 +60,10 @@ func mixBandits(t *testing.T, old, now *process) {
 	}
 }
 
-// A server gets the deletions of others by MIX, even if its release has no clear_row.
+// A server of the release gets the deletions of a later one by MIX.
 func TestRollingUpgradeDeletesNeighbors(t *testing.T) {
-	besideReleases(t, sample{"nearest_neighbor", "euclid", `{"edition": 3, "method": "euclid"}`}, mixDeletions)
-}
-
-func mixDeletions(t *testing.T, old, now *process) {
+	t.Parallel()
+	old, now := startBesideRelease(t, sample{"nearest_neighbor", "euclid", `{"edition": 3, "method": "euclid"}`})
 	for _, id := range []string{"kept", "deleted"} {
 		call[bool](t, dial(t, old.addr), "set_row", clusterName, id, []any{[]any{}, [][]any{{"x", 1.5}}, []any{}})
 	}

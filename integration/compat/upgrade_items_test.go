@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
@@ -19,9 +18,14 @@ func purchase(item string) []any { return []any{[][]string{{"bought", item}}, []
 
 // Each release learns the accessory of one product, and gets that of the other by MIX. Both give the same scores.
 func TestRollingUpgradeOfRecommender(t *testing.T) {
+	t.Parallel()
 	recommended, _ := docs.Starter("recommender")
 	for name, config := range map[string]string{"earlier": earlierItems, "recommended": string(recommended)} {
-		t.Run(name, func(t *testing.T) { besideReleases(t, sample{"recommender", "items", config}, mixPurchases) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			old, now := startBesideRelease(t, sample{"recommender", "items", config})
+			mixPurchases(t, old, now)
+		})
 	}
 }
 
@@ -60,29 +64,27 @@ func mixPurchases(t *testing.T, old, now *process) {
 }
 
 // A script writes the output of "jubatus config recommender" to a file before each start. Its server still joins the cluster,
-// and loads the files with the earlier configuration.
+// and opens the files and the state directory that have the earlier configuration.
 func TestRecommenderWithARegeneratedConfiguration(t *testing.T) {
 	need.System(t)
-	t.Parallel()
-	recommended, _ := docs.Starter("recommender")
-	e := current(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
-	stored := t.TempDir()
-	e.configure(t, sample{"recommender", "items", earlierItems}, stored)
+	eachArchive(t, "format5/continued", func(t *testing.T, dir string) {
+		dir = filepath.Join(dir, "recommender", "ratings")
+		recommended, _ := docs.Starter("recommender")
+		e := current(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+		stored := t.TempDir()
+		e.configure(t, sample{"recommender", "items", earlierItems}, stored)
 
-	file := writeFile(t, recommended, t.TempDir(), configFile)
-	member := e.server(t, "recommender", clusterName, porttest.Reserve(t, 1), "-f", file)
-	expectOwnConfig(t, dial(t, member.ready(t).addr), clusterName, stored)
+		file := writeFile(t, recommended, t.TempDir(), configFile)
+		member := e.server(t, "recommender", clusterName, porttest.Reserve(t, 1), "-f", file)
+		expectOwnConfig(t, dial(t, member.ready(t).addr), clusterName, stored)
 
-	dir, port := t.TempDir(), porttest.Reserve(t, 1)
-	old := released(t, releasesSince("1.5.0")[0].commit).listen(t, "jubarecommender", port, "-f", filepath.Join(stored, configFile), "-d", dir)
-	c := dial(t, old.ready(t).addr)
-	call[bool](t, c, "update_row", "", "ann", purchase("tea"))
-	call[map[string]string](t, c, "save", "", "first")
-	old.stop(t, syscall.SIGTERM)
+		data, port := t.TempDir(), porttest.Reserve(t, 1)
+		writeFile(t, readFile(t, dir, savedDir, modelFile), data, fmt.Sprintf("%s_%d_recommender_first.jubatus", host, port))
+		c := dial(t, current(t).listen(t, "jubarecommender", port, "-f", file, "-d", data).ready(t).addr)
+		call[bool](t, c, "load", "", "first")
+		expectAnswers(t, c, filepath.Join(dir, savedDir))
 
-	c = dial(t, current(t).listen(t, "jubarecommender", port, "-f", file, "-d", dir).ready(t).addr)
-	call[bool](t, c, "load", "", "first")
-	if got := call[[]string](t, c, "get_all_rows", ""); len(got) != 1 {
-		t.Errorf("the loaded model has the users %v", got)
-	}
+		writeFile(t, recommended, dir, configFile)
+		expectAnswers(t, openState(t, "recommender", dir), dir)
+	})
 }

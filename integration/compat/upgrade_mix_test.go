@@ -4,16 +4,14 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // Servers of the latest release and of the working tree share a model of edition 3. Each copies it
 // from the other, and each is the master of a MIX. All examples count once, and none is forgotten.
 func TestRollingUpgradeMixes(t *testing.T) {
-	need.System(t) // it builds the release
 	t.Parallel()
-	old, now := released(t, releases[len(releases)-1].commit), current(t)
+	old, now := latest.program(t), current(t)
 	for _, engine := range []string{"classifier", "regression"} {
 		for name, config := range map[string]string{
 			"network": `{"edition": 3, "method": "adaptive"}`,

@@ -8,14 +8,12 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // The servers of a cluster are upgraded one by one. At each step, the last save loads through either release, and
-// a backup works. The upgrade begins with release 1.7.0, because that is the last one which records no saves.
+// a backup works.
 func TestSavesDuringAnUpgrade(t *testing.T) {
-	need.System(t) // it builds the release
 	t.Parallel()
 	const converter = `"converter": {"num_rules": [{"key": "*", "type": "num"}]}`
 	for _, s := range []sample{
@@ -30,9 +28,9 @@ func TestSavesDuringAnUpgrade(t *testing.T) {
 }
 
 func saveDuringUpgrade(t *testing.T, s sample) {
-	now := current(t)
-	old := released(t, releasesSince("1.7.0")[0].commit).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+	old := latest.program(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
 	old.configure(t, s, t.TempDir())
+	now := current(t)
 	upgraded := *old
 	upgraded.program = now
 

@@ -15,28 +15,18 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// A cluster with three slots is upgraded from each release as docs/operations.md
+// A cluster with three slots is upgraded from the latest release as docs/operations.md
 // describes: agents, proxies and servers, one process at a time, while clients train. No call fails.
 func TestRollingUpgrade(t *testing.T) {
-	need.System(t) // it builds the releases
 	t.Parallel()
-	for _, r := range releases {
-		t.Run(r.number, func(t *testing.T) {
-			t.Parallel()
-			upgrade(t, r)
-		})
-	}
-}
-
-func upgrade(t *testing.T, from release) {
-	old, now := from.program(t), current(t)
+	const config = `{"edition": 3, "method": "adaptive"}` + "\n"
+	old, now := latest.program(t), current(t)
 	c := newSite(t)
 	var agents, proxies []*process
 	for i := range c.slots {
@@ -45,16 +35,13 @@ func upgrade(t *testing.T, from release) {
 	c.awaitHealth(t, old)
 	dir := t.TempDir()
 	cluster := []string{"-t", "classifier", "-n", clusterName, c.list[0], c.list[1]}
-	old.run(t, "jubaconfig", "-c", "write", "-f", writeFile(t, []byte(from.config), dir, configFile), cluster)
+	old.run(t, "jubaconfig", "-c", "write", "-f", writeFile(t, []byte(config), dir, configFile), cluster)
 	old.run(t, "jubactl", "-c", "start", "-s", "jubaclassifier", "-N", 3, "--interval_sec", 1, "--timeout", 600, cluster)
 	for i := range c.proxyPorts {
 		proxies = append(proxies, c.proxy(t, old, i))
 	}
 	before := c.servers(t)
-	var first manifest.Manifest
-	if from.manifests {
-		first = c.awaitManifest(t)
-	}
+	first := c.awaitManifest(t)
 
 	load := startLoad(t, proxies[0].addr, proxies[1].addr)
 	load.awaitProgress(t)
@@ -82,7 +69,7 @@ func upgrade(t *testing.T, from release) {
 	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)
 	m := c.awaitManifest(t)
-	if from.manifests && (m.Cluster != first.Cluster || m.Epoch != first.Epoch || !maps.Equal(m.Roster, first.Roster)) {
+	if m.Cluster != first.Cluster || m.Epoch != first.Epoch || !maps.Equal(m.Roster, first.Roster) {
 		t.Errorf("the manifest was %+v, and is %+v", first, m)
 	}
 	load.awaitProgress(t)

@@ -12,6 +12,8 @@ import (
 
 // agent writes the files of an agent on ZooKeeper and of its server, which were both killed. The server has been restarted
 // once, so its first rows are in a checkpoint and in the file "unshared". The others are only in the journal.
+//
+// In format 6, servers have no state directories. There, the server is not restarted, and that file has all its rows.
 func (w writer) agent(t *testing.T, dir string) {
 	check(t, os.Mkdir(storedHome, 0o700))
 	t.Cleanup(func() { os.RemoveAll(storedHome) })
@@ -33,14 +35,17 @@ func (w writer) agent(t *testing.T, dir string) {
 		"--datadir", filepath.Join(storedHome, dataDir), a.where)
 	server := a.awaitServer(t, agent)
 	addRows(server)
-	stopUnsupervised(t, agent, server, syscall.SIGTERM)
-
-	agent = a.startAgent(t, agentDir)
-	server = a.awaitServer(t, agent)
-	addRows(server)
+	last := syscall.SIGTERM
+	if *writeFormat > 6 {
+		stopUnsupervised(t, agent, server, syscall.SIGTERM)
+		agent = a.startAgent(t, agentDir)
+		server = a.awaitServer(t, agent)
+		addRows(server)
+		last = syscall.SIGKILL
+	}
 	record(t, dir, reads, func(*testing.T) caller { return server })
+	stopUnsupervised(t, agent, server, last)
 	writeJSON(t, a.modified(t), dir, modifiedFile)
-	stopUnsupervised(t, agent, server, syscall.SIGKILL)
 
 	for _, name := range filesIn(t, storedHome) {
 		content := readFile(t, storedHome, name)

@@ -17,8 +17,31 @@ import (
 // saves writes a recommender whose last server has missed the latest save, and still has its file of an earlier one with
 // the same id. The rows of that file were removed between the two saves.
 func (w writer) saves(t *testing.T, dir string) {
+	w.saveRowsTwice(t, dir, savers-1)
+	w.expectLatestSave(t, copyDir(t, dir))
+}
+
+// unrecorded writes a recommender and a classifier, all of whose servers have taken part in two saves with one id.
+func (w writer) unrecorded(t *testing.T, dir string) {
+	t.Run("recommender", func(t *testing.T) { w.saveRowsTwice(t, filepath.Join(dir, "recommender"), savers) })
+	t.Run("classifier", func(t *testing.T) {
+		dir := filepath.Join(dir, "classifier")
+		e, servers := w.startLabelers(t, dir, savers)
+		proxy := e.proxy(t, "classifier").ready(t)
+		saveLabel(t, proxy, "earlier", servers)
+		saveLabel(t, proxy, "latest", servers)
+		for _, s := range servers {
+			s.stop(t, syscall.SIGTERM)
+		}
+		keepEnsemble(t, e.dir, filepath.Join(dir, coordDir))
+	})
+	w.expectUnrecorded(t, copyDir(t, dir))
+}
+
+// saveRowsTwice writes a recommender with two saves that have one id. Only some first servers are running for the latest.
+func (w writer) saveRowsTwice(t *testing.T, dir string, running int) {
 	w.home = filepath.Join(dir, savedDir)
-	check(t, os.Mkdir(w.home, 0o700))
+	check(t, os.MkdirAll(w.home, 0o700))
 	e := w.found(t, t.TempDir())
 	e.configure(t, w.sample(t, "recommender/inverted_index"), dir)
 
@@ -40,16 +63,16 @@ func (w writer) saves(t *testing.T, dir string) {
 	}
 	addRows(keptPrefix)
 
-	last := len(servers) - 1
-	servers[last].stop(t, syscall.SIGTERM)
-	awaitServerCount(t, proxy, last)
+	for _, s := range servers[running:] {
+		s.stop(t, syscall.SIGTERM)
+	}
+	awaitServerCount(t, proxy, running)
 	call[map[string]string](t, c, "save", clusterName, saveID)
 
-	for _, s := range servers[:last] {
+	for _, s := range servers[:running] {
 		s.stop(t, syscall.SIGTERM)
 	}
 	keepEnsemble(t, e.dir, filepath.Join(dir, coordDir))
-	w.expectLatestSave(t, copyDir(t, dir))
 }
 
 // references writes the directory of "jubatus up" after a crash during "model update". The present and the next
@@ -88,7 +111,7 @@ func (w writer) references(t *testing.T, dir string) {
 // startLabelers starts a classifier whose servers save their files in the fixture.
 func (w writer) startLabelers(t *testing.T, dir string, n int) (*ensemble, []*process) {
 	w.home = filepath.Join(dir, savedDir)
-	check(t, os.Mkdir(w.home, 0o700))
+	check(t, os.MkdirAll(w.home, 0o700))
 	e := w.found(t, t.TempDir())
 	e.configure(t, w.sample(t, "classifier/arow"), dir)
 
@@ -110,24 +133,26 @@ func (e *ensemble) startLabeler(t *testing.T, i int) *process {
 	return e.server(t, "classifier", clusterName, storedServer+i, "--zookeeper_timeout", seconds)
 }
 
+// saveLabel teaches a label to the running servers of a classifier, and saves their model.
+func saveLabel(t *testing.T, proxy *process, label string, servers []*process) {
+	awaitServerCount(t, proxy, len(servers))
+	check(t, train(t.Context(), proxy.addr, label))
+	mix(t, servers...)
+	call[map[string]string](t, dial(t, proxy.addr), "save", clusterName, saveID)
+}
+
 // superseded writes a classifier whose last server has missed the latest save, and has then lost its state directory. It
 // still has its file of an earlier save with the same id.
 func (w writer) superseded(t *testing.T, dir string) {
 	e, servers := w.startLabelers(t, dir, savers)
 	proxy := e.proxy(t, "classifier").ready(t)
-	save := func(label string, servers []*process) {
-		awaitServerCount(t, proxy, len(servers))
-		check(t, train(t.Context(), proxy.addr, label))
-		mix(t, servers...)
-		call[map[string]string](t, dial(t, proxy.addr), "save", clusterName, saveID)
-	}
 
-	save("earlier", servers)
+	saveLabel(t, proxy, "earlier", servers)
 	last := len(servers) - 1
 	servers[last].stop(t, syscall.SIGTERM)
 	stopped := time.Now().Unix()
 	waitUntil(t, "the files will not pass for one save", func() bool { return !saverecord.Near(stopped, time.Now().Unix()) })
-	save("latest", servers[:last])
+	saveLabel(t, proxy, "latest", servers[:last])
 
 	for _, s := range servers[:last] {
 		s.stop(t, syscall.SIGTERM)

@@ -1,9 +1,19 @@
 package compat
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
+)
+
+// These models learn dates as texts. The file of the first does not prove their order. For the second, release 1.7.0 has
+// followed the model that it replaced.
+const (
+	unprovenDates  = "regression/unproven"
+	inheritedDates = "regression/inherited"
 )
 
 // tables writes the files of "jubatus learn" that format 7 has added.
@@ -37,6 +47,41 @@ func (w writer) tables(t *testing.T, dir string) {
 			writeFile(t, w.answers(t, dir), dir, answersFile)
 		})
 	}
+}
+
+// unlabeled writes the files of "jubatus learn" for the engines that need no label.
+func (w writer) unlabeled(t *testing.T, dir string) {
+	const learned, asked = 1000, 12
+	for _, table := range []struct {
+		name, options string
+		row           func(s step) object
+	}{
+		{"clustering/points", "--type clustering", step.point},
+		{"anomaly/points", "--type anomaly", step.point},
+		{"recommender/purchases", "--user user --item item", step.purchase},
+	} {
+		dir, work := filepath.Join(dir, table.name), t.TempDir()
+		w.run(t, "learn", writeRows(t, table.row, 0, learned, work), strings.Fields(table.options), "--out", filepath.Join(work, "model"))
+		writeFile(t, readFile(t, work, modelFile), dir, modelFile)
+
+		writeRows(t, table.row, learned, learned+asked, dir)
+		writeFile(t, w.answers(t, dir), dir, answersFile)
+	}
+}
+
+// purchase is one of a user who likes one of ten groups of items.
+func (s step) purchase() object {
+	user := s.IntN(100)
+	return object{"user": fmt.Sprint("user", user), "item": fmt.Sprint("item", user%10*100+s.IntN(30))}
+}
+
+// writeRows writes the rows of some steps to rowsFile in dir, and returns that path.
+func writeRows(t testing.TB, row func(step) object, from, to int, dir string) string {
+	var lines bytes.Buffer
+	for n := from; n < to; n++ {
+		check(t, json.NewEncoder(&lines).Encode(row(newStep(n))))
+	}
+	return writeFile(t, lines.Bytes(), dir, rowsFile)
 }
 
 // tableWriter writes a range of a table's rows to rowsFile in dir, and returns that path.

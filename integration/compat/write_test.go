@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	writeCommit  = flag.String("release", "", "commit whose program writes new fixtures, or runs its command lines")
+	writeCommit  = flag.String("release", "", "commit whose program writes new fixtures")
 	writeFormat  = flag.Int("format", 0, "number of the directory for new fixtures")
 	writeEdition = flag.Int("edition", 0, "edition to freeze, instead of a format")
 )
@@ -39,6 +39,7 @@ func TestWriteFixtures(t *testing.T) {
 		"ngrams": w.ngrams, "cleared": w.cleared, "saves": w.saves, "references": w.references,
 		"rings": w.rings, "corrections": w.corrections, "fresh": w.fresh, "periods": w.periods,
 		"superseded": w.superseded, "diverged": w.diverged,
+		"clients": w.clients, "continued": w.continued, "starters": w.starters, "unrecorded": w.unrecorded, "unlabeled": w.unlabeled,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers
