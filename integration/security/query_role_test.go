@@ -160,11 +160,14 @@ func (h roleHolder) routes(t *testing.T, addr, model string) string {
 		return status == http.StatusOK
 	})
 
-	var paths []string
-	for line := range strings.Lines(harness.ReadFile(t, "integration/compat/testdata/routes.txt")) {
-		if _, path, ok := strings.Cut(line, " GET "); ok && !strings.HasPrefix(path, "/v1/") {
-			paths = append(paths, strings.NewReplacer("{$}", "", "{file}", "main.js", "\n", "").Replace(path))
-		}
+	paths := []string{"/page/main.js"}
+	_, table, _ := strings.Cut(harness.ReadFile(t, "docs/http.md"), "| `GET` | answer |")
+	table, _, _ = strings.Cut(table, "\n\n")
+	for _, match := range regexp.MustCompile("`(/[a-z./]*)`").FindAllStringSubmatch(table, -1) {
+		paths = append(paths, match[1])
+	}
+	if !slices.Contains(paths, "/evaluation") {
+		t.Fatalf("the table of paths in docs/http.md has only %q", paths)
 	}
 	slices.Sort(paths)
 
