@@ -130,6 +130,28 @@ type Requeuer interface {
 	Requeue()
 }
 
+// Supplemented is a Mixable whose diffs have a supplement: an object that travels apart from them, where a release that
+// lacks it ignores it. Its Fold is a SupplementedFold.
+//
+// A result has a supplement only if all diffs had one. So the nodes can rely on all of them getting it, and can change
+// how they apply a result without differing during an upgrade, or in the replay of an earlier journal.
+type Supplemented interface {
+	// AppendSupplement appends the supplement of the diff that Diff has just appended.
+	AppendSupplement(b []byte) []byte
+
+	// PutSupplemented takes the place of Put for a result with a supplement.
+	PutSupplemented(diff, supplement *mpack.Reader) (ok bool, err error)
+}
+
+// SupplementedFold is the Fold of a Supplemented mixable.
+type SupplementedFold interface {
+	// AddSupplemented takes the place of Add for a diff with a supplement.
+	AddSupplemented(diff, supplement *mpack.Reader) error
+
+	// AppendSupplement appends the supplement of the result.
+	AppendSupplement(b []byte) []byte
+}
+
 // Compact is implemented by a Mixable that can also write its diffs in a second, smaller format, and by its Fold.
 // Mixable.Put and Fold.Add then read both formats.
 type Compact interface {

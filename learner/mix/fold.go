@@ -78,6 +78,9 @@ type diffAccumulator struct {
 	// folds has the sum for each of mixables.
 	folds []engine.Fold
 
+	// lacksSupplement is set if any diff of an engine.Supplemented had none.
+	lacksSupplement bool
+
 	// largestDiffSize is the size of the largest diff so far.
 	largestDiffSize int
 
@@ -111,14 +114,24 @@ func (a *diffAccumulator) addNodeDiff(diff []byte) (partial bool, err error) {
 		if parts[i] == nil {
 			continue
 		}
-		r := mpack.NewReader(parts[i])
-		if err := f.Add(&r); err != nil {
+		if err := a.addPart(f, parts[i], supplementIn(parts, a.mixables, i)); err != nil {
 			return true, err
 		}
 	}
 	a.positions.Merge(reached)
 	a.largestDiffSize = max(a.largestDiffSize, len(diff))
 	return false, nil
+}
+
+// addPart adds a node's diff for one mixable to its fold. supplement is nil if the diff has none.
+func (a *diffAccumulator) addPart(f engine.Fold, diff, supplement []byte) error {
+	r := mpack.NewReader(diff)
+	supplemented, ok := f.(engine.SupplementedFold)
+	if ok && supplement != nil {
+		return supplemented.AddSupplemented(&r, new(mpack.NewReader(supplement)))
+	}
+	a.lacksSupplement = a.lacksSupplement || ok
+	return f.Add(&r)
 }
 
 // append appends the mixed diff to b, except for the diffs of mixables that earlier releases lack; see
@@ -136,31 +149,46 @@ func (a *diffAccumulator) append(b []byte, compact bool) []byte {
 	return b
 }
 
-// appendTrailingDiffs appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable), if
-// there are any.
+// appendTrailingDiffs appends to b the mixed diffs of the mixables that earlier releases lack (see trailingMixable) and
+// the supplements, if there are any.
 func (a *diffAccumulator) appendTrailingDiffs(b []byte) []byte {
-	folds := a.folds[countLeadingMixables(a.mixables):]
-	if len(folds) > 0 {
-		b = appendTrailingHeader(b, len(folds))
+	var supplemented []engine.SupplementedFold
+	for _, f := range a.folds {
+		if s, ok := f.(engine.SupplementedFold); ok && !a.lacksSupplement {
+			supplemented = append(supplemented, s)
+		}
 	}
+
+	folds := a.folds[countLeadingMixables(a.mixables):]
+	b = appendTrailingHeader(b, len(folds)+len(supplemented))
 	for _, f := range folds {
 		b = f.Append(b)
+	}
+	for _, f := range supplemented {
+		b = f.AppendSupplement(b)
 	}
 	return b
 }
 
 // appendDiffs appends the diffs of mixables to b, as the payload of get_diff. The model must be locked for reading.
 func appendDiffs(mixables []engine.Mixable, b []byte, compact bool) []byte {
-	n := countLeadingMixables(mixables)
-	b = mpack.AppendArrayHeader(b, n)
-	for i, m := range mixables {
-		if i == n {
-			b = appendTrailingHeader(b, len(mixables)-n)
+	appendEach := func(b []byte, mixables []engine.Mixable) []byte {
+		for _, m := range mixables {
+			if c, ok := m.(engine.Compact); ok && compact {
+				b = c.AppendCompact(b)
+			} else {
+				b = m.Diff(b)
+			}
 		}
-		if c, ok := m.(engine.Compact); ok && compact {
-			b = c.AppendCompact(b)
-		} else {
-			b = m.Diff(b)
+		return b
+	}
+
+	n := countLeadingMixables(mixables)
+	b = appendEach(mpack.AppendArrayHeader(b, n), mixables[:n])
+	b = appendEach(appendTrailingHeader(b, countTrailingParts(mixables)), mixables[n:])
+	for _, m := range mixables {
+		if s, ok := m.(engine.Supplemented); ok {
+			b = s.AppendSupplement(b)
 		}
 	}
 	return b
@@ -178,8 +206,7 @@ func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bo
 			t.Requeue()
 			continue
 		}
-		r := mpack.NewReader(parts[i])
-		ok, failed := m.Put(&r)
+		ok, failed := putPart(m, parts[i], supplementIn(parts, mixables, i))
 		switch {
 		case failed != nil && err == nil:
 			err = failed
@@ -189,6 +216,15 @@ func applyDiffs(mixables []engine.Mixable, parts [][]byte) (accepted, touched bo
 		accepted = accepted && ok && failed == nil
 	}
 	return accepted, touched, err
+}
+
+// putPart applies the mixed diff for one mixable. supplement is nil if the diff has none.
+func putPart(m engine.Mixable, diff, supplement []byte) (ok bool, err error) {
+	r := mpack.NewReader(diff)
+	if supplement == nil {
+		return m.Put(&r)
+	}
+	return m.(engine.Supplemented).PutSupplemented(&r, new(mpack.NewReader(supplement)))
 }
 
 // modelVersions returns the version of each of mixables, except for those that earlier releases lack (see

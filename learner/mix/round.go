@@ -110,7 +110,7 @@ func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roun
 		calls = p.seal(o)
 	}
 	origin := appendDiffOrigin(nil, from, o.result)
-	hasTrailers := len(mixed.positions) > 0 || countLeadingMixables(r.mixables) < len(r.mixables)
+	hasTrailers := len(mixed.positions) > 0 || countTrailingParts(r.mixables) > 0
 	if len(calls) > 0 || hasTrailers && o.result != nil {
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}

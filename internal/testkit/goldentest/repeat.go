@@ -104,14 +104,13 @@ func (c *Cluster) Mix() {
 // MixAround is like Mix, and calls a function between the collection of the diffs and their distribution.
 func (c *Cluster) MixAround(meanwhile func()) {
 	c.t.Helper()
-	folds := make([]engine.Fold, len(c.Engines[0].Mixables()))
+	var folds []engine.Fold
+	for _, m := range c.Engines[0].Mixables() {
+		folds = append(folds, m.NewFold())
+	}
 	for i, e := range c.Engines {
 		for j, m := range e.Mixables() {
-			if i == 0 {
-				folds[j] = m.NewFold()
-			}
-			diff := mpack.NewReader(m.Diff(nil))
-			if err := folds[j].Add(&diff); err != nil {
+			if err := addDiff(folds[j], m); err != nil {
 				c.t.Fatal(err)
 			}
 		}
@@ -119,9 +118,12 @@ func (c *Cluster) MixAround(meanwhile func()) {
 	}
 	meanwhile()
 
-	mixed := mpack.AppendArrayHeader(nil, len(folds))
+	var mixed []byte
 	for _, f := range folds {
 		mixed = f.Append(mixed)
+		if s, ok := f.(engine.SupplementedFold); ok {
+			mixed = s.AppendSupplement(mixed)
+		}
 	}
 	for i, e := range c.Engines {
 		put(c.t, e, mixed)
@@ -129,20 +131,36 @@ func (c *Cluster) MixAround(meanwhile func()) {
 	}
 }
 
-// put applies the result of a MIX.
+// addDiff adds the diff of a mixable to a fold, with its supplement if it has one.
+func addDiff(f engine.Fold, m engine.Mixable) error {
+	diff := mpack.NewReader(m.Diff(nil))
+	if s, ok := m.(engine.Supplemented); ok {
+		return f.(engine.SupplementedFold).AddSupplemented(&diff, new(mpack.NewReader(s.AppendSupplement(nil))))
+	}
+	return f.Add(&diff)
+}
+
+// put applies the result of a MIX, which has the diff of each mixable, followed by its supplement if it has one.
 func put(t testing.TB, e engine.Engine, mixed []byte) {
 	t.Helper()
 	r := mpack.NewReader(mixed)
-	if err := r.Tuple(len(e.Mixables())); err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range e.Mixables() {
+	next := func() *mpack.Reader {
 		part, err := r.Object()
 		if err != nil {
 			t.Fatal(err)
 		}
-		diff := mpack.NewReader(part)
-		if ok, err := m.Put(&diff); !ok || err != nil {
+		return new(mpack.NewReader(part))
+	}
+
+	for _, m := range e.Mixables() {
+		var ok bool
+		var err error
+		if s, supplemented := m.(engine.Supplemented); supplemented {
+			ok, err = s.PutSupplemented(next(), next())
+		} else {
+			ok, err = m.Put(next())
+		}
+		if !ok || err != nil {
 			t.Fatalf("mixed: %v, %v", ok, err)
 		}
 	}
