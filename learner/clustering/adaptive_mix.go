@@ -27,12 +27,26 @@ func (m *streams) Requeue() { m.sent.Store(0) }
 
 // Put implements engine.Mixable.
 func (m *streams) Put(r *mpack.Reader) (ok bool, err error) {
+	return m.put(r, m.common.AddAndReviseEarly)
+}
+
+// AppendSupplement implements engine.Supplemented. The supplement is nil, and only says that this server revises its
+// clusters as online.Stream.Add does.
+func (m *streams) AppendSupplement(b []byte) []byte { return mpack.AppendNil(b) }
+
+// PutSupplemented implements engine.Supplemented.
+func (m *streams) PutSupplemented(r, _ *mpack.Reader) (ok bool, err error) {
+	return m.put(r, m.common.Add)
+}
+
+// put applies a result, and passes each of its points to add.
+func (m *streams) put(r *mpack.Reader, add func(*online.Point)) (ok bool, err error) {
 	mixed, err := readNews(r)
 	if err != nil || mixed.version != m.Version() {
 		return false, err
 	}
 	for _, p := range mixed.points {
-		m.common.Add(p)
+		add(p)
 	}
 	m.unmixed.DropBefore(m.sent.Load())
 	m.set(part{m.common, m.unmixed}, nil)
@@ -93,6 +107,10 @@ func (f *newsFold) Add(diff *mpack.Reader) error {
 	}
 	return nil
 }
+
+func (f *newsFold) AddSupplemented(diff, _ *mpack.Reader) error { return f.Add(diff) }
+
+func (f *newsFold) AppendSupplement(b []byte) []byte { return mpack.AppendNil(b) }
 
 func (f *newsFold) Append(b []byte) []byte {
 	slices.SortStableFunc(f.points, func(a, b timed) int { return cmp.Compare(a.position, b.position) })

@@ -237,6 +237,21 @@ func TestAdaptiveFollowsDrift(t *testing.T) {
 	}
 }
 
+// Revisions are rare once the sample is full, but the points of a new group bring one about soon.
+func TestAdaptiveFindsALateGroup(t *testing.T) {
+	t.Parallel()
+	s := alone(t, `"k":3`)
+	s.feed(t, 0, 10_000, func(i int) *datum.Datum { return inBlob(i%2, i) })
+	before := s.Model.local.Revision()
+	s.feed(t, 10_000, 4000, func(i int) *datum.Datum { return inBlob(i%2, i) })
+	if revisions := s.Model.local.Revision() - before; revisions == 0 || revisions > 10 {
+		t.Errorf("4,000 usual points have caused %d revisions", revisions)
+	}
+
+	s.feed(t, 14_000, 900, blobs)
+	s.numbers(t)
+}
+
 func TestAdaptiveBoundsLargePoints(t *testing.T) {
 	s := alone(t, `"k":1,"max_points":20`)
 	s.feed(t, 0, 100, func(int) *datum.Datum { return withText("t", strings.Repeat("a ", 15000)) })

@@ -55,17 +55,26 @@ func (s *Stream) Revision() uint64 { return s.revision }
 // maxNovelty. Points of a new cluster therefore cause a revision soon.
 const maxNovelty = 32
 
-// due returns the novelty at which a sample is clustered again: an eighth of its slots, and up to a
-// quarter if it is large. So the cost of revisions per point is constant.
-func due(slots int) float64 { return float64(max(slots/8, (slots-2000)/4)) }
+// due returns the novelty at which a sample is clustered again: an eighth of its slots if it is small, and nearly all of
+// them if it is large. So the cost of revisions per point is constant.
+func due(slots int) int { return max(slots/8, slots-300) }
+
+// dueEarly is like due, but is at most a quarter of the slots.
+func dueEarly(slots int) int { return max(slots/8, (slots-2000)/4) }
 
 // Add adds a point.
-func (s *Stream) Add(p *Point) {
+func (s *Stream) Add(p *Point) { s.add(p, due) }
+
+// AddAndReviseEarly is like Add with the more frequent revisions of release 1.9.0. The servers of a cluster only find
+// the same clusters if they revise at the same points, so they need it for the results of a MIX with that release.
+func (s *Stream) AddAndReviseEarly(p *Point) { s.add(p, dueEarly) }
+
+func (s *Stream) add(p *Point, due func(slots int) int) {
 	s.sample.Add(p)
 	if s.revision > 0 {
 		s.follow(&s.sample.entries[s.sample.Len()-1])
 	}
-	if s.novelty >= due(s.fit.slots) {
+	if s.novelty >= float64(due(s.fit.slots)) {
 		s.revise()
 	}
 }
