@@ -115,10 +115,11 @@ func (e *stackedEngine) hasRoom(labels iter.Seq[[]byte]) bool {
 
 // train learns an example. It first evaluates the present answer, unless the example is batched.
 func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, batched bool) error {
-	if err := e.begin(label, row, s); err != nil {
+	evaluated := e.quality != nil && !batched
+	if err := e.begin(label, row, s, evaluated); err != nil {
 		return err
 	}
-	if e.quality != nil && !batched {
+	if evaluated {
 		if x := e.judge(label, s); e.quality.Add(label, x) {
 			e.keepMistake(label, x, row)
 		}
@@ -136,7 +137,7 @@ func (e *stackedEngine) NewBatch() typed.Batch {
 
 // answerAndLearn learns an example, and returns the label that had the highest score, if any.
 func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.Scratch) (answer typed.Value, err error) {
-	if err := e.begin(label, row, s); err != nil {
+	if err := e.begin(label, row, s, true); err != nil {
 		return answer, err
 	}
 	if best := prequential.Best(s.Scores); best >= 0 {
@@ -156,8 +157,8 @@ func (e *stackedEngine) preview(b *prequential.Batch, label []byte, row *rows.Ro
 	}
 }
 
-// begin admits and answers an example that is learned next.
-func (e *stackedEngine) begin(label []byte, row *rows.Row, s *stacked.Scratch) error {
+// begin admits and answers an example that is learned next. shown is as for stacked.Model.Begin.
+func (e *stackedEngine) begin(label []byte, row *rows.Row, s *stacked.Scratch, shown bool) error {
 	if e.unlearner != nil {
 		if !e.unlearner.CanTouch(label) {
 			return unlearner.Full("label", label)
@@ -166,7 +167,7 @@ func (e *stackedEngine) begin(label []byte, row *rows.Row, s *stacked.Scratch) e
 		}
 		e.unlearner.Touch(label)
 	}
-	return e.model.Begin(row, s)
+	return e.model.Begin(row, s, shown)
 }
 
 // learn learns the example that begin has answered.
@@ -236,7 +237,7 @@ func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *
 	row.Memo = earlier.Extra
 	x := new(scoreList).judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})
 	if row.Weight > 0 {
-		if err := e.begin(label, row, s); err != nil {
+		if err := e.begin(label, row, s, false); err != nil {
 			return nil, err
 		}
 		if e.quality != nil && e.quality.AddLate(label, x, earlier.Guess) {

@@ -70,10 +70,11 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 
 // train learns an example. It first evaluates the present estimate, unless the example is batched.
 func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch, batched bool) error {
-	if err := e.model.Begin(row, s); err != nil {
+	evaluated := e.quality != nil && !batched
+	if err := e.model.Begin(row, s, evaluated); err != nil {
 		return err
 	}
-	if e.quality != nil && !batched && e.quality.Add(target, e.answer(s)) {
+	if evaluated && e.quality.Add(target, e.answer(s)) {
 		e.keepMistake(target, s.Scores[0], row)
 	}
 	e.model.LearnValue(row, s, target)
@@ -89,7 +90,7 @@ func (e *stackedEngine) NewBatch() typed.Batch {
 
 // answerAndLearn learns an example, and returns the estimate from before that.
 func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked.Scratch) (typed.Value, error) {
-	if err := e.model.Begin(row, s); err != nil {
+	if err := e.model.Begin(row, s, true); err != nil {
 		return typed.Value{}, err
 	}
 	answer := typed.Value{Number: s.Scores[0]}
@@ -143,11 +144,12 @@ func (e *stackedEngine) learnLater(out []byte, target float64, stored []byte, ro
 	if err != nil {
 		return nil, err
 	}
-	answer := e.model.Begin
 	if row.Weight == 0 {
-		answer = e.model.Ask
+		err = e.model.Ask(row, s)
+	} else {
+		err = e.model.Begin(row, s, x.None)
 	}
-	if err := answer(row, s); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if x.None {

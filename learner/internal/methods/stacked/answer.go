@@ -22,6 +22,7 @@ type Scratch struct {
 	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
 	stacked   float64          // a regression's estimate without the trend
 	consulted bool             // whether the network has answered
+	duty      duty             // of the network, for a row that is learned next
 
 	// The rest is only reusable memory.
 	values  []trend.Value
@@ -34,17 +35,23 @@ type Scratch struct {
 func (m *Model) Check(row *rows.Row) error { return m.catalog.resolve(row) }
 
 // Ask answers a row. It fails if a vector does not fit its column.
-func (m *Model) Ask(row *rows.Row, s *Scratch) error { return m.answer(row, s, false) }
-
-// Begin is like Ask for a row that is learned next, and needs exclusive access.
-func (m *Model) Begin(row *rows.Row, s *Scratch) error { return m.answer(row, s, true) }
-
-func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
-	err := m.prepare(row, s, learns)
+func (m *Model) Ask(row *rows.Row, s *Scratch) error {
+	err := m.prepare(row, s, false)
 	if err == nil {
-		m.consult(s, learns)
+		m.consult(s, false)
 	}
 	return err
+}
+
+// Begin is like Ask for a row that is learned next, and needs exclusive access. Unless the answer is shown, as in an
+// evaluation, it may lack the opinion of a network that rests. The model learns the same either way.
+func (m *Model) Begin(row *rows.Row, s *Scratch, shown bool) error {
+	if err := m.prepare(row, s, true); err != nil {
+		return err
+	}
+	s.duty = m.networkDuty()
+	m.consultWith(s, true, shown || s.duty != resting)
+	return nil
 }
 
 // prepare sets the features of a row, and the answers of the linear models.
@@ -63,13 +70,16 @@ func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 }
 
 // consult adds the answers of the other experts, and sets the scores. all is as for blend.
-func (m *Model) consult(s *Scratch, all bool) {
+func (m *Model) consult(s *Scratch, all bool) { m.consultWith(s, all, true) }
+
+// consultWith is like consult, but may leave out the network.
+func (m *Model) consultWith(s *Scratch, all, network bool) {
 	if m.regression {
 		m.scoreTrend(s)
 	}
 
 	s.context = m.context()
-	s.consulted = m.handles(s) && m.network.Ready(&s.context)
+	s.consulted = network && m.handles(s) && m.network.Ready(&s.context)
 	if s.consulted {
 		s.pass.Set(&s.context, &s.features.inputs)
 	}

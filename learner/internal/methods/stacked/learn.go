@@ -56,6 +56,7 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
+	m.dismissNetwork(s)
 	x := m.example(row, rows.Hash(0, label))
 	right := m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
@@ -74,7 +75,7 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 			m.stack.blend(&x.opinions.answers, p)
 			deep.Softmax(p)
 		}
-		if !x.duplicate {
+		if !x.duplicate && s.duty != resting {
 			m.stack.learnLabel(&x.opinions.answers, p, right, x.truth.Weight, x.stackPace, m.rows())
 			m.solveStack(&x)
 		}
@@ -114,9 +115,10 @@ func (m *Model) stepLabel(s *Scratch, right int, weight float64, backdated bool)
 	m.linear.LearnLabel(v, labels, s.p[:len(labels)], right, weight, m.clock())
 }
 
-// ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered.
+// ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered
+// and learns all rows.
 func (s *Scratch) ablest() int {
-	if s.consulted {
+	if s.consulted && s.duty == working {
 		return networked
 	}
 	return 0
@@ -144,6 +146,7 @@ func brier(p []float64, right int) float64 {
 
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
+	m.dismissNetwork(s)
 	x := m.example(row, math.Float64bits(y))
 	t := &m.target
 	x.truth.Target = y
@@ -156,7 +159,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	}
 	m.arrive(&x, s, classOf(rank))
 
-	if !x.duplicate && t.Raw.Deviation > 0 {
+	if !x.duplicate && t.Raw.Deviation > 0 && s.duty != resting {
 		m.fitValue(&x)
 		m.solveStack(&x)
 	}
@@ -242,7 +245,8 @@ func (m *Model) keep(x *example, s *Scratch) {
 	}
 
 	m.reservoir.offer(x.Encoded, x.truth, layers.Scramble(x.random))
-	if m.handles(s) {
+	skips := s.duty == resting && !x.inLesson // a new label has too few rows to leave any out
+	if m.handles(s) && !skips {
 		s.context = m.context()
 		m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
 	}

@@ -22,7 +22,7 @@ func TestRefitsStayWithinTheirBudget(t *testing.T) {
 		if err := reader.Read(nil, new(mpack.NewReader(d.Append(nil))), &row); err != nil {
 			t.Fatal(err)
 		}
-		if err := m.Begin(&row, &s); err != nil {
+		if err := m.Begin(&row, &s, true); err != nil {
 			t.Fatal(err)
 		}
 		m.LearnValue(&row, &s, math.Exp(float64(i)/50))

@@ -77,6 +77,12 @@ func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) 
 	return w.probation == 0 && w.excess > 0.25
 }
 
+// calm reports whether nothing suggests that the data have changed lately.
+func (w *surprise) calm() bool {
+	const noise = 0.3 // which lately seldom exceeds by chance
+	return w.lately < noise && w.probation == 0 && w.aftermath == 0
+}
+
 func (w *surprise) numbers() []*float64 {
 	return []*float64{&w.lately, &w.probation, &w.excess, &w.aftermath}
 }

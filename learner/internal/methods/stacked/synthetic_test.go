@@ -6,32 +6,18 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // classifierOf returns a linear model that has learned n data, with two labels in turn.
 func classifierOf(t *testing.T, n int, fill func(i int, d *datum.Datum)) *Model {
-	counts := map[string]uint64{}
-	m := New(Options{Declarations: rows.NewSource(nil), Linear: true, Count: func(label []byte) uint64 { return counts[string(label)] }})
-	reader := rows.NewReader(rows.NewSource(nil))
-	var row rows.Row
-	var s Scratch
+	l := newLearner(t, Options{Linear: true})
 	for i := range n {
 		var d datum.Datum
 		fill(i, &d)
-		if err := reader.Read(nil, new(mpack.NewReader(d.Append(nil))), &row); err != nil {
-			t.Fatal(err)
-		}
-		if err := m.Begin(&row, &s); err != nil {
-			t.Fatal(err)
-		}
-
-		label := fmt.Sprint(i % 2)
-		counts[label]++
-		m.LearnLabel(&row, &s, []byte(label))
+		l.learn(&d, i%2)
 	}
-	return m
+	return l.Model
 }
 
 func TestSyntheticDataResembleLearnedOnes(t *testing.T) {
