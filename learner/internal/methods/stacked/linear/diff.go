@@ -23,6 +23,7 @@ type Diff struct {
 	records []byte
 	space   int // about how many numbers its cells take in a table; only known if it was read
 
+	starts   Starts // only known if they were set
 	lastName []byte // in the last record, if the diff was read
 }
 

@@ -94,4 +94,7 @@ func (m *Models) Evict(cutoff Rank, yield func(name []byte)) {
 		m.tables[k].retain(kept)
 	}
 	m.faded = faded
+	if m.changes != nil { // the features have other numbers now
+		clear(m.changes.categories)
+	}
 }

@@ -23,6 +23,7 @@ func (m *Models) begin(model int, v *Vector, clock float64) {
 	}
 	if m.changes != nil {
 		m.changes.touch(&m.weights, v.IDs)
+		m.changes.markCategories(v.IDs[v.Counted:v.Words])
 	}
 	if v.Rehearsed {
 		return

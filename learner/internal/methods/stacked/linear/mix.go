@@ -11,6 +11,9 @@ type changes struct {
 	base   []table // by place: what all nodes have in common
 	sent   []table // by place: what the last diff had of the features that have changed since
 	diffed int     // the places in the last diff
+
+	// categories marks, by feature, those that this process has learned as categories.
+	categories []bool
 }
 
 func newChanges(tables int, wide bool) *changes {
@@ -152,74 +155,4 @@ func (m *Models) revert(included bool) (rest *Diff) {
 	}
 	c.ids, c.later, c.diffed = c.ids[:0], c.later[:0], 0
 	return rest
-}
-
-// Fold averages diffs. A node counts for a feature by its sum of squared gradients, which is how
-// much it has learned about it.
-type Fold struct {
-	sum    weights
-	totals [][2]float32 // of the nodes' shares, by feature and table
-	labels int          // of the sum
-
-	// The diffs with a single label are added last. A narrow sum keeps only the difference of two labels, so a third
-	// one would be alone in having weights for what all rows have in common.
-	singles   []single
-	allLabels int
-}
-
-// single is a diff with one label, and the fold's number for that.
-type single struct {
-	diff  Diff
-	label int
-}
-
-// NewFold returns an empty fold for n models.
-func NewFold(n int) *Fold { return &Fold{sum: newWeights(n, false)} }
-
-// Add adds a diff. numbers has the fold's label for each of the diff, as for Put, and labels is how many the fold has.
-func (f *Fold) Add(d *Diff, numbers []int, labels int) {
-	f.allLabels = labels
-	if len(numbers) != 1 || d.wide {
-		f.add(d, numbers, labels)
-		return
-	}
-
-	kept := Diff{tables: d.tables, hashes: slices.Clone(d.hashes), records: slices.Clone(d.records), space: d.space}
-	f.singles = append(f.singles, single{kept, numbers[0]})
-}
-
-func (f *Fold) add(d *Diff, numbers []int, labels int) {
-	if !f.sum.wide() && (d.wide || labels > 2) {
-		f.sum.tables[0].widen(f.labels)
-	}
-	f.labels = labels
-	const further = 2 // diffs, because growing would touch twice the memory
-	f.sum.each(d, further, func(id uint32, x *change) {
-		if int(id) > len(f.totals) {
-			f.totals = append(spacious(f.totals, 1, cap(f.sum.index.hashes)-int(id)), [2]float32{})
-		}
-		var shares [2]float32
-		for k := range shares {
-			shares[k] = min(max(x.rows[k][squaresAt], 1e-9), 1e9)
-			f.totals[id-1][k] += shares[k]
-		}
-		f.sum.merge(id, x, shares, numbers, labels)
-	})
-}
-
-// Result returns the average.
-func (f *Fold) Result() *Diff {
-	for _, s := range f.singles {
-		f.add(&s.diff, []int{s.label}, f.allLabels)
-	}
-	f.singles = nil
-
-	var x change
-	d := f.sum.newDiff(len(f.totals))
-	for i, totals := range f.totals {
-		x.name = f.sum.index.Name(uint32(i + 1))
-		x.set(f.sum.tables, uint32(i+1), [2]float32{1 / totals[0], 1 / totals[1]})
-		d.push(f.sum.index.hashes[i], &x)
-	}
-	return d
 }
