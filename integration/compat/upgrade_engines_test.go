@@ -1,6 +1,8 @@
 package compat
 
 import (
+	"reflect"
+	"strconv"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -73,5 +75,39 @@ func TestRollingUpgradeDeletesNeighbors(t *testing.T) {
 
 	if rows := call[[]string](t, dial(t, old.addr), "get_all_rows", clusterName); len(rows) != 1 || rows[0] != "kept" {
 		t.Errorf("the release has the rows %v", rows)
+	}
+}
+
+// Only one release learns a stream whose prices rise. Whichever leads MIX, both then give the same answers.
+func TestReleasesAnswerAlike(t *testing.T) {
+	t.Parallel()
+	house := func(i int) []any {
+		return []any{[]any{}, [][]any{{"area", 30 + float64(i*i%1709)/10}, {"age", float64(i * 7 % 53)}}, []any{}}
+	}
+	price := func(i int) any { return float64(300 * (300 + i*i%1709) * (1 + i/2800)) }
+	for engine, x := range map[string]struct {
+		parameter, update, query string
+		head                     func(i int) any
+		question                 any
+	}{
+		"regression": {`{}`, "train", "estimate", price, []any{house(5)}},
+		"clustering": {`{"k": 3}`, "push", "get_nearest_center", func(i int) any { return strconv.Itoa(i) }, house(5)},
+	} {
+		t.Run(engine, func(t *testing.T) {
+			old, now := startBesideRelease(t, sample{engine, "adaptive", `{"edition": 3, "method": "adaptive", "parameter": ` + x.parameter + `}`})
+			for round, turn := range []struct{ learner, leader, other *process }{{now, now, old}, {now, old, now}, {old, now, old}, {old, old, now}} {
+				var rows [][]any
+				for i := 1500 * round; i < 1500*(round+1); i++ {
+					rows = append(rows, []any{x.head(i), house(i)})
+				}
+				call[any](t, dial(t, turn.learner.addr), x.update, clusterName, rows)
+				mix(t, turn.leader, turn.other)
+
+				want := call[any](t, dial(t, old.addr), x.query, clusterName, x.question)
+				if got := call[any](t, dial(t, now.addr), x.query, clusterName, x.question); !reflect.DeepEqual(got, want) {
+					t.Errorf("after round %d, the new server answers %v, and the old one %v", round, got, want)
+				}
+			}
+		})
 	}
 }

@@ -135,23 +135,24 @@ func TestThirdEditionSharesItsFirstLabel(t *testing.T) {
 // A damaged model, state or diff is an error or another one, but never a panic.
 func FuzzThirdEdition(f *testing.F) {
 	types := []string{"classifier", "regression"}
-	var parts [2][3][]byte
+	var parts [2][4][]byte
 	for i, typ := range types {
 		n, r := node(f, typ, third), rand.New(rand.NewPCG(1, 1))
 		for row := range 12 {
 			head := [][]byte{mpack.AppendRaw(nil, fmt.Sprint(row)), mpack.AppendFloat64(nil, float64(row))}[i]
 			n.call("train", array(array(array(head, randomDatum(r).Append(nil)))))
 		}
-		parts[i] = [3][]byte{n.Pack(nil), engine.AppendState(nil, n.Engine), n.Mixables()[0].Diff(nil)}
-		for seed := range 150 {
-			f.Add(uint8(i), uint8(seed%3), r.Uint32N(uint32(min(len(parts[i][seed%3]), 12000))), []byte{byte(r.Uint32())})
+		m := n.Mixables()[0]
+		parts[i] = [4][]byte{n.Pack(nil), engine.AppendState(nil, n.Engine), m.Diff(nil), m.(engine.Supplemented).AppendSupplement(nil)}
+		for seed := range 200 {
+			f.Add(uint8(i), uint8(seed%4), r.Uint32N(uint32(min(len(parts[i][seed%4]), 12000))), []byte{byte(r.Uint32())})
 		}
 	}
 	f.Fuzz(func(t *testing.T, kind, which uint8, at uint32, damage []byte) {
 		typ, given := types[kind%2], parts[kind%2]
-		damaged := bytes.Clone(given[which%3])
+		damaged := bytes.Clone(given[which%4])
 		copy(damaged[int(at)%len(damaged):], damage)
-		given[which%3] = damaged
+		given[which%4] = damaged
 		n := node(t, typ, third)
 		commit, err := n.Unpack(new(mpack.NewReader(given[0])), engine.FromFile)
 		if err != nil {
@@ -165,6 +166,17 @@ func FuzzThirdEdition(f *testing.F) {
 			n.Mixables()[0].Put(new(mpack.NewReader(fold.Append(nil))))
 		}
 		d := randomDatum(rand.New(rand.NewPCG(2, 2)))
+
+		other := node(t, typ, third) // which adopts the shapes in the supplement
+		fold := other.Mixables()[0].NewFold()
+		supplemented := fold.(engine.SupplementedFold)
+		if supplemented.AddSupplemented(new(mpack.NewReader(given[2])), new(mpack.NewReader(given[3]))) == nil {
+			result, supplement := mpack.NewReader(fold.Append(nil)), mpack.NewReader(supplemented.AppendSupplement(nil))
+			other.Mixables()[0].(engine.Supplemented).PutSupplemented(&result, &supplement)
+		}
+		other.learn(t, typ, 1, d)
+		other.ask(t, typ, d)
+
 		n.learn(t, typ, 1, d)
 		n.call("explain", array(d.Append(nil)))
 		if len(n.ask(t, typ, d)) == 0 || len(n.must(t, "get_columns")) == 0 || len(n.Mixables()[0].Diff(nil)) == 0 {

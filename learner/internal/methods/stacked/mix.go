@@ -158,32 +158,27 @@ func advance(all, common, sent, result []float64, included bool) (settled bool) 
 }
 
 // Put implements engine.Mixable.
-func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
+func (m *Model) Put(r *mpack.Reader) (ok bool, err error) { return m.put(r, nil) }
+
+// put applies a result. sole has the shapes of its only contributor, or is nil.
+func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	result, err := m.options.readDiff(r)
 	if err != nil || !m.options.Shared || result.version != m.version {
 		return false, err
 	}
 
-	// Take the counts and the shapes.
-	included, t := m.waiting, &m.totals
-	noNewRows := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
-	moved := m.target.Put(result.target, noNewRows)
-	for i := range result.columns {
-		x := &result.columns[i]
-		c := &m.catalog.columns[m.catalog.enter(x.key)]
-		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
-		c.merge(x.extent)
-		if x.shape.Known() && m.catalog.shape(c, x.key).Put(x.shape, settled) {
-			moved = true
-		}
-	}
-	m.misfit = m.misfit || moved
+	included := m.waiting
+	t := &m.totals
+	isOwn := sole != nil && included && t.sent[rowsAt] > t.common[rowsAt]
+	settled := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
+	m.putShapes(result, soleContributor{sole, isOwn}, included, settled)
 
-	// Take the trend, the stack and the experts.
-	if result.trend.Ready() { // a master of 1.4.0 sends none
+	// Take the trend, the stack and the experts. A node that has learned since its own result has later ones.
+	ahead := isOwn && !settled
+	if result.trend.Ready() && !ahead {
 		m.trend = result.trend
 	}
-	if result.totals[rowsAt] > 0 {
+	if result.totals[rowsAt] > 0 && !ahead {
 		m.stack.stackState = result.stack
 	}
 	numbers := m.admit(&result.labels)
@@ -195,7 +190,8 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 		})
 	}
 	if m.network != nil {
-		m.network.Put(result.network, numbers, included)
+		outdated := sole != nil && (!isOwn || !m.surprise.calm())
+		m.network.Put(result.network, numbers, included, outdated)
 	}
 
 	m.settled = uint32(m.linear.Index().Len())
@@ -203,6 +199,39 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 	m.deleted = nil
 	m.version++
 	return true, nil
+}
+
+// soleContributor is the only node whose rows a result has. Its shapes are nil if there is no such node.
+type soleContributor struct {
+	*shapes
+	isSelf bool
+}
+
+// putShapes takes the shape of the targets, and the counts and shapes of the columns. included reports whether the result
+// has the node's last diff, and settled whether it has all of the node's rows.
+func (m *Model) putShapes(result *diff, sole soleContributor, included, settled bool) {
+	put := func(t *shape.Tracker, d shape.Diff, settled bool, built func() *shape.Built) {
+		switch {
+		case sole.shapes == nil:
+			moved := t.Put(d, settled)
+			m.misfit = m.misfit || moved
+		case sole.isSelf:
+			t.PutOwn(d, settled)
+		default:
+			t.Adopt(d, settled, built())
+		}
+	}
+
+	put(&m.target, result.target, settled, func() *shape.Built { return &sole.target })
+	for i := range result.columns {
+		x := &result.columns[i]
+		c := &m.catalog.columns[m.catalog.enter(x.key)]
+		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
+		c.merge(x.extent)
+		if x.shape.Known() {
+			put(&m.catalog.shape(c, x.key).Tracker, x.shape, settled, func() *shape.Built { return sole.column(x.key) })
+		}
+	}
 }
 
 // admit adds the labels of a result, and returns the own number for each, or nil for a regression.
@@ -243,6 +272,9 @@ type fold struct {
 	network deep.Fold
 
 	trendRows float64 // the rows of the diffs that have a trend
+
+	contributors int     // the diffs that have rows
+	shapes       *shapes // of the last of these
 }
 
 func newFold(o *Options, version uint64) *fold {
@@ -250,7 +282,9 @@ func newFold(o *Options, version uint64) *fold {
 }
 
 // Add implements engine.Fold.
-func (f *fold) Add(r *mpack.Reader) error {
+func (f *fold) Add(r *mpack.Reader) error { return f.add(r, supplement{}) }
+
+func (f *fold) add(r *mpack.Reader, more supplement) error {
 	x, err := f.options.readDiff(r)
 	if err != nil || x.version < f.sum.version {
 		return err
@@ -266,6 +300,11 @@ func (f *fold) Add(r *mpack.Reader) error {
 	clock := max(sum.totals[clockAt], x.totals[clockAt])
 	add(sum.totals[:], x.totals[:], 1)
 	sum.totals[clockAt] = clock
+
+	if x.totals[rowsAt] > 0 {
+		f.contributors++
+		f.shapes = more.shapes
+	}
 
 	// The stack and the trend are running averages, weighted by rows.
 	if x.totals[rowsAt] > 0 {
@@ -296,6 +335,7 @@ func (f *fold) Add(r *mpack.Reader) error {
 			return sum.labels.order[place]
 		})
 	}
+	x.linear.SetStarts(more.starts)
 	f.linear.Add(x.linear, numbers, len(sum.labels.names))
 	if x.network != nil {
 		f.network.Add(x.network, numbers)

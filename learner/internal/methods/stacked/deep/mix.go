@@ -6,8 +6,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The result of a MIX is added to the weights that all nodes had after the one before, and replaces those of every node. A node then learns those of its rows again that
-// the result lacks, so each row counts once.
+// The result of a MIX is added to the weights that all nodes had after the one before, and replaces those of every node.
+// A node then learns those of its rows again that the result lacks, so each row counts once. A node whose diff is the
+// whole result keeps its weights instead, because they already are that result plus those rows.
 
 // progress counts the rows that have arrived, and those that the weights have learned.
 type progress struct{ seen, trained float64 }
@@ -35,6 +36,7 @@ type Diff struct {
 // Diff returns the node's diff. It changes nothing that queries read.
 func (n *Network) Diff(c *Context) *Diff {
 	n.sent, n.sentRows = n.own, n.trained
+	n.unsent = decay{}
 	if n.holdsBack() {
 		n.sent.trained = 0
 		n.sentRows = n.mixed
@@ -91,10 +93,13 @@ func (n *Network) settled(c *Context) *weights {
 }
 
 // Put adds the result of a MIX. numbers has the own label for each of the result, or -1, and is nil for a
-// regression. included reports whether the result has the last diff.
-func (n *Network) Put(result *Diff, numbers []int, included bool) {
+// regression. included reports whether the result has the last diff, and outdated whether a replay of the ring could undo
+// what the result has learned.
+func (n *Network) Put(result *Diff, numbers []int, included, outdated bool) {
 	n.unsettled += uint64(result.own.seen)
-	if much := max(settlingLeast, result.rows/settlingShare); float64(n.unsettled) >= much {
+	if much := max(settlingLeast, result.rows/settlingShare); outdated {
+		n.unsettled, n.settling = 0, 0
+	} else if float64(n.unsettled) >= much {
 		n.unsettled, n.settling = 0, settlingRounds
 	} else if result.own.seen < much/8 && n.settling > 0 {
 		n.settling--
@@ -105,8 +110,13 @@ func (n *Network) Put(result *Diff, numbers []int, included bool) {
 	if result.own.trained > 0 {
 		result.relabel(numbers)
 		n.base.advance(&result.delta)
-		n.set(&n.base)
-		n.trained, n.own.trained = n.mixed, 0
+		isOwn := included && result.own.trained == n.sent.trained
+		if isOwn && n.own.trained > 0 {
+			n.decayed = n.unsent
+		} else {
+			n.set(&n.base)
+			n.trained, n.own.trained = n.mixed, 0
+		}
 	}
 	n.rows = result.rows + n.own.seen
 	n.lacksWeights = result.own.seen > 0 && result.own.trained == 0

@@ -25,6 +25,7 @@ type weights struct {
 	places  []uint16     // by slot: the index of its row plus 1, or 0
 	outputs []layers.Row // by label; a regression has two
 	decayed decay        // since the last MIX
+	unsent  decay        // since the last diff
 }
 
 // initial returns the first weights of a slot, which are the same on all servers.
@@ -66,7 +67,11 @@ func (w *weights) output(label int) *layers.Row {
 
 // set makes the weights a copy of others.
 func (w *weights) set(other *weights) {
-	*w = weights{append(slices.Grow(w.rows[:0], cap(other.rows)), other.rows...), slices.Clone(other.slots), slices.Clone(other.places), slices.Clone(other.outputs), other.decayed}
+	*w = weights{
+		rows:  append(slices.Grow(w.rows[:0], cap(other.rows)), other.rows...),
+		slots: slices.Clone(other.slots), places: slices.Clone(other.places), outputs: slices.Clone(other.outputs),
+		decayed: other.decayed, unsent: other.unsent,
+	}
 }
 
 // each calls a function for all rows.
@@ -83,6 +88,7 @@ func (w *weights) decay(periods, share float64) {
 	factor := float32(1 - periods*period*layers.Rate/1000)
 	w.each(func(r *layers.Row) { r.Decay(factor, float32(min(share, 1))) })
 	w.decayed.add(float64(factor), min(share, 1))
+	w.unsent.add(float64(factor), min(share, 1))
 }
 
 // append appends [slots, [their row…], [the row of each output…]].

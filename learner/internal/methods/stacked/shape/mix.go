@@ -60,8 +60,19 @@ func (t *Tracker) Put(d Diff, settled bool) (moved bool) {
 		return false
 	}
 	restarted := d.generation > t.generation
-	if restarted {
-		*t, settled = Tracker{Targets: t.Targets, generation: d.generation}, true
+	settled = settled || restarted
+	t.absorb(d, settled)
+	if len(t.sample) == 0 || !d.rebuilt && !t.grown() {
+		return restarted
+	}
+	t.used = max(t.used, 1) // the range is known
+	return t.rebuild(!settled) == Moved || restarted
+}
+
+// absorb adds the range and the sample of a result, and leaves the shape alone unless the result has a later generation.
+func (t *Tracker) absorb(d Diff, settled bool) {
+	if d.generation > t.generation {
+		*t = Tracker{Targets: t.Targets, generation: d.generation}
 	}
 	if settled || t.used == 0 {
 		t.Least, t.Most = d.least, d.most
@@ -77,11 +88,6 @@ func (t *Tracker) Put(d Diff, settled bool) (moved bool) {
 		}
 		t.admit(e)
 	}
-	if len(t.sample) == 0 || !d.rebuilt && !t.grown() {
-		return restarted
-	}
-	t.used = max(t.used, 1) // the range is known
-	return t.rebuild(!settled) == Moved || restarted
 }
 
 // limit is the largest absolute value of a number in a sample.
@@ -142,8 +148,44 @@ func ReadDiff(d *mpack.Decoder) Diff {
 
 // numbers returns those of a tracker that are encoded as they are.
 func (t *Tracker) numbers() []*float64 {
-	return []*float64{&t.Raw.Mean, &t.Raw.Deviation, &t.Log.Mean, &t.Log.Deviation, &t.Low, &t.High, &t.bend, &t.Least, &t.Most,
-		&t.watch.loss, &t.watch.usualDistance, &t.watch.usualLoss}
+	return append(t.Shape.numbers(), &t.Least, &t.Most, &t.watch.loss, &t.watch.usualDistance, &t.watch.usualLoss)
+}
+
+// numbers is like Tracker.numbers.
+func (s *Shape) numbers() []*float64 {
+	return []*float64{&s.Raw.Mean, &s.Raw.Deviation, &s.Log.Mean, &s.Log.Deviation, &s.Low, &s.High, &s.bend}
+}
+
+// appendNumbers appends an array with some fields, which begin with those of the shape, and three numbers for each cut.
+func (s *Shape) appendNumbers(b []byte, fields []*float64) []byte {
+	var numbers []float64
+	for _, x := range fields {
+		numbers = append(numbers, *x)
+	}
+	for _, c := range s.cuts[:s.used] {
+		numbers = append(numbers, c.at, c.rank, c.below)
+	}
+	return flat.Append(b, numbers)
+}
+
+// readNumbers reverses appendNumbers, and reports whether the shape is valid.
+func (s *Shape) readNumbers(d *mpack.Decoder, fields []*float64) bool {
+	numbers := flat.Within[float64](d, noFence)
+	s.used = (len(numbers) - len(fields)) / 3
+	if !flat.Require(d, s.used > 0 && s.used <= cuts) {
+		return false
+	}
+	for _, x := range fields {
+		*x, numbers = numbers[0], numbers[1:]
+	}
+	s.Raw, s.Log = newScale(s.Raw.Mean, s.Raw.Deviation), newScale(s.Log.Mean, s.Log.Deviation)
+	for i, before := 0, (cut{at: -noFence}); i < s.used; i++ {
+		c := cut{at: numbers[3*i], rank: numbers[3*i+1], below: numbers[3*i+2]}
+		flat.Require(d, c.at > before.at && c.rank >= before.rank && c.rank <= 1)
+		s.cuts[i], before = c, c
+	}
+	s.interpolate()
+	return flat.Require(d, s.bend >= 1e-100)
 }
 
 // Append appends nil, or [generation, built, admitted, rebuilt, calm, suspect, numbers, bins, sample,
@@ -157,14 +199,7 @@ func (t *Tracker) Append(b, attachment []byte) []byte {
 	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 10), t.generation)
 	b = mpack.AppendInt(mpack.AppendInt(b, int64(t.built)), int64(t.admitted))
 	b = mpack.AppendBool(mpack.AppendBool(mpack.AppendBool(b, t.rebuilt), w.calm), w.suspect)
-	var numbers []float64
-	for _, x := range t.numbers() {
-		numbers = append(numbers, *x)
-	}
-	for _, c := range t.cuts[:t.used] {
-		numbers = append(numbers, c.at, c.rank, c.below)
-	}
-	b = flat.Append(b, numbers)
+	b = t.appendNumbers(b, t.numbers())
 	b = flat.AppendPart(mpack.AppendRawHeader(b, 2*len(w.bins)+len(attachment)+len(attachment)%2), w.bins[:])
 	b = append(b, attachment...)
 	b = append(b, make([]byte, len(attachment)%2)...) // 1.4.0 requires an even length
@@ -181,20 +216,9 @@ func (t *Tracker) Read(d *mpack.Decoder) (attachment []byte) {
 	d.ArrayOf(10)
 	t.generation, t.built, t.admitted = d.Uint64(), int(d.Int32()), int(d.Int32())
 	t.rebuilt, w.calm, w.suspect = d.Bool(), d.Bool(), d.Bool()
-	numbers := flat.Within[float64](d, noFence)
-	if t.used = (len(numbers) - len(t.numbers())) / 3; !flat.Require(d, t.used > 0 && t.used <= cuts) {
+	if !t.readNumbers(d, t.numbers()) {
 		return nil
 	}
-	for _, x := range t.numbers() {
-		*x, numbers = numbers[0], numbers[1:]
-	}
-	t.Raw, t.Log = newScale(t.Raw.Mean, t.Raw.Deviation), newScale(t.Log.Mean, t.Log.Deviation)
-	for i, before := 0, (cut{at: -noFence}); i < t.used; i++ {
-		c := cut{at: numbers[3*i], rank: numbers[3*i+1], below: numbers[3*i+2]}
-		flat.Require(d, c.at > before.at && c.rank >= before.rank && c.rank <= 1)
-		t.cuts[i], before = c, c
-	}
-	t.interpolate()
 	bins := d.Raw()
 	if !flat.Require(d, len(bins) >= 2*len(w.bins)) {
 		return nil
@@ -204,7 +228,7 @@ func (t *Tracker) Read(d *mpack.Decoder) (attachment []byte) {
 		w.n += int(w.bins[i])
 	}
 	t.sample, w.recent = readEntries(d), readEntries(d)
-	if flat.Require(d, t.bend >= 1e-100 && len(t.sample) > 0 && len(t.sample) <= t.size() && w.n < window && len(w.recent) <= w.n &&
+	if flat.Require(d, len(t.sample) > 0 && len(t.sample) <= t.size() && w.n < window && len(w.recent) <= w.n &&
 		slices.IsSortedFunc(t.sample, compareEntries)) {
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}
