@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"cmp"
+	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -25,153 +25,152 @@ type labeledDatum struct {
 	datum []byte
 }
 
-// dataSet is a data set, with the number of rows that the standalone server learns.
-type dataSet struct {
-	learned, tested []labeledDatum
-	alone           int
-}
-
-// clickSet returns generated clicks.
-func clickSet(*testing.B) dataSet {
-	const alone, most, tested = 500_000, 2_100_000, 20_000
-	random := rand.New(rand.NewPCG(1, 2))
-	rows := make([]labeledDatum, tested+most)
-	for i := range rows {
-		rows[i].label, rows[i].datum = nextClick(random)
-	}
-	return dataSet{rows[tested:], rows[:tested], alone}
-}
-
-// newsSet returns all texts of 20 Newsgroups, in a random order.
-func newsSet(b *testing.B) dataSet {
-	const alone, tested = 8000, 3000
-	var rows []labeledDatum
-	for _, list := range []string{"train.dat", "test.dat"} {
-		for label, text := range harness.Documents(b, harness.NewsFiles(b), list, math.MaxInt) {
-			rows = append(rows, labeledDatum{label, harness.StrDatum("text", string(text))})
-		}
-	}
-
-	rand.New(rand.NewPCG(1, 2)).Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
-	return dataSet{rows[tested:], rows[:tested], alone}
-}
+// longJob is the CPU time for which the standalone server learns. A job that one server ends sooner needs no cluster.
+var longJob = flag.Duration("job", time.Minute, "the CPU time of one server in BenchmarkGoalScalingAtEqualError")
 
 // Fully loaded servers reach the log loss of a standalone one in less CPU time of the busiest.
 func BenchmarkGoalScalingAtEqualError(b *testing.B) {
-	for _, s := range []struct {
-		name string
-		load func(*testing.B) dataSet
-	}{{"clicks", clickSet}, {"texts", newsSet}} {
+	const config = `{"edition":3,"method":"adaptive"}`
+	for _, s := range sources {
 		b.Run(s.name, func(b *testing.B) {
-			set := s.load(b)
+			var alone progress
+			// The sub-benchmarks end their servers before the next ones start.
+			b.Run("1", func(b *testing.B) { alone = newTeam(s, startAlone(b, config)).learnFor(*longJob) })
+			if alone.rows == 0 {
+				b.Skip("the pattern must select the standalone server, too, as in ScalingAtEqualError/clicks/'^(1|8)$'")
+			}
 			for _, n := range []int{2, 4, 8} {
-				b.Run(fmt.Sprint(n), func(b *testing.B) { reportEqualError(b, s.name, set, n) })
+				b.Run(fmt.Sprint(n), func(b *testing.B) {
+					together := newTeam(s, startLearners(b, config, n)...).reach(alone)
+					what := fmt.Sprintf("speed-up of %d servers at a log loss of %.4f on %s (%v; alone %v)", n, alone.loss, s.name, together, alone)
+					goal.Figure(what, alone.busiest/together.busiest)
+				})
 			}
 		})
 	}
 }
 
-// reportEqualError prints the median of three races between one server and n.
-func reportEqualError(b *testing.B, name string, set dataSet, n int) {
-	const config = `{"edition":3,"method":"adaptive"}`
-	type race struct{ alone, together progress }
-	speedUp := func(r race) float64 { return r.alone.seconds / r.together.seconds }
-
-	races := make([]race, 3)
-	for i := range races {
-		// The sub-benchmarks end their servers before the next ones start.
-		finished := b.Run("race", func(b *testing.B) {
-			alone := newTeam(startAlone(b, config)).learn(set.learned[:set.alone], set.tested)
-			races[i] = race{alone, newTeam(startLearners(b, config, n)...).reach(set, alone.loss)}
-		})
-		if !finished {
-			return
-		}
-	}
-
-	slices.SortFunc(races, func(x, y race) int { return cmp.Compare(speedUp(x), speedUp(y)) })
-	median := races[len(races)/2]
-	what := fmt.Sprintf("speed-up of %d servers at a log loss of %.4f on %s (%v; alone %v)", n, median.alone.loss, name, median.together, median.alone)
-	goal.Figure(what, speedUp(median))
-}
-
 // progress is what servers have spent, and the log loss that they have reached.
 type progress struct {
-	rows    float64 // of all servers
-	seconds float64 // of CPU time, of the busiest server
-	loss    float64
+	rows          float64 // of all servers
+	busiest, mean float64 // seconds of CPU time
+	loss          float64
 }
 
-func (p progress) String() string { return fmt.Sprintf("%.0f rows in %.2f s", p.rows, p.seconds) }
+func (p progress) String() string {
+	return fmt.Sprintf("%.0f rows in %.1f s, %.1f s on average", p.rows, p.busiest, p.mean)
+}
 
 // interpolate estimates the progress at a loss between those of before and after. A learning curve is about straight
 // in the logarithm of the effort.
 func interpolate(before, after progress, loss float64) progress {
 	share := (before.loss - loss) / (before.loss - after.loss)
 	between := func(x, y float64) float64 { return x * math.Pow(y/x, share) }
-	return progress{between(before.rows, after.rows), between(before.seconds, after.seconds), loss}
+	return progress{between(before.rows, after.rows), between(before.busiest, after.busiest), between(before.mean, after.mean), loss}
 }
 
-// team is the servers of one model, with what they have spent on learning and MIX.
+// team is the servers of one model, with their source of rows.
 type team struct {
+	source
 	servers []learner
-	used    []time.Duration // by server
+	random  *rand.Rand
+	tested  []labeledDatum
 	rows    int
+
+	began []time.Duration // the CPU time of each server before its first row
 }
 
-func newTeam(servers ...learner) *team {
-	return &team{servers: servers, used: make([]time.Duration, len(servers))}
+func newTeam(s source, servers ...learner) *team {
+	const tested = 20_000
+	t := &team{source: s, servers: servers, random: rand.New(rand.NewPCG(1, 2))}
+	for range tested {
+		label, datum := s.next(t.random)
+		t.tested = append(t.tested, labeledDatum{label, datum})
+	}
+	for _, server := range servers {
+		t.began = append(t.began, familyTime(server.b, server.pid))
+	}
+	return t
 }
 
-// reach learns until the log loss has fallen to loss. The servers mix whenever their rows have doubled. The default
-// schedule depends on the clock, which means nothing while they share a machine.
-func (t *team) reach(set dataSet, loss float64) progress {
-	const firstRows = 64 // of each server, after which the default schedule also mixes
-	before := t.learn(set.learned[:firstRows*len(t.servers)], set.tested)
-	for t.rows < len(set.learned) {
-		end := min(2*t.rows, len(set.learned))
-		after := t.learn(set.learned[t.rows:end], set.tested)
-		if after.loss <= loss {
-			return interpolate(before, after, loss)
+// used returns the CPU seconds of each server.
+func (t *team) used() (seconds []float64) {
+	for i, s := range t.servers {
+		seconds = append(seconds, (familyTime(s.b, s.pid) - t.began[i]).Seconds())
+	}
+	return seconds
+}
+
+// train gives each server some calls with new rows.
+func (t *team) train(calls int) {
+	examples := make([][]byte, perCall)
+	for range calls {
+		for _, s := range t.servers {
+			for i := range examples {
+				examples[i] = harness.Example(t.next(t.random))
+			}
+			s.call("train", examples...)
+			t.rows += perCall
 		}
-		before = after
+	}
+}
+
+// measure returns the present progress. The time for that does not count.
+func (t *team) measure() progress {
+	used, last := t.used(), len(t.servers)-1
+	p := progress{rows: float64(t.rows), busiest: slices.Max(used)}
+	for _, seconds := range used {
+		p.mean += seconds / float64(len(used))
 	}
 
-	t.servers[0].b.Fatalf("after all %d rows, the log loss is %.4f, want %.4f", t.rows, before.loss, loss)
+	p.loss = t.servers[last].logLoss(t.tested)
+	t.began[last] += time.Duration((t.used()[last] - used[last]) * float64(time.Second))
+	return p
+}
+
+// learnFor trains a single server until it has used some CPU time.
+func (t *team) learnFor(job time.Duration) progress {
+	for t.used()[0] < job.Seconds() && !t.servers[0].b.Failed() {
+		t.train(100)
+	}
+	return t.measure()
+}
+
+// reach learns until the log loss has fallen to that of a standalone server.
+//
+// The servers mix as the default schedule would if each had a core of its own: once a second, or whenever their rows have
+// grown by a quarter, but so that rounds take at most a fifth of the time. One server keeps the lock and leads all rounds,
+// until it passes that on after a minute.
+func (t *team) reach(alone progress) progress {
+	const mostRows, firstMeasured = 4, 0.1 // as multiples of those of the standalone server
+	secondsPerCall := alone.busiest / alone.rows * perCall
+
+	var before progress
+	for round := 0.0; float64(t.rows) < mostRows*alone.rows; {
+		quarter := float64(t.rows/perCall/len(t.servers)) / 4 * secondsPerCall
+		t.train(1 + int(max(min(quarter, 1), 4*round)/secondsPerCall))
+
+		trained := t.used()
+		leader := int(slices.Max(trained)/time.Minute.Seconds()) % len(t.servers)
+		t.servers[leader].mix()
+		round = t.used()[leader] - trained[leader]
+		if float64(t.rows) < firstMeasured*alone.rows {
+			continue
+		}
+
+		after := t.measure()
+		switch {
+		case after.loss > alone.loss:
+			before = after
+		case before.rows == 0:
+			return after
+		default:
+			return interpolate(before, after, alone.loss)
+		}
+	}
+
+	t.servers[0].b.Fatalf("after %v, the log loss is %.4f, want %.4f (alone %v)", before, before.loss, alone.loss, alone)
 	return before
-}
-
-// learn gives each server an equal share of rows, mixes, and measures the log loss for tested.
-func (t *team) learn(rows, tested []labeledDatum) progress {
-	var began []time.Duration
-	for _, s := range t.servers {
-		began = append(began, familyTime(s.b, s.pid))
-	}
-
-	n := len(t.servers)
-	for i, s := range t.servers {
-		s.train(rows[i*len(rows)/n : (i+1)*len(rows)/n])
-	}
-	if n > 1 {
-		t.servers[0].mix()
-	}
-	time.Sleep(200 * time.Millisecond) // for what is left to do, such as collecting garbage
-
-	t.rows += len(rows)
-	for i, s := range t.servers {
-		t.used[i] += familyTime(s.b, s.pid) - began[i]
-	}
-	return progress{float64(t.rows), slices.Max(t.used).Seconds(), t.servers[n-1].logLoss(tested)}
-}
-
-func (l learner) train(rows []labeledDatum) {
-	for part := range slices.Chunk(rows, perCall) {
-		var examples [][]byte
-		for _, row := range part {
-			examples = append(examples, harness.Example(row.label, row.datum))
-		}
-		l.call("train", examples...)
-	}
 }
 
 // logLoss returns the mean log loss for rows. Probabilities count as at least 0.001.
