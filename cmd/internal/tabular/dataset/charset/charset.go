@@ -95,7 +95,7 @@ func (e Encoding) NewReader(text *bufio.Reader) io.Reader {
 func (e Encoding) decoder() transform.Transformer {
 	switch {
 	case e.codec == nil:
-		return encoding.UTF8Validator
+		return validator{}
 	case e.replaces:
 		return e.codec.NewDecoder()
 	}

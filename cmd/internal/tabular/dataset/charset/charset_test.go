@@ -3,10 +3,14 @@ package charset
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
 )
 
 func named(t *testing.T, name string) Encoding {
@@ -95,6 +99,42 @@ func TestUnknownNames(t *testing.T) {
 	for _, name := range []string{"klingon", "iso-2022-kr", "utf-7", " "} {
 		if _, err := Named(name); !errors.Is(err, ErrUnknown) {
 			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
+
+func FuzzValidator(f *testing.F) {
+	for _, text := range []string{"", "plain", "東京😀é", "東\xe4\xba", "a\xffb", "\x80\x80\x80", "é\x80a"} {
+		for room := range uint8(14) {
+			f.Add([]byte(text), room, false)
+			f.Add([]byte(text), room, true)
+		}
+	}
+	f.Fuzz(func(t *testing.T, src []byte, room uint8, atEOF bool) {
+		outcome := func(v transform.Transformer) string {
+			dst := make([]byte, room)
+			written, read, err := v.Transform(dst, src, atEOF)
+			return fmt.Sprintf("%q of %d bytes, %v", dst[:written], read, err)
+		}
+		if got, want := outcome(validator{}), outcome(encoding.UTF8Validator); got != want {
+			t.Errorf("%s; want %s", got, want)
+		}
+	})
+}
+
+func BenchmarkValidator(b *testing.B) {
+	for name, row := range map[string]string{"ASCII": "5.1,3.5,some text\n", "Japanese": "5.1,東京都の天気\n"} {
+		src := []byte(strings.Repeat(row, 150))
+		dst := make([]byte, len(src))
+		for kind, v := range map[string]transform.Transformer{"own": validator{}, "library": encoding.UTF8Validator} {
+			b.Run(name+"/"+kind, func(b *testing.B) {
+				b.SetBytes(int64(len(src)))
+				for b.Loop() {
+					if _, _, err := v.Transform(dst, src, true); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
 		}
 	}
 }

@@ -3,6 +3,7 @@ package charset
 import (
 	"bytes"
 	"errors"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/transform"
@@ -43,6 +44,25 @@ func (s strict) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err erro
 		written += len(replacement)
 		read += len(s.genuine)
 	}
+}
+
+// validator is like encoding.UTF8Validator, but several times as fast for ASCII, which utf8.Valid checks by the word.
+type validator struct{ transform.NopResetter }
+
+// Transform implements transform.Transformer.
+func (validator) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	// The last character may be incomplete.
+	valid := max(min(len(dst), len(src))-1, 0)
+	for valid > 0 && !utf8.RuneStart(src[valid]) {
+		valid--
+	}
+	if !utf8.Valid(src[:valid]) {
+		valid = 0
+	}
+	copy(dst, src[:valid])
+
+	nDst, nSrc, err = encoding.UTF8Validator.Transform(dst[valid:], src[valid:], atEOF)
+	return valid + nDst, valid + nSrc, err
 }
 
 // stream adapts a decoder to a transform.Reader.
