@@ -47,6 +47,9 @@ if sys.argv[3] == "time":
                       ("classify of a frame", lambda: classifier.classify(frame))):
         ratios = [used(work) / used(lambda: [json.dumps(batch) for batch in batches]) for _ in range(15)]
         print(statistics.median(ratios), 2, "CPU time of Python's %s / json.dumps" % way)
+    ratios = [used(lambda: jubatus.call_each(classifier.train, rows)) / used(lambda: list(map(json.dumps, rows)))
+              for _ in range(5)]
+    print(statistics.median(ratios), 3, "CPU time of Python's call_each with one row in each train / json.dumps")
 else:
     copies = -(-1_000_000 // len(frame))
     frame, labels = pandas.concat([frame] * copies), pandas.concat([labels] * copies).to_numpy()

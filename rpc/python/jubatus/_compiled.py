@@ -1,7 +1,7 @@
 """Unpacks answers with the compiled part of the package msgpack, from version 1.0 on, if that is installed."""
 
 import importlib
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
 
 def _find() -> Any:
@@ -23,6 +23,10 @@ class Unpacker:
         self._more = more
         self._values = _Compiled(raw=True, strict_map_key=False, max_buffer_size=0, read_size=1 << 16)
         self.feed: Callable[[bytes], None] = self._values.feed
+
+    def __iter__(self) -> Iterator[Any]:
+        """Yields the values that have arrived whole."""
+        return iter(self._values)
 
     def unpack(self) -> Any:
         """Returns the next value."""

@@ -38,6 +38,12 @@ class Request:
         self._round = 0
         self._hedge: Optional[Hedge] = None
 
+    def follower(self, args: Any, gateway: Gateway) -> "Request":
+        """Returns the request of another call of the method, which has been sent to a gateway."""
+        request = Request(self.gateways, self.method, args, self.timeout)
+        request._tried.append(gateway)
+        return request
+
     def connect(self) -> Channel:
         """Returns a connected channel for the next attempt, or raises the error of the last gateway."""
         began = time.monotonic()

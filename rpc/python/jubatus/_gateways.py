@@ -15,7 +15,7 @@ import time
 from typing import Callable, Collection, List, NoReturn, Optional, Sequence, Set
 
 from . import errors
-from .rpc import _CHUNK, _PING, TLS, Address, Client, Future
+from .rpc import _CHUNK, _PING, _REQUEST, TLS, Address, Client, Future
 
 FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a ping
 PING_INTERVAL = 0.25  # also the seconds for which the answer to a ping counts
@@ -36,6 +36,8 @@ _ALONE = 3
 _PENALTY_FACTOR = 10
 _MIN_PENALTY = 1.0
 _MAX_PENALTY = 30.0
+
+_request_header = struct.Struct(">BBBI").pack  # of an array of four values, with the type and a 32-bit id
 
 _NO_LINGER = struct.pack("hh" if sys.platform == "win32" else "ii", 1, 0)
 
@@ -102,6 +104,16 @@ class Channel(Client):
         self._timeout = timeout
         if self._socket is not None and self._socket.gettimeout() != timeout:
             self._socket.settimeout(timeout)
+
+    def append(self, method_and_args: bytes, future: Future) -> bool:
+        """Adds a packed request to the unsent ones, unless they are due to be sent or have been. It cannot fail."""
+        with self._lock:
+            if not 0 < len(self._unsent) < _CHUNK:
+                return False
+            self._last = (self._last + 1) & 0xFFFFFFFF
+            self._unsent += _request_header(0x94, _REQUEST, 0xCE, self._last) + method_and_args
+            self._waiting[self._last] = future
+            return True
 
     def ping(self) -> int:
         """Returns the gateway's standing, or raises an RPCError. Servers and the original's proxies lack the method."""

@@ -17,6 +17,7 @@ from .msgpack import _Packed, packb
 from .rpc import TLS, Address, Client, Future
 
 SIZE = 64  # threads that can have calls in progress
+_MAX_FOLLOWERS = 63  # of one call. The gateway's health is not checked between them
 
 
 class Pool(Client):
@@ -179,6 +180,18 @@ class Pipeline:
             finally:
                 self._end_if_empty()
 
+    def follow(self, leader: "Call", method: bytes, args: bytes) -> Optional["Follower"]:
+        """Begins a call of the leader's method, or returns None if that needs a request of its own."""
+        with self._lock:
+            is_last = bool(self._calls) and self._calls[-1] is leader
+            if not is_last or self._failed or self._reader is not None:
+                return None
+            follower = Follower(self._channel, leader, args)
+            if not self._channel.append(method + args, follower):
+                return None
+            leader.followers.append(follower)
+            return follower
+
     def notify(self, method: str, args: Any) -> bool:
         """Sends a call without an answer, or returns False if the pipeline has ended."""
         with self._lock:
@@ -237,7 +250,26 @@ class Pipeline:
         request = call.request
         try:
             self._reader = threading.get_ident()
-            if request.receive(self._channel, call.attempt, self._only_queries):
+            self._settle(request, call.attempt)
+            for follower in call.followers:
+                if follower._client is not None or follower.error is not None:
+                    self._settle_follower(request, follower)
+        finally:
+            call.followers = []
+            self._calls.popleft()
+            self._end_if_empty()
+            self._reader = None
+            call.set(request.error, request.result)
+
+    def _settle_follower(self, leader: Request, follower: "Follower") -> None:
+        request = leader.follower(_Packed([follower.args]), self._channel.gateway)
+        self._settle(request, follower)
+        follower.set(request.error, request.result)
+
+    def _settle(self, request: Request, attempt: Future) -> None:
+        """Waits for the first attempt of a request, and makes further ones until its result is final."""
+        try:
+            if request.receive(self._channel, attempt, self._only_queries):
                 self._failed = True
             if self._retries:
                 request.retry()
@@ -252,10 +284,6 @@ class Pipeline:
                 self._retries = False
             if request.attempts is not None:
                 request.attempts.end(request.answered)
-            self._calls.popleft()
-            self._end_if_empty()
-            self._reader = None
-            call.set(request.error, request.result)
 
     def _end_if_empty(self) -> None:
         if not self._ended and not self._calls:
@@ -271,7 +299,13 @@ class Call(Future):
         super().__init__(channel)
         self.request = request
         self.attempt = attempt  # the first one
+        self.followers: List[Follower] = []
         self._pipeline = pipeline
+
+    def _follow(self, method: bytes, args: bytes) -> Optional[Future]:
+        if self.request.attempts is not None or len(self.followers) == _MAX_FOLLOWERS:
+            return None
+        return self._pipeline.follow(self, method, args)
 
     def _start(self, timeouts: int) -> None:
         if timeouts > 1:
@@ -282,6 +316,21 @@ class Call(Future):
         """Waits for the answer."""
         if self._client is not None:
             self._pipeline.wait(self)
+
+
+class Follower(Future):
+    """A call that is sent and finished with the one before it. It gets a Request only if it is late or fails."""
+
+    _reads_ahead = True
+
+    def __init__(self, channel: Channel, leader: Call, args: bytes) -> None:
+        super().__init__(channel)
+        self.args = args
+        self._leader = leader
+
+    def get(self) -> Any:
+        self._leader.join()  # until then, an error is only that of the first attempt
+        return super().get()
 
 
 _pools: "weakref.WeakSet[Pool]" = weakref.WeakSet()

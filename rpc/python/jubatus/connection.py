@@ -9,7 +9,7 @@ import types
 from typing import Any, Callable, Deque, Iterable, List, Optional, Tuple, Type, TypeVar, Union
 
 from . import _pool
-from .common.client import ClientBase
+from .common.client import ClientBase, _Begun, _Series
 from .rpc import TLS, Address, Client
 from .services import Services
 
@@ -106,20 +106,19 @@ def call_each(method: Callable[..., _Result], *arguments: Iterable[Any]) -> List
     nevertheless.
     """
     service = copy.copy(method.__self__)  # type: ignore
-    client = service.jubatus_client
-    service.jubatus_client = types.SimpleNamespace(call=client.begin, name=client.name)
+    series = _Series(service.jubatus_client)
+    service.jubatus_client = series
     begin = types.MethodType(method.__func__, service)  # type: ignore
-    waiting: Deque[Callable[[], _Result]] = collections.deque()
+    waiting: Deque[_Begun] = collections.deque()
     results: List[_Result] = []
     try:
         for call in itertools.starmap(begin, zip(*arguments)):
             waiting.append(call)
             if len(waiting) == _WINDOW:
-                results.extend(waiting.popleft()() for _ in range(_WINDOW // 2))
-        while waiting:
-            results.append(waiting.popleft()())
+                results += series.finish(waiting.popleft() for _ in range(_WINDOW // 2))
+        results += series.finish(waiting.popleft() for _ in range(len(waiting)))
     finally:
         for call in waiting:
             with contextlib.suppress(Exception):
-                call()
+                series.finish([call])
     return results

@@ -5,8 +5,9 @@ MessagePack: packing accepts both, and unpacking returns bytes unless it is
 given an encoding. Text that is not valid UTF-8 survives a round trip.
 """
 
+import contextlib
 import struct
-from typing import Any, Callable, List, Optional
+from typing import Any, Callable, Iterator, List, NoReturn, Optional
 
 __all__ = ["packb", "unpackb", "Unpacker"]
 
@@ -138,15 +139,20 @@ _CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
 
 def unpackb(data: bytes, encoding: Optional[str] = None, **_: Any) -> Any:
     """Returns the value that the data are the MessagePack of."""
-    def end() -> bytes:
-        raise ValueError("the data end within a value")
-
-    unpacker = Unpacker(end, encoding)
+    unpacker = Unpacker(_end, encoding)
     unpacker.feed(data)
     value = unpacker.unpack()
     if not unpacker.empty():
         raise ValueError("further data follow the value")
     return value
+
+
+class _Incomplete(ValueError):
+    """Data are missing."""
+
+
+def _end() -> NoReturn:
+    raise _Incomplete("the data end within a value")
 
 
 class Unpacker:
@@ -199,6 +205,17 @@ class Unpacker:
         if kind in _MAPS:
             return self._map(self._size(_MAPS[kind]))
         raise ValueError("0x%02x begins no value that Jubatus uses" % kind)
+
+    def __iter__(self) -> Iterator[Any]:
+        """Yields the values that have arrived whole."""
+        self._fill(0)
+        ahead = Unpacker(_end, self._encoding)
+        ahead._data = self._data
+        with contextlib.suppress(_Incomplete):
+            while True:
+                value = ahead.unpack()
+                self._at = ahead._at
+                yield value
 
     def _array(self, size: int) -> list:
         """Returns the next values. It has shortcuts for those in scores, if they have arrived whole."""

@@ -112,6 +112,8 @@ class Loop:
 class Future:
     """The answer to a call, which may not have arrived yet."""
 
+    _reads_ahead = False  # whether waiting for it also delivers the later answers that have arrived
+
     def __init__(self, client: "Client") -> None:
         self.result: Any = None
         self.error: Any = None
@@ -128,6 +130,10 @@ class Future:
         if client is not None:
             with client._lock:
                 client._flush()
+
+    def _follow(self, method: bytes, args: bytes) -> Optional["Future"]:
+        """Begins another call of the same method, given its packed name and arguments. None means that it cannot."""
+        return None
 
     def join(self) -> None:
         """Waits for the answer."""
@@ -317,12 +323,10 @@ class Client:
                 if future._timeouts > 1 and self._timeout and self._socket is not None:
                     self._socket.settimeout(future._timeouts * self._timeout)  # until the next request
                 while future._client is not None:
-                    message = self._unpacker.unpack()
-                    if not isinstance(message, list) or len(message) != 4 or message[0] != _RESPONSE:
-                        raise ValueError("not a response")
-                    answered = self._waiting.pop(message[1], None)
-                    if answered is not None:
-                        answered.set(message[2], message[3])
+                    self._deliver(self._unpacker.unpack())
+                if future._reads_ahead:
+                    for message in self._unpacker:
+                        self._deliver(message)
             except errors.RPCError:
                 pass  # the connection has ended, and the future has this error
             except ValueError as error:
@@ -330,6 +334,13 @@ class Client:
             except BaseException:  # such as KeyboardInterrupt: the rest of the message has no meaning
                 self.close()
                 raise
+
+    def _deliver(self, message: Any) -> None:
+        if not isinstance(message, list) or len(message) != 4 or message[0] != _RESPONSE:
+            raise ValueError("not a response")
+        answered = self._waiting.pop(message[1], None)
+        if answered is not None:
+            answered.set(message[2], message[3])
 
     def _flush(self) -> None:
         """Sends the requests. It also receives, so that the server can answer meanwhile."""

@@ -88,6 +88,18 @@ class UnpackTest(unittest.TestCase):
                 self.assertEqual([unpacker.unpack() for _ in values], values)
                 self.assertTrue(unpacker.empty())
 
+    def test_iteration_leaves_an_incomplete_value(self):
+        values = [[1, 0, None, [1.5, "text" * 20]], -5, {"key": "x" * 40}]
+        data = b"".join(map(packb, values))
+        for cut in range(len(data) + 1):
+            with self.subTest(cut=cut):
+                unpacker = Unpacker(self.fail, "utf-8")
+                unpacker.feed(data[:cut])
+                whole = list(unpacker)
+                unpacker.feed(data[cut:])
+                self.assertEqual(whole + list(unpacker), values)
+                self.assertTrue(unpacker.empty())
+
     def test_absurd_size(self):
         """Memory is used for what arrives, not for what is announced."""
         with self.assertRaises(ValueError):

@@ -178,6 +178,38 @@ class PoolTest(unittest.TestCase):
                 jubatus.call_each(stat.push, keys, range(30))
                 self.assertEqual(self.executed, keys)
 
+    def test_each_call_of_a_series_has_its_own_outcome(self):
+        """The first gateway fails in the middle of calls that were sent together."""
+        keys = list(map(str, range(200)))
+        for fault, moves in (REFUSED, True), ("closing", False), ("a wrong key", False):
+            with self.subTest(fault):
+                stat = self.start()
+
+                def fail_after_the_tenth():
+                    if len(self.executed) == 9:
+                        self.gateways[0].fault = fault
+
+                self.gateways[0].before_answer = fail_after_the_tenth
+                if moves:
+                    self.assertEqual(jubatus.call_each(stat.push, keys, range(200)), [True] * 200)
+                else:
+                    self.assertRaises(jubatus.RPCError, jubatus.call_each, stat.push, keys, range(200))
+                self.assertEqual(self.executed, keys if moves else keys[:10])
+
+    def test_series_keeps_its_order_with_other_calls(self):
+        stat = self.start(1)
+
+        def keys():
+            for key in "abcd":
+                yield key
+                if key == "b":
+                    stat.sum("between")
+            yield object()
+
+        with self.assertRaisesRegex(TypeError, "argument 1 of push"):
+            jubatus.call_each(stat.push, keys(), range(5))
+        self.assertEqual(self.executed, ["a", "b", "between", "c", "d"])
+
     def test_other_updates_stay(self):
         for fault in "closing", "request timed out", REFUSED + "; the call may have been executed", "a wrong key":
             with self.subTest(fault):

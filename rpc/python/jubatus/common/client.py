@@ -1,12 +1,14 @@
 """The base class of the clients of all services."""
 
 import functools
+import itertools
 import json
+import operator
 import re
-from typing import Any, Callable, Iterator, Optional, Type, TypeVar
+from typing import Any, Callable, Iterable, Iterator, List, Optional, Tuple, Type, TypeVar
 
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
-from ..msgpack import _Packed
+from ..msgpack import _array_header, _Packed, packb
 from ..rpc import Address
 from ..rpc import Client as Connection
 from . import _chunks, _encoding, _forms, _outcomes, _results
@@ -19,6 +21,7 @@ from .types import check_types, int_types, string_types
 __all__ = ["Client", "ClientBase", "InterfaceMismatch", "TypeMismatch", "UnknownMethod"]
 
 _Base = TypeVar("_Base", bound="ClientBase")
+_Begun = Tuple[str, Any, Any]  # a call's method, its future, and the type of its result
 
 
 class Client:
@@ -30,36 +33,40 @@ class Client:
 
     def call(self, method: str, args: Any, ret_type: Any, args_type: Any) -> Any:
         """Calls the method and returns its result."""
-        return self.begin(method, args, ret_type, args_type)()
-
-    def begin(self, method: str, args: Any, ret_type: Any, args_type: Any) -> Callable[[], Any]:
-        """Begins a call. The function it returns waits for the result."""
-        if len(args) != len(args_type):
-            raise TypeError("%s takes %d arguments, got %d" % (method, len(args_type), len(args)))
-        values = [self.name]
-        with _forms.Call(self):
-            for i, (arg, kind) in enumerate(zip(args, args_type)):
-                try:
-                    values.append(self.argument(kind, arg))
-                except (TypeError, ValueError) as error:
-                    raise _bad_argument(method, i, error) from error
-        future = self.client.call_async(method, *values)
+        converters = [functools.partial(self.argument, kind) for kind in args_type]
+        future = self.client.call_async(method, self.name, *self._convert(method, args, converters))
         future.attach_error_handler(functools.partial(_fail, method))
+        result = self._wait(method, future)
+        return None if ret_type is None else ret_type.from_msgpack(result)
 
-        def finish() -> Any:
+    def _convert(self, method: str, args: Any, converters: List[Callable[[Any], Any]]) -> List[Any]:
+        if len(args) != len(converters):
+            raise TypeError("%s takes %d arguments, got %d" % (method, len(converters), len(args)))
+        values: List[Any] = []
+        with _forms.Call(self):
             try:
-                result = future.get()
-            finally:
-                if method in ("clear", "load"):
-                    _forms.forget(self)
-            return None if ret_type is None else ret_type.from_msgpack(result)
+                for arg, convert in zip(args, converters):
+                    values.append(convert(arg))
+            except (TypeError, ValueError) as error:
+                raise _bad_argument(method, len(values), error) from error
+        return values
 
-        return finish
+    def _wait(self, method: str, future: Any) -> Any:
+        """Returns the unconverted result of a call."""
+        try:
+            return future.get()
+        finally:
+            if method in ("clear", "load"):
+                _forms.forget(self)
 
     @staticmethod
     def argument(kind: Any, value: Any) -> Any:
         """Returns what to send for an argument."""
         return kind.to_msgpack(value)
+
+    def _encoder(self, kind: Any) -> Callable[[Any], bytes]:
+        """Returns the function that converts and packs an argument."""
+        return lambda value: packb(self.argument(kind, value))
 
     def _columns(self) -> Any:
         """Returns the unconverted result of get_columns, or None if the model reports no columns."""
@@ -119,6 +126,51 @@ class ConvertingClient(Client):
         if type(kind) is _TDatum:
             return _Packed([_encoding.datum(value)])
         return kind.convert(value)
+
+    def _encoder(self, kind: Any) -> Callable[[Any], bytes]:
+        return super()._encoder(kind) if _encoding.is_table(kind) else _encoding._encoder(kind)
+
+
+class _Series:
+    """Stands in for a Client, and only begins its calls. What is equal for those of one method is prepared once."""
+
+    def __init__(self, client: Client) -> None:
+        self.name = client.name
+        self._client = client
+        self._method = ""
+        self._leader: Any = None  # the latest call that has not followed another
+
+    def call(self, method: str, args: Any, ret_type: Any, args_type: Any) -> _Begun:
+        """Begins a call."""
+        client = self._client
+        if method != self._method:
+            self._prepare(method, ret_type, args_type)
+        values = client._convert(method, args, self._encoders)
+        future = None
+        if self._leader is not None:
+            future = self._leader._follow(self._packed_method, self._head + b"".join(values))
+        if future is None:
+            future = client.client.call_async(method, self.name, *[_Packed([value]) for value in values])
+            self._leader = future
+        future.attach_error_handler(self._fail)
+        return method, future, self._ret_type
+
+    def finish(self, calls: Iterable[_Begun]) -> List[Any]:
+        """Waits for some calls, and converts their results together."""
+        results: List[Any] = []
+        for ret_type, group in itertools.groupby(calls, operator.itemgetter(2)):
+            answers = [self._client._wait(method, future) for method, future, _ in group]
+            results += [None] * len(answers) if ret_type is None else _results._each(ret_type, answers)
+        return results
+
+    def _prepare(self, method: str, ret_type: Any, args_type: Any) -> None:
+        self._ret_type = ret_type
+        self._method = method
+        self._packed_method = packb(method)
+        self._leader = None
+        self._encoders = [self._client._encoder(kind) for kind in args_type]
+        self._head = _array_header(1 + len(args_type)) + packb(self.name)
+        self._fail = functools.partial(_fail, method)
 
 
 def _first_argument(method: str, rows: Iterator[bytes]) -> Iterator[bytes]:
