@@ -123,6 +123,10 @@ func newConn(s *Server, nc net.Conn, serial uint64, as *cert.Caller, excess erro
 	c.memory = s.opt.Memory.Account(func() bool { return !c.executing.Load() }, c.interruptToReleaseMemory)
 	c.in = c.newMessageReader()
 	c.req.Conn = serial
+	c.req.Source = serial
+	if pipe, ok := nc.(*pipeConn); ok {
+		c.req.Source = sourceOf(pipe.request, serial)
+	}
 	c.req.Remote = nc.RemoteAddr()
 	c.req.Batch = &c.batch
 	c.req.conn = c

@@ -46,6 +46,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	nc := s.inProcessConnFor(web)
 	c := nc.resetForCall(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
+	c.req.Source = sourceOf(ctx, serial)
 	c.identifyCaller(&as)
 	c.dispatch()
 	s.yieldToCoalesceWrites(&c.batch)

@@ -31,8 +31,13 @@ func (s *Server) HandleHTTP(h *http.Server) {
 // Request.Remote and Request.Caller of these calls. The server does not close the connection when it is idle, and
 // Shutdown closes it only after the handler's HTTP request has ended.
 func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
+	return s.DialFor(context.Background(), from, as)
+}
+
+// DialFor is like Dial, for the HTTP request with the given context. The calls get the Request.Source of its connection.
+func (s *Server) DialFor(request context.Context, from net.Addr, as cert.Caller) (net.Conn, error) {
 	near, far := net.Pipe()
-	if !s.startConn(&pipeConn{Conn: far, from: from}, &as) {
+	if !s.startConn(&pipeConn{Conn: far, from: from, request: request}, &as) {
 		return nil, ErrServerClosed
 	}
 	return near, nil
@@ -40,7 +45,8 @@ func (s *Server) Dial(from net.Addr, as cert.Caller) (net.Conn, error) {
 
 type pipeConn struct {
 	net.Conn
-	from net.Addr
+	from    net.Addr
+	request context.Context
 }
 
 func (c *pipeConn) RemoteAddr() net.Addr { return c.from }
@@ -101,6 +107,15 @@ func httpConnOf(ctx context.Context) *httpConn {
 		return c.http
 	}
 	return nil
+}
+
+// sourceOf returns the Request.Source for the calls of the HTTP request whose context is ctx. For other contexts, it
+// returns serial.
+func sourceOf(ctx context.Context, serial uint64) uint64 {
+	if c, ok := ctx.Value(connContextKey{}).(*conn); ok {
+		return c.req.Source
+	}
+	return serial
 }
 
 // Read implements net.Conn.

@@ -37,6 +37,10 @@ type Request struct {
 	// Conn is the serial number of the connection, starting at 1.
 	Conn uint64
 
+	// Source identifies the connection on which the client has sent the call. It equals Conn, except that all calls of
+	// one HTTP connection have the serial number of that connection.
+	Source uint64
+
 	// Remote is the address of the client.
 	Remote net.Addr
 

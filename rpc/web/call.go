@@ -194,7 +194,7 @@ func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 // client returns the options of an RPC client for one request.
 func (s *site) client(r *http.Request) rpc.ClientOptions {
 	return rpc.ClientOptions{Memory: s.server.Memory(), Dial: func(context.Context, string) (net.Conn, error) {
-		return s.server.Dial(peer(r.RemoteAddr), caller(r))
+		return s.server.DialFor(r.Context(), peer(r.RemoteAddr), caller(r))
 	}}
 }
 
