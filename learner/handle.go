@@ -56,7 +56,7 @@ func (n *Node) registerMethods() {
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
 		n.setUpWatchdog()
-		n.addLoadMeters()
+		n.addLoadMeter()
 		n.registerManifestMethods()
 		n.server.HandleUnbounded(optional.MethodShare, n.handlePreSaveMixRequest)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/redact"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -116,7 +117,7 @@ type Node struct {
 	unshared     *unshared.Persister // nil if the node is standalone
 	lateLabels   *latelabel.Service
 	callTracker  callTracker
-	meters       loadMeters // zero if the node is standalone
+	processor    *workload.Processor // nil if the node is standalone
 	sizeLimiter  sizeLimiter
 	scratchLimit *footprint.Limit
 }

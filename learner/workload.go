@@ -2,7 +2,9 @@ package learner
 
 import (
 	"context"
+	"time"
 
+	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -11,13 +13,10 @@ import (
 // This file measures the load of a server in a cluster. Proxies use the measurements to decide whether one server is
 // enough for a model's calls.
 
-// loadMeters measures the time that a node spends on its clients' calls, separately for learning and for queries.
-type loadMeters struct{ learning, querying *workload.Meter }
-
-// addLoadMeters creates the meters for the time spent on clients' calls, and registers the method by which proxies read
-// them.
-func (n *Node) addLoadMeters() {
-	n.meters = loadMeters{workload.NewMeter(), workload.NewMeter()}
+// addLoadMeter begins to measure the processor time for clients' calls, and registers the method by which proxies read
+// it.
+func (n *Node) addLoadMeter() {
+	n.processor = workload.NewProcessor(func() (running, starved time.Duration) { return procinfo.CPU(), procinfo.Starved() })
 	n.server.HandleProbe(workload.Method, func(context.Context) uint64 { return n.workloadReport().Encode() })
 }
 
@@ -30,33 +29,29 @@ func (n *Node) hasLearningServer() bool {
 	return ok && workload.LearnsBestOnOneServer(method.Str)
 }
 
-// measureLoad is the layer that adds the duration of a call to the meter for learning or to the one for queries.
+// measureLoad is the layer that records a call, so that it is charged its share of the processor time.
 func (n *Node) measureLoad(m *service.Method, next rpc.Handler) rpc.Handler {
-	meter := n.meters.learning
-	switch workload.ClassOf(n.service, m) {
-	case workload.Other:
+	class := workload.ClassOf(n.service, m)
+	if class == workload.Other {
 		return next
-	case workload.Query:
-		meter = n.meters.querying
 	}
 
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		meter.Begin()
-		defer meter.End()
+		size := len(req.Params)
+		n.processor.Begin(class, req.Source, size)
+		defer n.processor.End(class, size)
 		return next(ctx, req, out)
 	}
 }
 
-// workloadReport returns the node's load for proxies. It waits for no lock and no disk, because proxies would mistake a
+// workloadReport returns the node's load for proxies. It waits for no call and no disk, because proxies would mistake a
 // slow answer for a failure.
 func (n *Node) workloadReport() workload.Report {
 	if !n.hasEngineAndJournal() {
 		return workload.Report{}
 	}
-	return workload.Report{
-		AlwaysSpread: !n.hasLearningServer(),
-		Crowded:      n.capabilities.Waiting != nil && n.capabilities.Waiting.Crowded(),
-		Learning:     n.meters.learning.Total(),
-		Querying:     n.meters.querying.Total(),
-	}
+	report := n.processor.Report()
+	report.AlwaysSpread = !n.hasLearningServer()
+	report.Crowded = n.capabilities.Waiting != nil && n.capabilities.Waiting.Crowded()
+	return report
 }

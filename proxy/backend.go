@@ -80,6 +80,10 @@ type backend struct {
 	// label.
 	nearPredictionLimit atomic.Bool
 
+	// learningUntil is the time until which the server counts as working on its updates, even if it ends none. It is a
+	// time of package monotonic.
+	learningUntil atomic.Int64
+
 	condition atomic.Uint32
 
 	// lastNeeded is when a call last used the server, or would have if it were healthy. It is a time of package

@@ -11,15 +11,8 @@ type callBacklog struct {
 	// sentCalls counts the calls that have been sent and have not ended.
 	sentCalls atomic.Int32
 
-	// heldCalls counts the calls that the proxy holds back until the server answers one that has been sent.
-	heldCalls atomic.Int32
-
 	// lastProgress is when a call last ended, or was sent while none was in flight.
 	lastProgress atomic.Int64
-
-	// totalWait is the total time that calls have spent in flight or held back in the proxy, since the last
-	// takeAccumulatedWaitTime.
-	totalWait atomic.Int64
 }
 
 // begin counts a call that is sent at the time now. It updates lastProgress before sentCalls, so that
@@ -44,17 +37,4 @@ func (l *callBacklog) timeWithoutProgress(now time.Duration) time.Duration {
 		return 0
 	}
 	return max(now-time.Duration(l.lastProgress.Load()), 0)
-}
-
-// accumulateWaitTime adds d to totalWait once for each call that is now sent or waiting in the proxy.
-func (l *callBacklog) accumulateWaitTime(d time.Duration) {
-	// Cap the number of calls. Otherwise, a short burst of pipelined calls would add as much waiting time as a lasting
-	// overload.
-	calls := min(l.sentCalls.Load()+l.heldCalls.Load(), 2*overloadUnansweredCalls)
-	l.totalWait.Add(int64(d) * int64(calls))
-}
-
-// takeAccumulatedWaitTime returns the time that accumulateWaitTime has accumulated, and resets it.
-func (l *callBacklog) takeAccumulatedWaitTime() time.Duration {
-	return time.Duration(l.totalWait.Swap(0))
 }

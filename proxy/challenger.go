@@ -30,7 +30,7 @@ func isMirroredToChallenger(m *service.Method) bool {
 // forwardToModelOrChallenger routes and sends a client's call for a model that has a challenger, or that runs in its
 // alternate cluster, whose name is the model's name followed by "@2". key is the call's routing key.
 func (p *Proxy) forwardToModelOrChallenger(ctx context.Context, req *rpc.Request, reply replier, m forwardedMethod, pair *wanted.Pair, key []byte) {
-	r := outgoingCall{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
+	r := outgoingCall{m: m, params: req.Params, key: key, conn: req.Source, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
 	if pair.Trial == "" || !isMirroredToChallenger(m.Method) {
 		if pair.Current != pair.Name {
 			r.params = withClusterName(r.params, pair.Current)
@@ -99,7 +99,7 @@ func (o *mirroredClientCall) forwardToExecutingCluster(ctx context.Context, b *r
 
 // Send implements replier. It queues a copy of the call for the other model, and passes result on to the client.
 func (o *mirroredClientCall) Send(b *rpc.Batch, result []byte) {
-	c := &mirroredCallCopy{m: o.m, params: o.params}
+	c := &mirroredCallCopy{m: o.m, params: o.params, conn: o.conn}
 	if o.m.Routing == service.Random && o.key != nil {
 		positions.Uncheck(o.params)
 		c.affinity = o.key

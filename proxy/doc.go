@@ -14,7 +14,7 @@
 //
 // The examples, predictions and queries of a recommended model are an exception to random routing. They go to the
 // model's learning server (learning.go), unless surveys of the servers' load (survey.go) show that they are too many
-// for one server (demand.go).
+// for one server (demand.go). Even then, the updates of one connection stay together (source.go).
 //
 // A few methods have special cases. The proxy answers get_proxy_status itself, and asks
 // all healthy servers for the skew in get_columns (skew.go). With a challenger, train,

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -70,6 +71,8 @@ func ringOf(ids ...coord.Identity) *coord.Ring {
 
 // server is a server of a cluster. Every method returns the result of answer.
 type server struct {
+	observer atomic.Pointer[func(*rpc.Request) (end func())]
+
 	t   testing.TB
 	id  coord.Identity
 	srv *rpc.Server
@@ -168,6 +171,9 @@ func (s *server) listen(port int, typ string) {
 	}
 	for _, m := range slices.Concat(svc.Methods, service.Common(), []service.Method{{Name: manifest.MissedMethod}}) {
 		srv.Handle(m.Name, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+			if observe := s.observer.Load(); observe != nil {
+				defer (*observe)(req)()
+			}
 			s.mu.Lock()
 			s.calls = append(s.calls, string(req.Method)+" "+string(req.Params))
 			answer := s.answer
@@ -197,6 +203,9 @@ func (s *server) restart(typ string) {
 	s.t.Helper()
 	s.listen(s.id.Port, typ)
 }
+
+// observes sets a function that is called at the beginning of each call. Its result is called at the end.
+func (s *server) observes(observe func(*rpc.Request) (end func())) { s.observer.Store(&observe) }
 
 // does sets the function that answers calls.
 func (s *server) does(answer func(method string, params []byte) ([]byte, error)) {

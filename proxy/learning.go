@@ -1,12 +1,11 @@
 package proxy
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -32,53 +31,64 @@ const (
 )
 
 // rankServers returns servers in the order of preference for the learning server, the one that gets all examples of the
-// cluster name. The order differs between clusters, and that of two servers does not depend on the others (rendezvous
-// hashing).
+// cluster name.
 func rankServers(name string, servers []*backend) []*backend {
-	rank := func(server *backend) []byte {
-		sum := sha256.Sum256([]byte(name + "\x00" + server.addr))
-		return sum[:]
-	}
-	return slices.SortedFunc(slices.Values(servers), func(a, b *backend) int { return bytes.Compare(rank(a), rank(b)) })
+	return slices.SortedFunc(slices.Values(servers), func(a, b *backend) int { return workload.CompareServers(name, a.addr, b.addr) })
 }
 
-// awaitLearningServer returns the one server to which all calls of class should go, or nil if they may be spread over
-// all servers. The cluster must have active servers.
+// awaitLearningServer returns the server for a call of class from the connection conn, or nil if it may go to any. That
+// is the model's learning server, unless the connection has another one of its own; see source.go. The cluster must have
+// active servers.
 //
 // An update cannot be hedged, so it would be lost if it went to a server that has just frozen or whose disk hangs.
 // Therefore it waits here while an earlier update is overdue, until that server answers or another takes its place.
 // Waiting here also keeps the order of the connection's calls.
-func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class) *backend {
-	if class == workload.Other || c.currentLoadEstimate(ctx, b).shouldSpreadCalls(class) {
+func (c *cluster) awaitLearningServer(ctx context.Context, b *rpc.Batch, class workload.Class, conn uint64) *backend {
+	if class == workload.Other {
 		return nil
 	}
 
 	for {
-		server := c.learningServer(class, nil)
+		server := c.preferredServer(c.currentLoadEstimate(ctx, b), class, conn)
 		if server == nil || !class.Writes() {
 			return server
 		}
-		updates := &server.flight.backlogs[class]
-		if updates.timeWithoutProgress(c.p.backends.clock.now()) == 0 {
+		if server.flight.backlogs[class].timeWithoutProgress(c.p.backends.clock.now()) == 0 {
 			return server
 		}
 
 		if b != nil {
 			b.Flush()
 		}
-		updates.heldCalls.Add(1)
-		running := wait.Sleep(c.p.ctx, heldUpdatePollPeriod)
-		updates.heldCalls.Add(-1)
-		if !running {
+		if !wait.Sleep(c.p.ctx, heldUpdatePollPeriod) {
 			return nil
 		}
 	}
 }
 
+// preferredServer returns the server that should now get a call of class from the connection conn, or nil if any will do.
+func (c *cluster) preferredServer(d *loadEstimate, class workload.Class, conn uint64) *backend {
+	if class != workload.Query && !d.alwaysSpread && conn != workload.NoSource {
+		if server := c.serverFor(conn, class, d); server != nil {
+			return server
+		}
+	}
+	if d.shouldSpreadCalls(class) {
+		return nil
+	}
+	return c.learningServer(class, nil)
+}
+
 // nextLearningServer returns the next server in the cluster's order of preference, for retrying a call that the servers
 // in tried have not executed. It returns nil if the call can go to any server.
+//
+// Updates go there even during an overload, because those of one source must not be scattered by their retries.
 func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *backend {
-	if d := c.survey.latestEstimate.Load(); class == workload.Other || d == nil || d.shouldSpreadCalls(class) {
+	d := c.survey.latestEstimate.Load()
+	if class == workload.Other || d == nil || d.alwaysSpread {
+		return nil
+	}
+	if !class.Writes() && d.shouldSpreadCalls(class) {
 		return nil
 	}
 	return c.learningServer(class, tried)
@@ -86,8 +96,13 @@ func (c *cluster) nextLearningServer(class workload.Class, tried []*backend) *ba
 
 // learningServer returns the highest-ranked active server that can take a call of class and is not in tried, or nil.
 func (c *cluster) learningServer(class workload.Class, tried []*backend) *backend {
-	now := c.p.backends.clock.now()
-	for _, server := range c.lastActives.Load().ranked {
+	return firstUsable(c.lastActives.Load().ranked, class, tried, c.p.backends.clock.now())
+}
+
+// firstUsable returns the first of servers that can take a call of class and is not in tried, or nil. now is the time of
+// backendSet.clock.
+func firstUsable(servers []*backend, class workload.Class, tried []*backend, now time.Duration) *backend {
+	for _, server := range servers {
 		if server.canBeLearningServer(class, now) && !slices.Contains(tried, server) {
 			return server
 		}
@@ -108,7 +123,11 @@ func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) b
 		return false
 	}
 	if class.Writes() {
-		return b.flight.backlogs[class].timeWithoutProgress(now) < updateFailoverDelay
+		return b.flight.backlogs[class].timeWithoutProgress(now) < updateFailoverDelay || b.isLearning()
 	}
 	return b.flight.longestTimeWithoutProgress(now) < queryFailoverDelay
 }
+
+// isLearning reports whether the server has just reported that its processor is working on updates. That distinguishes a
+// long call from a hung disk.
+func (b *backend) isLearning() bool { return monotonic.Now() < b.learningUntil.Load() }

@@ -31,7 +31,9 @@ type recommended struct {
 // reporting is a server whose calls take a given time.
 type reporting struct {
 	*server
-	callTime              atomic.Int64
+	callTime              atomic.Int64 // for which a call needs the server's only processor
+	syncTime              atomic.Int64 // for which a call of train then waits for the disk
+	reportsDurations      atomic.Bool  // it reports its load as release 1.9.0 does
 	crowded, alwaysSpread atomic.Bool
 	diskHangs             atomic.Bool // calls of train do not end
 	trained, predicted    atomic.Int32
@@ -56,28 +58,46 @@ func withRecommended(t *testing.T, f func(t *testing.T, m *recommended)) {
 
 func report(t *testing.T, s *server) *reporting {
 	r := &reporting{server: s}
-	learning, querying := workload.NewMeter(), workload.NewMeter()
+	running, durations := workload.NewMeter(), workload.NewMeter()
+	load := workload.NewProcessor(func() (time.Duration, time.Duration) { return running.Total(), 0 })
 	s.srv.HandleProbe(workload.Method, func(context.Context) uint64 {
-		return workload.Report{
-			AlwaysSpread: r.alwaysSpread.Load(), Crowded: r.crowded.Load(), Learning: learning.Total(), Querying: querying.Total(),
-		}.Encode()
+		report := load.Report()
+		if r.reportsDurations.Load() {
+			report = workload.Report{Learning: durations.Total()}
+		}
+		report.AlwaysSpread, report.Crowded = r.alwaysSpread.Load(), r.crowded.Load()
+		return report.Encode()
 	})
 
+	processor := make(chan struct{}, 1)
+	compute := func() {
+		processor <- struct{}{}
+		running.Begin()
+		time.Sleep(time.Duration(r.callTime.Load()))
+		running.End()
+		<-processor
+	}
 	counts := map[string]*atomic.Int32{"train": &r.trained, "predict": &r.predicted, "classify": &r.classified}
-	s.does(func(method string, _ []byte) ([]byte, error) {
-		meter := learning
-		if method == "classify" {
-			meter = querying
+	classes := map[string]workload.Class{"train": workload.Update, "predict": workload.Prediction, "classify": workload.Query}
+	s.observes(func(req *rpc.Request) (end func()) {
+		class, size := classes[string(req.Method)], len(req.Params)
+		load.Begin(class, req.Source, size)
+		durations.Begin()
+		return func() {
+			durations.End()
+			load.End(class, size)
 		}
-		meter.Begin()
-		defer meter.End()
-
+	})
+	s.does(func(method string, _ []byte) ([]byte, error) {
 		counts[method].Add(1)
 		if method == "train" && r.diskHangs.Load() {
 			<-t.Context().Done()
 		}
-		time.Sleep(time.Duration(r.callTime.Load()))
-		return mpack.AppendNil(nil), nil
+		compute()
+		if method == "train" {
+			time.Sleep(time.Duration(r.syncTime.Load()))
+		}
+		return mpack.AppendRaw(nil, s.id.String()), nil
 	})
 	return r
 }
@@ -254,12 +274,41 @@ func TestExamplesAreSpreadOnlyDuringAnOverload(t *testing.T) {
 			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("classify", 5*time.Second, 0, m.connections(16)...) })()
 			m.repeat("train", 5*time.Second, 20*callTime, m.client)
 		}, false},
+		"calls that share a connection": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.client, m.client, m.client) }, false},
+		"one client with a new connection for each call": {func(m *recommended) {
+			for _, c := range m.connections(800) {
+				m.repeat("train", time.Nanosecond, 0, c)
+			}
+		}, false},
+		"many clients that wait for a disk": {func(m *recommended) {
+			m.setCallTime(100 * time.Microsecond)
+			for _, s := range m.servers {
+				s.syncTime.Store(int64(40 * time.Millisecond))
+			}
+			m.repeat("train", 10*time.Second, 0, m.connections(16)...)
+		}, false},
+		"many predictions": {func(m *recommended) {
+			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("predict", 5*time.Second, 0, m.connections(16)...) })()
+			m.repeat("train", 5*time.Second, 20*callTime, m.connections(2)...)
+		}, false},
+		"an import beside predictions, on servers that report durations": {func(m *recommended) {
+			for _, s := range m.servers {
+				s.reportsDurations.Store(true)
+			}
+			defer wait.Go(m.t.Context(), func(context.Context) { m.repeat("predict", 5*time.Second, 0, m.connections(8)...) })()
+			m.repeat("train", 5*time.Second, 0, m.client)
+		}, false},
 
+		"several clients of servers that report durations": {func(m *recommended) {
+			for _, s := range m.servers {
+				s.reportsDurations.Store(true)
+			}
+			m.repeat("train", 4*time.Second, 0, m.connections(4)...)
+		}, true},
 		"several clients without pauses": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.connections(4)...) }, true},
 		"one client on each proxy": {func(m *recommended) {
 			m.repeat("train", 4*time.Second, 0, m.client, m.anotherProxy(), m.anotherProxy())
 		}, true},
-		"calls that share a connection": {func(m *recommended) { m.repeat("train", 4*time.Second, 0, m.client, m.client, m.client) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withRecommended(t, func(t *testing.T, m *recommended) {
@@ -296,17 +345,18 @@ func TestQueriesAreSpreadDuringAnOverload(t *testing.T) {
 
 func TestOverloads(t *testing.T) {
 	for name, test := range map[string]struct {
-		callConcurrency
-		want bool
+		loadSample
+		updates, calls bool
 	}{
-		"a client that waits for each answer": {callConcurrency{executing: 1, unanswered: 1}, false},
-		"a distant server that is idle":       {callConcurrency{executing: 0.05, unanswered: 3}, false},
-		"a queue at a busy server":            {callConcurrency{executing: 0.5, unanswered: 3}, true},
-		"a long queue for tiny calls":         {callConcurrency{executing: 0.1, unanswered: 12}, true},
-		"the clients of other proxies":        {callConcurrency{executing: 2, unanswered: 0.1}, true},
+		"a client that waits for each answer": {loadSample{learning: 1}, false, false},
+		"busy queries":                        {loadSample{querying: 1, divisible: true}, false, true},
+		"sources that wait for a disk":        {loadSample{learning: 0.1, severalSources: true, divisible: true}, false, false},
+		"a few updates among many queries":    {loadSample{learning: 0.1, querying: 0.9, severalSources: true, divisible: true}, false, true},
+		"busy sources":                        {loadSample{learning: 0.9, severalSources: true, divisible: true}, true, true},
+		"the clients of other proxies":        {loadSample{learning: 0.9, severalSources: true}, true, true},
 	} {
-		if got := test.wouldOverloadOneServer(); got != test.want {
-			t.Errorf("%s: got %t, want %t", name, got, test.want)
+		if updates, calls := test.updatesOverload(), test.callsOverload(); updates != test.updates || calls != test.calls {
+			t.Errorf("%s: got %t and %t, want %t and %t", name, updates, calls, test.updates, test.calls)
 		}
 	}
 }

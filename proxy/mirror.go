@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -71,6 +72,9 @@ type mirroredCallCopy struct {
 	// redelivered message to the same server, the only one that can recognize the duplicate until the next MIX. It is
 	// stored here because it cannot be parsed from params once a trial.Request is appended.
 	affinity []byte
+
+	// conn identifies the connection of the client's call.
+	conn uint64
 
 	mirror   *trafficMirror
 	deadline time.Time
@@ -171,9 +175,9 @@ func (m *trafficMirror) send(ctx context.Context, c *mirroredCallCopy) {
 	for err == nil && time.Now().Before(c.deadline) {
 		to := p.clusterNamed(c.m.table.Type, m.cluster)
 		if server := chooseHealthyByHash(c.id, to.activeBackends(ctx, nil)); server != nil {
-			r := outgoingCall{m: c.m, params: c.params, key: key, deadline: c.deadline}
+			r := outgoingCall{m: c.m, params: c.params, key: key, conn: c.conn, deadline: c.deadline}
 			if c.id != nil {
-				r.server = cmp.Or(to.awaitLearningServer(ctx, nil, c.m.class), server)
+				r.server = cmp.Or(to.awaitLearningServer(ctx, nil, c.m.class, workload.NoSource), server)
 			}
 			p.startCall(ctx, nil, r, to, c)
 			return

@@ -2,10 +2,12 @@ package proxy
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/monotonic"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/workload"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -25,6 +27,10 @@ const (
 	firstSurveyWait = 100 * time.Millisecond
 	// workloadReportTimeout is how long a server may take to report its load.
 	workloadReportTimeout = time.Second
+	// workingLoad is the load of updates above which a server counts as working on them, and workingLifetime is for how
+	// long it then does.
+	workingLoad     = 0.25
+	workingLifetime = 2 * surveyInterval
 )
 
 // loadSurvey is the state with which the proxy periodically asks one cluster's servers for their load.
@@ -63,6 +69,12 @@ func (c *cluster) currentLoadEstimate(ctx context.Context, b *rpc.Batch) *loadEs
 	return s.latestEstimate.Load()
 }
 
+// isAlwaysSpread reports whether the cluster is known to have no learning server.
+func (c *cluster) isAlwaysSpread() bool {
+	d := c.survey.latestEstimate.Load()
+	return d != nil && d.alwaysSpread
+}
+
 // isOutdated reports whether d is so old that the servers should be asked for their load again. d may be nil.
 func (d *loadEstimate) isOutdated() bool {
 	switch {
@@ -88,35 +100,59 @@ func (c *cluster) pollServerLoad() {
 	now := time.Now()
 	elapsed := now.Sub(previous.surveyedAt)
 
-	var learning, querying callConcurrency
+	sample := loadSample{
+		severalSources: c.sources.updates.Sample(now).FromSeveralSources(),
+		divisible:      c.sources.calls.Sample(now).FromSeveralSources(),
+	}
 	alwaysSpread := false
 	for server, report := range reports {
 		alwaysSpread = alwaysSpread || report.AlwaysSpread
 		server.nearPredictionLimit.Store(report.Crowded)
+		sample.severalSources = sample.severalSources || report.SeveralSources
 
-		backlogs := &server.flight.backlogs
-		for _, class := range []workload.Class{workload.Prediction, workload.Choice, workload.Update} {
-			learning.unanswered += meanConcurrency(backlogs[class].takeAccumulatedWaitTime(), elapsed)
+		before, ok := s.reports[server]
+		if !ok {
+			continue
 		}
-		querying.unanswered += meanConcurrency(backlogs[workload.Query].takeAccumulatedWaitTime(), elapsed)
-		if before, ok := s.reports[server]; ok {
-			learning.executing += meanConcurrency(report.Learning-before.Learning, elapsed)
-			querying.executing += meanConcurrency(report.Querying-before.Querying, elapsed)
+		learning := meanLoad(report.Learning-before.Learning, elapsed)
+		sample.learning += learning
+		sample.querying += meanLoad(report.Querying-before.Querying, elapsed)
+		if report.ProcessorTime && learning > workingLoad {
+			server.learningUntil.Store(monotonic.Nanos(now.Add(workingLifetime)))
 		}
 	}
 
-	next := previous.withLoadSample(now, learning, querying)
+	next := previous.withLoadSample(now, sample)
 	next.alwaysSpread = alwaysSpread
 	s.latestEstimate.Store(&next)
+	c.logSpreading(&previous, &next)
 	if s.reports == nil {
 		close(s.firstDone)
 	}
 	s.reports = reports
 }
 
-// meanConcurrency returns how many calls ran concurrently, on average, in a period of length elapsed, if their
-// durations add up to total. A negative total means that the server has restarted.
-func meanConcurrency(total, elapsed time.Duration) float64 {
+// logSpreading logs which calls have begun or ceased to be spread between two estimates.
+func (c *cluster) logSpreading(previous, next *loadEstimate) {
+	if next.alwaysSpread || len(c.lastActives.Load().backends) < 2 {
+		return
+	}
+	log := func(calls string, before, now overload) {
+		switch {
+		case now.spreading && !before.spreading:
+			c.p.log.Info(fmt.Sprintf("spreading of %s begins for %s/%s: one server's processor is not enough", calls, c.typ, c.name))
+		case before.spreading && !now.spreading:
+			c.p.log.Info(fmt.Sprintf("spreading of %s ends for %s/%s: one server is enough again", calls, c.typ, c.name))
+		}
+	}
+	log("updates", previous.updates, next.updates)
+	log("predictions", previous.predictions, next.predictions)
+	log("queries", previous.queries, next.queries)
+}
+
+// meanLoad returns how many processors were busy, on average, in a period of length elapsed, if their times add up to
+// total. A negative total means that the server has restarted.
+func meanLoad(total, elapsed time.Duration) float64 {
 	return float64(max(total, 0)) / float64(elapsed)
 }
 

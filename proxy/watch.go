@@ -56,7 +56,7 @@ func (p *Proxy) watchCalls() {
 		clock.time.Add(int64(elapsed))
 		last = now
 		idle++
-		if w.checkCallsInFlight(elapsed) {
+		if w.checkCallsInFlight() {
 			idle = 0
 		}
 		if idle < restAfter {
@@ -104,9 +104,8 @@ type overdueCall struct {
 }
 
 // checkCallsInFlight hedges the calls in flight that are late, cancels those that are no longer needed, and checks
-// their servers' health. elapsed is how far the clock has advanced since the previous examination. It reports whether
-// any call was in flight.
-func (w *callWatcher) checkCallsInFlight(elapsed time.Duration) (busy bool) {
+// their servers' health. It reports whether any call was in flight.
+func (w *callWatcher) checkCallsInFlight() (busy bool) {
 	w.servers = w.p.backends.appendServersWithCallsInFlight(w.servers[:0])
 	if len(w.servers) == 0 {
 		return false
@@ -114,9 +113,6 @@ func (w *callWatcher) checkCallsInFlight(elapsed time.Duration) (busy bool) {
 	now := w.p.backends.clock.now()
 	for _, b := range w.servers {
 		w.p.backends.probeServerIfUnresponsive(b, now)
-		for i := range b.flight.backlogs {
-			b.flight.backlogs[i].accumulateWaitTime(elapsed)
-		}
 	}
 	requests := w.p.requests.Load()
 	w.hedgeBudget = refillHedgeBudget(w.hedgeBudget, requests-w.requestsAtRefill)

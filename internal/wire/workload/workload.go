@@ -5,6 +5,8 @@
 package workload
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/attemptid"
@@ -62,25 +64,41 @@ func (c Class) Waits() bool { return c == Prediction || c == Choice }
 // configuration. The original's methods are spread as the original spreads them.
 func LearnsBestOnOneServer(method string) bool { return method == "adaptive" || method == "tails" }
 
+// CompareServers compares the addresses of two servers of a cluster in the order of preference for its learning server.
+// The order differs between clusters, and that of two servers does not depend on the others (rendezvous hashing).
+func CompareServers(cluster, a, b string) int {
+	rankA := sha256.Sum256([]byte(cluster + "\x00" + a))
+	rankB := sha256.Sum256([]byte(cluster + "\x00" + b))
+	return bytes.Compare(rankA[:], rankB[:])
+}
+
 // Report describes the load of one server.
 type Report struct {
 	// AlwaysSpread is set if the model's calls go to all servers at any load.
 	AlwaysSpread bool
 	// Crowded is set if the server is near its limit of predictions that wait for labels.
 	Crowded bool
-	// Learning is the total time that the server has spent on all classes but Query, and Querying that for queries.
-	// They include the calls in progress, and concurrent calls add up. Both start again at 0 after twelve days.
+	// Learning is the total processor time that the server has needed for calls that write, and Querying that for
+	// predictions and queries. Both start again at 0 after twelve days.
 	Learning, Querying time.Duration
+	// ProcessorTime is set if the two times are as described. A server of release 1.9.0 does not set it. It reports the
+	// sums of its calls' durations instead, and counts predictions as Learning.
+	ProcessorTime bool
+	// SeveralSources is set if the recent updates have come from several connections at the same time.
+	SeveralSources bool
 }
 
-// An encoded Report is one number. It has the two flags in its lowest bits, and then the two times in milliseconds.
+// An encoded Report is one number. From its lowest bit up, it has two flags, the two times in milliseconds, and two more
+// flags.
 const (
-	alwaysSpreadBit = 1
-	crowdedBit      = 2
-	timeBits        = 30
-	timeMask        = 1<<timeBits - 1
-	learningShift   = 2
-	queryingShift   = learningShift + timeBits
+	alwaysSpreadBit   = 1
+	crowdedBit        = 2
+	timeBits          = 30
+	timeMask          = 1<<timeBits - 1
+	learningShift     = 2
+	queryingShift     = learningShift + timeBits
+	processorTimeBit  = 1 << (queryingShift + timeBits)
+	severalSourcesBit = processorTimeBit << 1
 )
 
 // Encode returns the result of Method.
@@ -91,6 +109,12 @@ func (r Report) Encode() (n uint64) {
 	if r.Crowded {
 		n |= crowdedBit
 	}
+	if r.ProcessorTime {
+		n |= processorTimeBit
+	}
+	if r.SeveralSources {
+		n |= severalSourcesBit
+	}
 	n |= uint64(r.Learning.Milliseconds()) & timeMask << learningShift
 	n |= uint64(r.Querying.Milliseconds()) & timeMask << queryingShift
 	return n
@@ -99,9 +123,11 @@ func (r Report) Encode() (n uint64) {
 // Decode returns the report in a result of Method.
 func Decode(n uint64) Report {
 	return Report{
-		AlwaysSpread: n&alwaysSpreadBit != 0,
-		Crowded:      n&crowdedBit != 0,
-		Learning:     time.Duration(n>>learningShift&timeMask) * time.Millisecond,
-		Querying:     time.Duration(n>>queryingShift&timeMask) * time.Millisecond,
+		AlwaysSpread:   n&alwaysSpreadBit != 0,
+		Crowded:        n&crowdedBit != 0,
+		ProcessorTime:  n&processorTimeBit != 0,
+		SeveralSources: n&severalSourcesBit != 0,
+		Learning:       time.Duration(n>>learningShift&timeMask) * time.Millisecond,
+		Querying:       time.Duration(n>>queryingShift&timeMask) * time.Millisecond,
 	}
 }

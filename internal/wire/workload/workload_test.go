@@ -31,7 +31,8 @@ func TestClassOf(t *testing.T) {
 
 func TestReportEncoding(t *testing.T) {
 	const longest = timeMask * time.Millisecond
-	for _, r := range []Report{{}, {AlwaysSpread: true, Learning: longest}, {Crowded: true, Querying: longest}, {Learning: time.Second}} {
+	for _, r := range []Report{{}, {AlwaysSpread: true, Learning: longest}, {Crowded: true, Querying: longest}, {Learning: time.Second},
+		{ProcessorTime: true}, {SeveralSources: true}} {
 		if got := Decode(r.Encode()); got != r {
 			t.Errorf("got %+v, want %+v", got, r)
 		}

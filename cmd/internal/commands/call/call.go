@@ -44,8 +44,9 @@ an exponent are doubles, and all others are integers.
 
 If the only argument is -, each line of standard input is one call: a JSON array
 of its arguments, or the body of an HTTP request. Blank lines are skipped. Calls
-are sent without waiting for responses. A server executes them in order, but a
-proxy spreads them over its servers. One line is printed for each, in order:
+are sent without waiting for responses. One server executes them in order, but a
+proxy spreads those of the methods of Jubatus 1.1 over its servers.
+One line is printed for each, in order:
 its result, or {"error": {"code": ..., "line": ..., "message": ...}}.
 Calls that were not executed are retried, for example while the server restarts.
 The code no_response means that a call may have been executed. After SIGTERM or

@@ -168,7 +168,7 @@ func (s *stream) hasRoom() bool {
 	return len(s.pending) < window && (s.large == 0 || s.large < s.width)
 }
 
-// largeCalls returns how many large updates may be pending. They have no order if a proxy spreads them over several
+// largeCalls returns how many large updates may be pending. A proxy spreads those of the original's methods over its
 // servers, each of which then gets one to work on and another that waits. It returns 0 if the status is not
 // available, for example while the proxy starts. The next large update then asks again.
 func (s *stream) largeCalls(ctx context.Context) int {
