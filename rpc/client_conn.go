@@ -55,6 +55,9 @@ type Client struct {
 	// lastCheckout is when the pool last handed out the Client for a call.
 	lastCheckout time.Time
 
+	// keptUntil is the time until which the pool reuses the connection, whatever lastCheckout is.
+	keptUntil time.Time
+
 	w             *sock.Writer
 	writeDeadline writeDeadline
 
@@ -173,19 +176,27 @@ func (c *Client) closeWhenIdle() {
 
 // tryMarkInUse reports whether c can take another call, and restarts its idle time, so that the pool does not close c
 // before that call. The parameter expire is PoolOptions.Expire. If expire is below a second, tryMarkInUse also reports
-// false if c has no calls in flight and the pool last handed it out at least expire ago.
+// false if c has no calls in flight and the pool last handed it out at least expire ago, unless Keep applies.
 func (c *Client) tryMarkInUse(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	now := time.Now()
 	expired := expire < time.Second && now.Sub(c.lastCheckout) >= expire
-	if expired && len(c.pending) == 0 {
+	kept := now.Before(c.keptUntil)
+	if expired && !kept && len(c.pending) == 0 {
 		return false
 	}
 
 	c.lastUsed, c.lastCheckout = now, now
 	return c.state != stateClosed && !c.retired
+}
+
+// Keep lets c's pool reuse it for a moment, however long its last call has taken. The caller has just had an answer.
+func (c *Client) Keep(moment time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.keptUntil = time.Now().Add(moment)
 }
 
 // idleSince returns when c was last used, and whether it has no calls in flight.

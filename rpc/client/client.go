@@ -26,7 +26,10 @@
 //
 // Dial does not connect: the first call does, and later ones do again after the
 // server has restarted. A Client is safe for concurrent use and keeps several
-// connections, so that concurrent calls do not wait for each other.
+// connections, so that concurrent calls do not wait for each other. Updates that
+// are made one after another share a connection, so a cluster learns them on one
+// server. A goroutine that needs this while others also make updates needs a Client
+// of its own.
 //
 // A call whose connection fails is repeated for about a second, but only if
 // that cannot do harm: methods that change nothing always, others only if the
@@ -36,9 +39,9 @@
 // # Several gateways
 //
 // With the addresses of several gateways of one cluster, a Client spreads its
-// calls over them, avoids those that fail or hang, and uses them again when they
-// return. A query then always moves to another gateway, and an update if it was
-// certainly not executed.
+// queries and concurrent updates over them, avoids those that fail or hang, and uses
+// them again when they return. A query then always moves to another gateway, and an
+// update if it was certainly not executed.
 package client
 
 import (

@@ -58,11 +58,36 @@ type request struct {
 }
 
 func (c *Client) call(ctx context.Context, r request) ([]byte, error) {
-	g, err := c.choose(ctx, r.tried, r.idempotent)
+	in, preferred := c.laneFor(r)
+	g, err := c.choose(ctx, r.tried, r.idempotent, preferred)
 	if err != nil {
 		return nil, err
 	}
-	return c.send(r, g, leastBusy).complete(ctx)
+	return c.send(r, g, in).complete(ctx)
+}
+
+// laneFor returns the lane of a request, and the gateway that it should go to if that is as healthy as any, or nil.
+//
+// An update follows the previous one, unless that is still running. So does a prediction of an otherwise idle client,
+// because its server will get its label.
+func (c *Client) laneFor(r request) (lane, *gateway) {
+	if r.idempotent && r.method != attemptid.Predict {
+		return queryLane, nil
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	previous := c.updated
+	isBusy := func(g *gateway) bool { return len(g.leases) > 0 }
+	switch {
+	case r.idempotent && previous != nil && !slices.ContainsFunc(c.all, isBusy):
+		return followerLane, previous
+	case r.idempotent:
+		return queryLane, nil
+	case previous != nil && slices.Max(previous.updates[:]) > 0:
+		return updateLane, nil
+	}
+	return updateLane, previous
 }
 
 // attempt is a request at one gateway.
@@ -79,13 +104,18 @@ type attempt struct {
 	failed  bool  // the gateway has failed, or lost against the hedge
 }
 
-// send begins an attempt on the connection with an index.
-func (c *Client) send(r request, g *gateway, index int) *attempt {
+// send begins an attempt on a connection of a lane.
+func (c *Client) send(r request, g *gateway, in lane) *attempt {
 	r.tried = append(slices.Clip(r.tried), g)
 	a := &attempt{request: r, client: c, gateway: g}
-	a.lease, a.unsent = c.lease(g, index)
+	a.lease, a.unsent = c.lease(g, in)
 	if a.unsent != nil {
 		return a
+	}
+	if !r.idempotent {
+		c.mu.Lock()
+		c.updated = g
+		c.mu.Unlock()
 	}
 
 	var err error

@@ -15,22 +15,23 @@ import (
 // errIsolated ends a retry or hedge for which only isolated gateways are left, although a better one answers.
 var errIsolated = &rpc.CallError{Kind: rpc.ErrConnect, Cause: errors.New("the other gateways are cut off from their cluster")}
 
-// choose returns the gateway for a call's next attempt. At least one must not have been tried.
-func (c *Client) choose(ctx context.Context, tried []*gateway, idempotent bool) (*gateway, error) {
+// choose returns the gateway for a call's next attempt. At least one must not have been tried. preferred, which may
+// be nil, wins among equally healthy ones.
+func (c *Client) choose(ctx context.Context, tried []*gateway, idempotent bool, preferred *gateway) (*gateway, error) {
 	if !c.Several() {
 		return c.all[0], nil
 	}
 	if !idempotent || len(tried) > 0 {
-		return c.chooseAnswering(ctx, tried)
+		return c.find(ctx, tried, freshFor, preferred)
 	}
 
 	// A query needs no answer besides the report, because it can still go elsewhere.
-	return c.find(ctx, nil, reportLifetime)
+	return c.find(ctx, nil, reportLifetime, preferred)
 }
 
 // best returns the gateway with the best health and the fewest calls, or nil if all are excluded. Equal ones
-// take turns. The caller holds the lock.
-func (c *Client) best(excluded []*gateway) *gateway {
+// take turns. The gateway preferred, which may be nil, needs only the best health. The caller holds the lock.
+func (c *Client) best(excluded []*gateway, preferred *gateway) *gateway {
 	now := time.Now()
 	var best *gateway
 	for i := range c.all {
@@ -42,11 +43,18 @@ func (c *Client) best(excluded []*gateway) *gateway {
 			best = g
 		}
 	}
+	if preferred != nil && !slices.Contains(excluded, preferred) && compareHealth(preferred, best, now) <= 0 {
+		return preferred
+	}
 	c.next = slices.Index(c.all, best) + 1
 	return best
 }
 
 func compare(a, b *gateway, now time.Time) int {
+	return cmp.Or(compareHealth(a, b, now), cmp.Compare(len(a.leases), len(b.leases)))
+}
+
+func compareHealth(a, b *gateway, now time.Time) int {
 	stateA := a.health.state(now)
 	stateB := b.health.state(now)
 	if (stateA == down) != (stateB == down) {
@@ -55,7 +63,6 @@ func compare(a, b *gateway, now time.Time) int {
 	return cmp.Or(
 		cmp.Compare(a.health.level(now), b.health.level(now)),
 		cmp.Compare(stateA, stateB),
-		cmp.Compare(len(a.leases), len(b.leases)),
 	)
 }
 
@@ -80,21 +87,17 @@ func anyBetter(others []*gateway, g *gateway) bool {
 	})
 }
 
-// chooseAnswering returns a gateway that has just answered.
-func (c *Client) chooseAnswering(ctx context.Context, tried []*gateway) (*gateway, error) {
-	return c.find(ctx, tried, freshFor)
-}
-
 // find returns a gateway with a recent report, whose last answer is younger than maxAge. It pings the best one, and
 // whenever a ping fails, is slow or reports trouble, also the next. Its errors say that the call was not sent.
-func (c *Client) find(ctx context.Context, tried []*gateway, maxAge time.Duration) (*gateway, error) {
+func (c *Client) find(ctx context.Context, tried []*gateway, maxAge time.Duration, preferred *gateway) (*gateway, error) {
 	now := time.Now()
 	s := search{
-		tried:    tried,
-		excluded: slices.Clone(tried),
-		began:    now,
-		since:    now.Add(-maxAge),
-		patience: within(ctx, pingInterval),
+		tried:     tried,
+		preferred: preferred,
+		excluded:  slices.Clone(tried),
+		began:     now,
+		since:     now.Add(-maxAge),
+		patience:  within(ctx, pingInterval),
 	}
 	for {
 		c.mu.Lock()
@@ -128,6 +131,7 @@ func within(ctx context.Context, patience time.Duration) time.Duration {
 type search struct {
 	tried      []*gateway // by the call
 	excluded   []*gateway // including the candidates
+	preferred  *gateway   // as in choose
 	candidates []candidate
 	began      time.Time
 	since      time.Time     // answers from this time on count
@@ -166,7 +170,7 @@ func (s *search) advance(c *Client) (*gateway, error) {
 	}
 
 	for !hopeful && len(s.excluded) < len(c.all) {
-		g := c.best(s.excluded)
+		g := c.best(s.excluded, s.preferred)
 		if s.accepts(g) && !s.bars(g) && !s.hopesForBetter(c, g) {
 			return g, nil
 		}

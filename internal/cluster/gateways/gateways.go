@@ -1,7 +1,10 @@
 // Package gateways calls a cluster through any of its gateways. The Go client and the commands use it.
 //
-// A Client spreads calls over the gateways that work. If a call fails, the table of outcomes decides whether
-// another gateway gets it. Three mechanisms deal with a gateway that hangs:
+// A Client spreads calls over the gateways that work. But updates that are made one after another stay on one connection
+// to one gateway, because a gateway keeps only the updates of one connection on one server.
+//
+// If a call fails, the table of outcomes decides whether another gateway gets it. Three mechanisms deal with a gateway
+// that hangs:
 //
 //   - An update only goes to a gateway that has just answered, if necessary a ping.
 //   - A slow query is hedged: a second gateway gets it, too, and the first answer counts. The hedge is postponed
@@ -31,8 +34,18 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// connections is the maximum number of connections that the calls to one gateway share.
-const connections = 8
+// The pool of a gateway has the connections for queries, then the one for pings, and then those for updates.
+const (
+	// connections is the maximum number of connections that the queries to one gateway share.
+	connections = 8
+
+	// updateConnections is the maximum number of connections for updates. It is high, because a gateway can spread
+	// concurrent updates over its servers only if they have connections of their own.
+	updateConnections = 64
+
+	firstUpdateConnection = connections + 1
+	poolSize              = firstUpdateConnection + updateConnections
+)
 
 // Split returns the items of a list with commas, without surrounding spaces, empty items and duplicates.
 // A text without any item is returned as the only one, so that it is reported like any invalid address.
@@ -60,24 +73,26 @@ type Client struct {
 	stop     context.CancelFunc
 	monitors sync.WaitGroup
 
-	mu     sync.Mutex
-	next   int           // the index of the gateway that wins a tie
-	pinged chan struct{} // closed and replaced whenever a ping ends
+	mu      sync.Mutex
+	updated *gateway      // has got the latest update; nil before the first
+	next    int           // the index of the gateway that wins a tie
+	pinged  chan struct{} // closed and replaced whenever a ping ends
 }
 
 // gateway is one address of a Client.
 type gateway struct {
 	addr    string
 	options rpc.ClientOptions
-	pool    *rpc.Pool     // its last connection is for pings
+	pool    *rpc.Pool
 	wake    chan struct{} // asks the monitor for a ping
 
 	// Client.mu guards the following fields.
-	health   health
-	leases   map[*Lease]struct{}
-	conns    [connections + 1]*rpc.Client // those that the pool has returned last; nil if there is none
-	balancer balancer
-	wanted   bool // a call has used or avoided it since the last ping
+	health  health
+	leases  map[*Lease]struct{}
+	conns   [poolSize]*rpc.Client  // those that the pool has returned last; nil if there is none
+	calls   [poolSize]int          // the number of leases of each connection
+	updates [updateConnections]int // how many of those on the connections for updates are for updates
+	wanted  bool                   // a call has used or avoided it since the last ping
 }
 
 // New returns a Client for one or more addresses, which must be closed. It connects when it is first used, and
@@ -96,7 +111,7 @@ func New(addrs []string, options rpc.ClientOptions, expire time.Duration) *Clien
 		if options.TLS != nil {
 			g.options.TLS = func() *tls.Config { return withServerName(options.TLS(), addr) }
 		}
-		g.pool = rpc.NewPool(rpc.PoolOptions{Client: g.options, Expire: idle.Limit(expire, options.TLS), Conns: connections + 1})
+		g.pool = rpc.NewPool(rpc.PoolOptions{Client: g.options, Expire: idle.Limit(expire, options.TLS), Conns: poolSize})
 		c.all = append(c.all, g)
 	}
 
@@ -115,11 +130,11 @@ func (c *Client) Several() bool { return len(c.all) > 1 }
 // includes the time for connecting.
 func (c *Client) Connect(ctx context.Context) error {
 	if c.Several() {
-		_, err := c.chooseAnswering(ctx, nil)
+		_, err := c.find(ctx, nil, freshFor, nil)
 		return err
 	}
 
-	l, err := c.lease(c.all[0], 0)
+	l, err := c.lease(c.all[0], updateLane)
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ var (
 	hanging   = fault{delay: 10 * time.Second, err: outcome.Timeout}
 )
 
-// A faulty gateway fails no call, delays only one, and gets its share again when it returns.
+// A faulty gateway fails no call, delays only one, and gets its share of the queries again when it returns.
 func TestFailover(t *testing.T) {
 	for _, test := range []struct {
 		name       string
@@ -62,9 +62,9 @@ func TestFailover(t *testing.T) {
 					c.Errorf("30 updates were executed %d times", len(executed))
 				}
 
-				c.calls(test.idempotent)
+				c.calls(query)
 				c.take()
-				c.calls(test.idempotent)
+				c.calls(query)
 				if received, _ := c.take(); received != [3]int{10, 10, 10} {
 					c.Errorf("after its return, the gateways got %v calls", received)
 				}
@@ -86,7 +86,7 @@ func TestFinalErrors(t *testing.T) {
 		{fault{err: errors.New("no such row")}, query, outcome.Failed},
 	} {
 		simulate(t, test.want.Error(), func(c *cluster) {
-			c.calls(update)
+			c.calls(test.idempotent)
 			c.take()
 			c.set(0, test.fault)
 			took, err := c.call(test.idempotent)
@@ -241,8 +241,8 @@ func TestServerName(t *testing.T) {
 }
 
 func TestBalancer(t *testing.T) {
-	for want, b := range map[int]balancer{0: {1, 1, 1, 1, 1, 1, 1, 1}, 2: {1, 1}, 3: {1, 1, 1, 0, 1, 1, 1, 1}} {
-		if got := b.leastBusy(); got != want {
+	for want, b := range map[int][connections]int{0: {1, 1, 1, 1, 1, 1, 1, 1}, 2: {1, 1}, 3: {1, 1, 1, 0, 1, 1, 1, 1}} {
+		if got := leastBusy(b[:]); got != want {
 			t.Errorf("%v: got connection %d, want %d", b, got, want)
 		}
 	}

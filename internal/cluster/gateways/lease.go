@@ -17,21 +17,29 @@ type Lease struct {
 
 	client     *Client
 	gateway    *gateway
-	index      int  // of Conn in the gateway's pool, or dedicated
+	index      int // of Conn in the gateway's pool, or dedicated
+	lane       lane
 	turnedAway bool // the gateway has refused Conn because it has too many; guarded by Client.mu
 }
 
-// Special indexes of connections.
+// dedicated is the index of a connection that is not in the pool.
+const dedicated = -1
+
+// lane says which of a gateway's connections a call uses.
+type lane uint8
+
 const (
-	dedicated = -1 // it is not in the pool
-	leastBusy = -2 // the balancer is to choose one
+	queryLane    lane = iota // the least busy one for queries
+	updateLane               // the first one for updates that has none
+	pipelineLane             // always the first one for updates
+	followerLane             // likewise, but the call does not count as an update
 )
 
 // Dial returns a new connection to a gateway that answers, for the caller's exclusive use. Its calls are not retried.
 func (c *Client) Dial(ctx context.Context) (*Lease, error) {
 	var tried []*gateway
 	for {
-		g, err := c.choose(ctx, tried, false)
+		g, err := c.choose(ctx, tried, false, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -62,27 +70,48 @@ func (l *Lease) Release() {
 	defer l.client.mu.Unlock()
 	delete(l.gateway.leases, l)
 	if l.index != dedicated {
-		l.gateway.balancer[l.index]--
+		l.count(-1)
+	}
+}
+
+// count adds n to the numbers of calls on the lease's connection. The caller holds Client.mu.
+func (l *Lease) count(n int) {
+	l.gateway.calls[l.index] += n
+	if l.lane == updateLane {
+		l.gateway.updates[l.index-firstUpdateConnection] += n
 	}
 }
 
 // lease returns a connection of a gateway's pool.
-func (c *Client) lease(g *gateway, index int) (*Lease, error) {
+func (c *Client) lease(g *gateway, in lane) (*Lease, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if index == leastBusy {
-		index = g.balancer.leastBusy()
-	}
+	index := g.indexFor(in)
 	conn, err := g.connection(index)
 	if err != nil {
 		return nil, err
 	}
 
-	l := &Lease{Conn: conn, client: c, gateway: g, index: index}
+	l := &Lease{Conn: conn, client: c, gateway: g, index: index, lane: in}
 	g.leases[l] = struct{}{}
-	g.balancer[index]++
+	l.count(1)
 	g.wanted = true
 	return l, nil
+}
+
+// indexFor returns the index of the connection for the next call in a lane. The caller holds Client.mu.
+func (g *gateway) indexFor(in lane) int {
+	switch in {
+	case queryLane:
+		return leastBusy(g.calls[:connections])
+	case updateLane:
+		if free := slices.Index(g.updates[:], 0); free >= 0 {
+			return firstUpdateConnection + free
+		}
+		// Only a few connections get a second update, so that the gateway can still spread those of the others.
+		return firstUpdateConnection + leastBusy(g.updates[:connections])
+	}
+	return firstUpdateConnection
 }
 
 // connection returns the connection of the pool with an index. The caller holds Client.mu.
@@ -95,9 +124,9 @@ func (g *gateway) connection(index int) (conn *rpc.Client, err error) {
 // and each would cost a call its timeout. The caller holds Client.mu, so no call takes one of them meanwhile.
 func (g *gateway) closeIdle() {
 	for i, conn := range g.conns {
-		inUse := g.health.pinging
-		if i < connections {
-			inUse = g.balancer[i] > 0
+		inUse := g.calls[i] > 0
+		if i == connections {
+			inUse = g.health.pinging
 		}
 		if conn != nil && !inUse {
 			conn.Close()
@@ -122,6 +151,9 @@ func (l *Lease) finish(err error, since time.Time) error {
 	now := time.Now()
 	if isAnswer(err) {
 		l.gateway.health.answered(now)
+		if l.lane != queryLane {
+			l.Conn.Keep(freshFor) // a long update must not cost the next one its connection
+		}
 	} else {
 		l.gateway.health.lost = true
 	}
@@ -144,10 +176,5 @@ func (l *Lease) finish(err error, since time.Time) error {
 	return err
 }
 
-// balancer has the number of calls on each connection to a gateway.
-type balancer [connections]int
-
 // leastBusy returns the first of the connections with the fewest calls, so sequential calls use the same one.
-func (b *balancer) leastBusy() int {
-	return slices.Index(b[:], slices.Min(b[:]))
-}
+func leastBusy(calls []int) int { return slices.Index(calls, slices.Min(calls)) }

@@ -111,7 +111,7 @@ func levelOf(result []byte) standing.Level {
 // abandon closes the connections on which calls wait for a silent gateway. If no other gateway answers either,
 // the fault may be on this side, and the callers would gain nothing, so they continue to wait.
 func (c *Client) abandon(g *gateway) {
-	if _, err := c.chooseAnswering(c.ctx, []*gateway{g}); err != nil {
+	if _, err := c.find(c.ctx, []*gateway{g}, freshFor, nil); err != nil {
 		return
 	}
 

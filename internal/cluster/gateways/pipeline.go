@@ -33,7 +33,8 @@ func (p *Pipeline) Send(ctx context.Context, method string, params []byte, idemp
 
 	var unsent error
 	if p.pending == 0 {
-		p.gateway, unsent = p.client.choose(ctx, nil, idempotent)
+		_, preferred := p.client.laneFor(r)
+		p.gateway, unsent = p.client.choose(ctx, nil, idempotent, preferred)
 		p.failed = unsent != nil
 		p.leaving = false
 	}
@@ -45,7 +46,7 @@ func (p *Pipeline) Send(ctx context.Context, method string, params []byte, idemp
 		}
 	}
 
-	a := p.client.send(r, p.gateway, 0)
+	a := p.client.send(r, p.gateway, pipelineLane)
 	return func() ([]byte, error) {
 		if p.stopped {
 			a.tried = p.client.all

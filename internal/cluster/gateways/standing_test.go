@@ -2,6 +2,7 @@ package gateways
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -45,7 +46,12 @@ func TestStanding(t *testing.T) {
 					c.take()
 					waited := c.calls(idempotent)
 					got, _ := c.take()
-					if waited > 0 || [3]bool{got[0] > 0, got[1] > 0, got[2] > 0} != test.used {
+					right := [3]bool{got[0] > 0, got[1] > 0, got[2] > 0} == test.used
+					if idempotent == update { // they stay with one of these gateways
+						only := slices.Index(got[:], 30)
+						right = only >= 0 && test.used[only]
+					}
+					if waited > 0 || !right {
 						c.Errorf("the gateways got %v calls, which waited for %v", got, waited)
 					}
 				})

@@ -62,7 +62,8 @@ class Request:
     def _connect_any(self, search_began: float) -> Channel:
         """Returns a channel to the most promising gateway that answers, whatever standing that reports."""
         while True:
-            gateway = self.gateways.choose(self._tried, search_began)
+            ordered = not self.idempotent or self.method == "predict"  # whose server will get its label
+            gateway = self.gateways.choose(self._tried, search_began, ordered)
             self._tried.append(gateway)
             channel = self.gateways.take(gateway)
             began = time.monotonic()
@@ -127,6 +128,8 @@ class Request:
         if not self._tried:
             self._tried.append(channel.gateway)
         self.watch(channel, may_hedge)
+        if not self.idempotent:
+            self.gateways.reserve(channel)
 
         args = self.args
         if self.attempts is not None:

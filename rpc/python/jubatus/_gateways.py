@@ -21,6 +21,7 @@ FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a
 PING_INTERVAL = 0.25  # also the seconds for which the answer to a ping counts
 SILENCE_LIMIT = 3.0  # seconds for which a gateway may ignore pings before its calls are abandoned
 MAX_IDLE = 64  # sockets to one gateway
+_RESERVATION = 2.0  # seconds for which an idle socket is kept for the thread whose updates it has carried
 _TICK = 0.05  # seconds between two looks at a call that waits
 
 # A gateway sends the first byte of a reply ahead of the rest if two servers are working on the query.
@@ -58,6 +59,11 @@ class Gateway:
         self.report = _GOOD  # its last answer to a ping
         self.reported = -math.inf
         self.admitted = False  # whether a call has succeeded, which shows that the client has a role
+
+    def own_channel(self) -> Optional["Channel"]:
+        """Returns the idle channel that has carried the current thread's updates, if there is one."""
+        thread = threading.current_thread()
+        return next((channel for channel in reversed(self.idle) if channel.updater is thread), None)
 
     def is_silent(self, now: float) -> bool:
         return now - self.silent_since >= PING_INTERVAL
@@ -97,6 +103,12 @@ class Channel(Client):
         self.announced = False  # whether the gateway has announced the reply that is being waited for
         self._waiting_since = 0.0
         self._full_timeout = timeout
+        self.updater: Optional[threading.Thread] = None  # has sent the latest update
+        self.used_at = -math.inf  # when it was last given back to the pool
+
+    def is_reserved(self, now: float) -> bool:
+        """Reports whether a thread may be about to continue its updates. On one socket, they stay on one server."""
+        return self.updater is not None and now - self.used_at < _RESERVATION and self.updater.is_alive()
 
     def limit(self, seconds: float) -> None:
         """Sets how long to wait for the gateway, which may be infinite."""
@@ -203,9 +215,10 @@ class Gateways:
         # The random start spreads programs that make only one call, even if they all set the same seed.
         self._next = random.SystemRandom().randrange(len(self.all))
 
-    def choose(self, excluded: Collection[Gateway], began: float) -> Gateway:
+    def choose(self, excluded: Collection[Gateway], began: float, ordered: bool = False) -> Gateway:
         """Returns the healthiest gateway with the fewest calls. Equal ones take turns.
 
+        An ordered call follows the thread's earlier updates, unless another gateway is healthier.
         Reports count if they were recent when the search began, so that it asks no gateway twice.
         """
         if not self.several:
@@ -220,7 +233,8 @@ class Gateways:
             in_turn = self.all[self._next:] + self.all[:self._next]
             candidates = [gateway for gateway in in_turn if gateway not in excluded]
             best = min(candidates, key=lambda g: (
-                g.is_silent(now), g.level(began), g.lost, now < g.penalty_until, len(g.busy)))
+                g.is_silent(now), g.level(began), g.lost, now < g.penalty_until,
+                ordered and g.own_channel() is None, len(g.busy)))
             self._next = self.all.index(best) + 1
             return best
 
@@ -257,9 +271,27 @@ class Gateways:
     def take(self, gateway: Gateway) -> Channel:
         """Returns a channel for the caller alone, which may not be connected."""
         with self._lock:
-            channel = gateway.idle.pop() if gateway.idle else Channel(gateway, *self._settings)
+            now = time.monotonic()
+            free = (channel for channel in reversed(gateway.idle) if not channel.is_reserved(now))
+            channel = gateway.own_channel() or next(free, None)
+            if channel is None:
+                channel = Channel(gateway, *self._settings)
+            else:
+                gateway.idle.remove(channel)
             gateway.busy.add(channel)
             return channel
+
+    def reserve(self, channel: Channel) -> None:
+        """Makes a channel the only one for the current thread's updates."""
+        thread = threading.current_thread()
+        if channel.updater is thread:
+            return
+        with self._lock:
+            for gateway in self.all:
+                earlier = gateway.own_channel()
+                if earlier is not None:
+                    earlier.updater = None
+            channel.updater = thread
 
     def put(self, channel: Channel) -> None:
         """Takes back a channel."""
@@ -273,6 +305,7 @@ class Gateways:
             gateway.busy.discard(channel)
             if reusable and not self.closed and len(gateway.idle) < MAX_IDLE:
                 channel.pooled = True
+                channel.used_at = time.monotonic()
                 gateway.idle.append(channel)
                 return
 

@@ -20,6 +20,7 @@ _FRESH = 0.1  # seconds for which a connection that was open is assumed to stay 
 # The seconds for which a connection may be idle before an update. They are those of the Go package internal/idle.
 _PLAIN_IDLE = 0.5
 _ENCRYPTED_IDLE = 5.0
+_JUST_ANSWERED = 0.1  # seconds after an answer in which an update counts as following it at once
 _BLOCKED = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
 
 
@@ -196,6 +197,7 @@ class Client:
         self._last = 0
         self._checked_at: Optional[float] = None  # when the connection was open, if nothing was sent since
         self._active_at = math.inf  # when the connection was last given a request; the server's idle time begins later
+        self._answered_at = -math.inf  # when an answer was last read
         self._notified = False  # whether the server may still be executing a notification from the connection
         _clients.add(self)
 
@@ -246,10 +248,17 @@ class Client:
         """Connects before a request is written, so that a call fails at once without a server."""
         if not self._waiting:
             if self._may_cross_idle_timeout(method):
-                self.close()
+                self._restart_idle_time()
             self.connect()
             self._checked_at = time.monotonic()
         self._active_at = time.monotonic()
+
+    def _restart_idle_time(self) -> None:
+        """Closes the connection, or pings on it after a long call. A gateway keeps one connection's updates together."""
+        if self._socket is not None and time.monotonic() - self._answered_at < _JUST_ANSWERED:
+            self.send_request(_PING, ()).join()  # after a failure, the connection is closed
+        else:
+            self.close()
 
     def _may_cross_idle_timeout(self, method: str) -> bool:
         """Reports whether an update needs a new connection, because the server may be about to close this one."""
@@ -327,6 +336,7 @@ class Client:
                 if future._reads_ahead:
                     for message in self._unpacker:
                         self._deliver(message)
+                self._answered_at = time.monotonic()
             except errors.RPCError:
                 pass  # the connection has ended, and the future has this error
             except ValueError as error:

@@ -104,11 +104,37 @@ class PoolTest(unittest.TestCase):
             with self.assertRaisesRegex(ValueError, "want an address"):
                 _parse_all(value)
 
-    def test_calls_are_spread(self):
+    def test_queries_are_spread(self):
+        stat = self.start(3)
+        for _ in range(12):
+            stat.sum("key")
+        self.assertEqual([(g.received, g.connections) for g in self.gateways], [(4, 1)] * 3)
+
+    def test_updates_of_a_thread_keep_their_gateway(self):
         stat = self.start(3)
         for _ in range(12):
             stat.push("key", 1)
-        self.assertEqual([(g.received, g.connections) for g in self.gateways], [(4, 1)] * 3)
+        self.assertEqual([(g.received, g.connections) for g in self.gateways], [(12, 1), (0, 0), (0, 0)])
+
+    def test_updates_of_a_thread_keep_their_socket(self):
+        self.patch(_gateways, _RESERVATION=LIMIT)
+        stat = self.start(1)
+        stat.push("key", 1)
+        own = self.pool._gateways.all[0].own_channel()
+        with ThreadPoolExecutor(1) as other:
+            other.submit(stat.push, "key", 2).result()
+            stat.push("key", 3)
+        self.assertIs(self.pool._gateways.all[0].idle[-1], own)
+        self.assertEqual(self.gateways[0].connections, 2)
+
+    def test_a_long_update_does_not_cost_the_next_its_socket(self):
+        self.patch(jubatus.rpc, _PLAIN_IDLE=0, _JUST_ANSWERED=LIMIT)
+        stat = self.start(1)
+        stat.push("key", 1)
+        before = self.gateways[0].connections
+        for _ in range(3):
+            stat.push("key", 1)
+        self.assertEqual(self.gateways[0].connections, before)
 
     def test_only_the_best_standing_is_used(self):
         for standings, used in ((2, 0, None), [1, 2]), ((1, 2, 0), [2]), ((2, 1, 1), [1, 2]):
