@@ -38,6 +38,9 @@ func (n *Node) newActivityOverview() *overview.Node {
 		}
 		o.Figures = func(_ context.Context, f *activity.Figures) {
 			f.Active, f.Delay = n.checkReady() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
+			if n.hasEngineAndJournal() && n.hasLearningServer() {
+				f.LearnsIn = own.Name
+			}
 		}
 		o.Unshared = func() uint64 { return n.mixStats().Unshared }
 		o.Rounds = n.recentRounds

@@ -62,6 +62,9 @@ type Figures struct {
 	Unshared uint64  `json:"unshared"` // examples learned since then
 	Delay    float64 `json:"delay"`    // seconds since the oldest update that is not shared; 0: none
 	Children []Child `json:"children"` // of an agent
+
+	// LearnsIn is the name of a server's cluster if its model has a learning server. That name decides which one it is.
+	LearnsIn string `json:"learns_in,omitempty"`
 }
 
 // Child is a server that an agent runs.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/wire/workload"
 )
 
 const (
@@ -168,7 +169,32 @@ func (s *state) shown() []Process {
 	slices.SortFunc(all, func(a, b Process) int {
 		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)), cmp.Compare(a.Addr, b.Addr))
 	})
+	markLearningServer(all)
 	return all
+}
+
+// markLearningServer marks the server that proxies prefer among those that work, if the model has several servers and
+// a learning server.
+func markLearningServer(all []Process) {
+	var cluster string
+	var working []*Process
+	servers := 0
+	for i := range all {
+		p := &all[i]
+		if p.Kind != activity.Server {
+			continue
+		}
+		servers++
+		if p.State == Up && p.Active {
+			cluster = cmp.Or(cluster, p.LearnsIn)
+			working = append(working, p)
+		}
+	}
+	if cluster == "" || servers < 2 {
+		return
+	}
+	first := slices.MinFunc(working, func(a, b *Process) int { return workload.CompareServers(cluster, a.Addr, b.Addr) })
+	first.Learning = true
 }
 
 // children returns the cluster's servers that agents keep running, by address.

@@ -39,7 +39,8 @@ type Process struct {
 	Error string       `json:"error"` // why it is away
 	Away  [][2]float64 `json:"away"`  // periods without an answer in the last ten minutes
 	activity.Figures
-	Samples []activity.Sample `json:"samples"` // one for each second of the last three minutes
+	Learning bool              `json:"learning,omitempty"` // it is the learning server among several
+	Samples  []activity.Sample `json:"samples"`            // one for each second of the last three minutes
 }
 
 // Round is a MIX.

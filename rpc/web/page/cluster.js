@@ -11,14 +11,15 @@ import {clock, inWords, milliseconds, plural, size, span, whole} from './words.j
 const most = 12; // servers, before those that are alike are left out
 
 // odd reports whether something about a server is worth a look.
-const odd = (p, now) => p.state === 'away' || !p.active || p.away?.some(([, to]) => now - to < 600) || now - p.since < 60;
+const odd = (p, now) => p.learning || p.state === 'away' || !p.active || p.away?.some(([, to]) => now - to < 600) || now - p.since < 60;
 
 function row(p, c, lanes) {
   const away = p.state === 'away', shares = p.kind === 'server' && lanes.shared;
   const none = () => h('span', {class: 'r dim', role: 'cell'}, '–');
   return h('div', {class: 'tr', role: 'row', key: p.addr},
     h('span', {role: 'rowheader', class: 'who'}, p.addr, away ? h('small', {class: 'isbad'}, p.since ? `no answer for ${span(c.now - p.since)}` : 'server, away')
-      : h('small', null, p.kind, p.addr === c.self && ', this page', p.kind === 'server' && !p.active && lanes.shared && ', not ready')),
+      : h('small', null, p.learning ? 'learning server' : p.kind, p.addr === c.self && ', this page',
+        p.kind === 'server' && !p.active && lanes.shared && ', not ready')),
     away ? none() : h('span', {class: 'r', role: 'cell'}, whole(p.calls), h('small', {class: 'only'}, 'calls/s')),
     away || !p.calls ? none() : h('span', {class: 'r', role: 'cell'}, milliseconds(p.p50), h('small', null, `p99 ${milliseconds(p.p99)}`)),
     h('div', {class: 'lane', role: 'cell'}, shares ? lane(p, c, lanes) : speed(p, c)),

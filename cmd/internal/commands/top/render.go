@@ -3,6 +3,7 @@ package top
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
@@ -116,7 +117,7 @@ func render(v *overview.View, width, height int) []line {
 	for _, p := range v.Processes {
 		lines = append(lines, row(v, &p, addr, bar, most))
 	}
-	if shared := append(mixing(v), coordination(v.Ensemble)...); len(shared) > 0 {
+	if shared := slices.Concat(learning(v), mixing(v), coordination(v.Ensemble)); len(shared) > 0 {
 		lines = append(append(lines, line{}), shared...)
 	}
 	lines = append(lines, warnings(v.Risks, width)...)
@@ -159,6 +160,9 @@ func row(v *overview.View, p *overview.Process, addr, bar int, most uint64) line
 	if p.State == overview.Away {
 		return line{{red, name.text}, {red, " no answer for " + span(v.Now-p.Since) + ": " + p.Error}}
 	}
+	if p.Learning {
+		name.style = bold
+	}
 	if p.Kind == activity.Agent {
 		return line{name, {dim, " agent, " + children(p.Children)}}
 	}
@@ -195,6 +199,16 @@ func children(all []activity.Child) string {
 		texts = append(texts, text)
 	}
 	return strings.Join(texts, ", ")
+}
+
+// learning names the learning server.
+func learning(v *overview.View) []line {
+	for _, p := range v.Processes {
+		if p.Learning {
+			return []line{{{dim, "Learning      "}, {plain, p.Addr}}}
+		}
+	}
+	return nil
 }
 
 // mixing describes the last MIX.

@@ -187,3 +187,15 @@ func TestFaultsAreInTheHeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLearningServerIsNamed(t *testing.T) {
+	v := &overview.View{Processes: []overview.Process{server("a:1", overview.Up), server("b:1", overview.Up)}}
+	v.Processes[1].Learning = true
+	var screen []byte
+	for _, l := range render(v, 0, 0) {
+		screen = append(l.append(screen, false), '\n')
+	}
+	if !strings.Contains(string(screen), "\nLearning      b:1\n") {
+		t.Errorf("the screen is\n%s", screen)
+	}
+}
