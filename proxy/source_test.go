@@ -94,9 +94,10 @@ func TestAnAssignedSourceStaysUntilItPauses(t *testing.T) {
 
 		clients := m.connections(3)
 		m.repeat("train", time.Second, 100*time.Millisecond, clients...)
+		m.repeat("train", 5*time.Second, 100*time.Millisecond, clients...)
 		join()
 		m.used("train")
-		m.repeat("train", 10*time.Second, 100*time.Millisecond, clients...)
+		m.repeat("train", 5*time.Second, 100*time.Millisecond, clients...)
 		m.expect("train", 0, 1, 2)
 
 		time.Sleep(sourceLifetime)

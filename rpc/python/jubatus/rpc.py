@@ -254,7 +254,7 @@ class Client:
         self._active_at = time.monotonic()
 
     def _restart_idle_time(self) -> None:
-        """Closes the connection, or pings on it after a long call. A gateway keeps one connection's updates together."""
+        """Closes the connection, unless a long call has just ended: a gateway keeps its updates on one server."""
         if self._socket is not None and time.monotonic() - self._answered_at < _JUST_ANSWERED:
             self.send_request(_PING, ()).join()  # after a failure, the connection is closed
         else:
