@@ -87,8 +87,8 @@ func TestMixAddsLessons(t *testing.T) {
 	}{
 		"rare categories":              {false, func() source { return visits(4, 1, false) }, 1.015},
 		"rare categories, regression":  {true, func() source { return visits(4, 1, true) }, 1.04},
-		"repeated columns":             {false, func() source { return visits(2, 6, false) }, 1.04},
-		"repeated columns, regression": {true, func() source { return visits(2, 6, true) }, 1.04},
+		"repeated columns":             {false, func() source { return visits(2, 16, false) }, 1.04},
+		"repeated columns, regression": {true, func() source { return visits(2, 16, true) }, 1.04},
 		"words with several labels":    {false, questions, 1.1},
 	} {
 		t.Run(name, func(t *testing.T) {
