@@ -11,7 +11,7 @@ import (
 )
 
 // Pack implements vectors.Model.
-func (m model) Pack(b []byte) []byte {
+func (m *model) Pack(b []byte) []byte {
 	if m.users == nil {
 		return m.Index.Pack(b)
 	}
@@ -19,7 +19,7 @@ func (m model) Pack(b []byte) []byte {
 }
 
 // Unpack implements vectors.Model.
-func (m model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
+func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	u := m.users
 	if u == nil {
 		return m.Index.Unpack(r, from)
@@ -44,7 +44,7 @@ func (m model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err e
 }
 
 // itemsParts returns the parts of a stored model of the method "items".
-func (m model) itemsParts(timed *timedOriginals, dropsUsers bool) engine.Parts {
+func (m *model) itemsParts(timed *timedOriginals, dropsUsers bool) engine.Parts {
 	parts := slices.Clone(m.Parts)
 	parts[len(parts)-2] = timed
 	if dropsUsers {
