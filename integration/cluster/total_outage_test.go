@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"syscall"
 	"testing"
 	"time"
@@ -35,7 +36,8 @@ func everythingStops(t testing.TB) {
 	begin := time.Now()
 	for _, m := range x.Machines {
 		for _, pid := range m.Processes(t) {
-			if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
+			// An agent that has got its signal may have stopped its children already.
+			if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 				t.Error(err)
 			}
 		}
