@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"slices"
 	"syscall"
 	"testing"
 
@@ -8,7 +9,8 @@ import (
 )
 
 // Servers of the latest release and of the working tree share a model of edition 3. Each copies it
-// from the other, and each is the master of a MIX. All examples count once, and none is forgotten.
+// from the other, and each is the master of a MIX. All examples count once, and at each step, the errors are
+// those of a cluster with only that release.
 func TestRollingUpgradeMixes(t *testing.T) {
 	t.Parallel()
 	old, now := latest.program(t), current(t)
@@ -18,13 +20,30 @@ func TestRollingUpgradeMixes(t *testing.T) {
 			"linear":  `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}}`,
 		} {
 			s := sample{engine, name, config}
-			t.Run(engine+"/"+name+"/old founder", func(t *testing.T) { mixReleases(t, s, old, now) })
-			t.Run(engine+"/"+name+"/new founder", func(t *testing.T) { mixReleases(t, s, now, old) })
+			t.Run(engine+"/"+name, func(t *testing.T) {
+				want := mixReleases(t, s, old, old)
+				if worst := slices.Max(want); !(worst <= learnedError[engine]) {
+					t.Fatalf("the release has not learned a region: its error is %.3f", worst)
+				}
+
+				tolerance := learnedError[engine] / 10
+				t.Run("old founder", func(t *testing.T) { expectNoWorse(t, mixReleases(t, s, old, now), want, tolerance) })
+				t.Run("new founder", func(t *testing.T) { expectNoWorse(t, mixReleases(t, s, now, old), want, tolerance) })
+			})
 		}
 	}
 }
 
-func mixReleases(t *testing.T, s sample, founder, other program) {
+func expectNoWorse(t *testing.T, errors, want []float64, tolerance float64) {
+	for i, got := range errors {
+		if !(got <= want[i]+tolerance) {
+			t.Errorf("error %d is %.3f, and %.3f with only the release", i, got, want[i])
+		}
+	}
+}
+
+// mixReleases returns the errors of each server for each region after each step.
+func mixReleases(t *testing.T, s sample, founder, other program) []float64 {
 	c := &mixedCluster{t: t, engine: s.engine, ensemble: founder.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())}
 	c.ensemble.configure(t, s, t.TempDir())
 	first := c.join(founder)
@@ -41,6 +60,7 @@ func mixReleases(t *testing.T, s sample, founder, other program) {
 	// The founder's release returns to a cluster that has mixed without it.
 	fourth := c.join(founder, second, third)
 	c.learn(fourth, second, third)
+	return c.errors
 }
 
 // mixedCluster is a cluster whose servers run different releases.
@@ -49,6 +69,7 @@ type mixedCluster struct {
 	engine   string
 	ensemble *ensemble
 	regions  []string // that it has learned
+	errors   []float64
 }
 
 // join starts an empty server, which must get the model of its peers.
@@ -89,7 +110,9 @@ func (c *mixedCluster) expectAll(s *process) {
 	c.t.Helper()
 	m := c.modelOf(s)
 	m.expectExamples(c.t, len(c.regions)*mixRounds*regionRows)
-	m.expectRegions(c.t, c.regions...)
+	for _, name := range c.regions {
+		c.errors = append(c.errors, m.rmse(c.t, region(name)))
+	}
 	if c.t.Failed() {
 		c.t.Fatalf("the server %s of %s lacks a part of the model", s.addr, s.cmd.Path)
 	}
