@@ -49,18 +49,19 @@ func mixLate(t *testing.T, nodes []running, missing int, between func()) {
 	for part, m := range nodes[0].Mixables() {
 		fold := m.NewFold()
 		for i, n := range nodes {
-			if diff := mpack.NewReader(n.Mixables()[part].Diff(nil)); i == missing {
-				n.Mixables()[part].(engine.Requeuer).Requeue()
-			} else if err := fold.Add(&diff); err != nil {
+			if own := n.Mixables()[part]; i == missing {
+				own.Diff(nil)
+				own.(engine.Requeuer).Requeue()
+			} else if err := engine.FoldDiff(fold, own); err != nil {
 				t.Fatal(err)
 			}
 		}
-		results = append(results, fold.Append(nil))
+		results = append(results, engine.AppendResult(nil, fold))
 	}
 	between()
 	for _, n := range nodes {
 		for part, m := range n.Mixables() {
-			if ok, err := m.Put(new(mpack.NewReader(results[part]))); !ok {
+			if ok, err := engine.PutResult(m, new(mpack.NewReader(results[part]))); !ok {
 				t.Fatalf("the result is refused: %v", err)
 			}
 		}

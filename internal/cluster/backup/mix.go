@@ -49,14 +49,13 @@ func foldParts(parts []Part, reached positions.Map) (folded [][]byte, versions m
 				folds = append(folds, m.NewFold())
 			}
 			versions[p.name] = append(versions[p.name], m.Version())
-			diff := mpack.NewReader(m.Diff(nil))
-			if err := folds[i].Add(&diff); err != nil {
+			if err := engine.FoldDiff(folds[i], m); err != nil {
 				return nil, nil, unloadable(p.name, err)
 			}
 		}
 	}
 	for _, f := range folds {
-		folded = append(folded, f.Append(nil))
+		folded = append(folded, engine.AppendResult(nil, f))
 	}
 	return folded, versions, nil
 }
@@ -72,7 +71,7 @@ func (p Part) put(folded [][]byte, reached positions.Map) ([]byte, error) {
 	}
 	for i, m := range e.Mixables() {
 		diff := mpack.NewReader(folded[i])
-		if _, err := m.Put(&diff); err != nil { // mixParts has compared the versions
+		if _, err := engine.PutResult(m, &diff); err != nil { // mixParts has compared the versions
 			return nil, err
 		}
 	}

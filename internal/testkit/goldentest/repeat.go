@@ -110,7 +110,7 @@ func (c *Cluster) MixAround(meanwhile func()) {
 	}
 	for i, e := range c.Engines {
 		for j, m := range e.Mixables() {
-			if err := addDiff(folds[j], m); err != nil {
+			if err := engine.FoldDiff(folds[j], m); err != nil {
 				c.t.Fatal(err)
 			}
 		}
@@ -120,10 +120,7 @@ func (c *Cluster) MixAround(meanwhile func()) {
 
 	var mixed []byte
 	for _, f := range folds {
-		mixed = f.Append(mixed)
-		if s, ok := f.(engine.SupplementedFold); ok {
-			mixed = s.AppendSupplement(mixed)
-		}
+		mixed = engine.AppendResult(mixed, f)
 	}
 	for i, e := range c.Engines {
 		put(c.t, e, mixed)
@@ -131,36 +128,12 @@ func (c *Cluster) MixAround(meanwhile func()) {
 	}
 }
 
-// addDiff adds the diff of a mixable to a fold, with its supplement if it has one.
-func addDiff(f engine.Fold, m engine.Mixable) error {
-	diff := mpack.NewReader(m.Diff(nil))
-	if s, ok := m.(engine.Supplemented); ok {
-		return f.(engine.SupplementedFold).AddSupplemented(&diff, new(mpack.NewReader(s.AppendSupplement(nil))))
-	}
-	return f.Add(&diff)
-}
-
-// put applies the result of a MIX, which has the diff of each mixable, followed by its supplement if it has one.
+// put applies the result of a MIX.
 func put(t testing.TB, e engine.Engine, mixed []byte) {
 	t.Helper()
 	r := mpack.NewReader(mixed)
-	next := func() *mpack.Reader {
-		part, err := r.Object()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return new(mpack.NewReader(part))
-	}
-
 	for _, m := range e.Mixables() {
-		var ok bool
-		var err error
-		if s, supplemented := m.(engine.Supplemented); supplemented {
-			ok, err = s.PutSupplemented(next(), next())
-		} else {
-			ok, err = m.Put(next())
-		}
-		if !ok || err != nil {
+		if ok, err := engine.PutResult(m, &r); !ok || err != nil {
 			t.Fatalf("mixed: %v, %v", ok, err)
 		}
 	}

@@ -191,7 +191,7 @@ func (m *Model) put(r *mpack.Reader, sole *shapes) (ok bool, err error) {
 	}
 	if m.network != nil {
 		outdated := sole != nil && (!isOwn || !m.surprise.calm())
-		m.network.Put(result.network, numbers, included, outdated)
+		m.network.Put(result.network, numbers, included, isOwn, outdated)
 	}
 
 	m.settled = uint32(m.linear.Index().Len())

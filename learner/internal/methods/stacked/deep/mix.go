@@ -93,9 +93,9 @@ func (n *Network) settled(c *Context) *weights {
 }
 
 // Put adds the result of a MIX. numbers has the own label for each of the result, or -1, and is nil for a
-// regression. included reports whether the result has the last diff, and outdated whether a replay of the ring could undo
-// what the result has learned.
-func (n *Network) Put(result *Diff, numbers []int, included, outdated bool) {
+// regression. included reports whether the result has the last diff, and alone whether it has no rows of other
+// nodes. outdated reports whether a replay of the ring could undo what the result has learned.
+func (n *Network) Put(result *Diff, numbers []int, included, alone, outdated bool) {
 	n.unsettled += uint64(result.own.seen)
 	if much := max(settlingLeast, result.rows/settlingShare); outdated {
 		n.unsettled, n.settling = 0, 0
@@ -110,7 +110,7 @@ func (n *Network) Put(result *Diff, numbers []int, included, outdated bool) {
 	if result.own.trained > 0 {
 		result.relabel(numbers)
 		n.base.advance(&result.delta)
-		isOwn := included && result.own.trained == n.sent.trained
+		isOwn := alone && result.own.trained == n.sent.trained
 		if isOwn && n.own.trained > 0 {
 			n.decayed = n.unsent
 		} else {
