@@ -165,7 +165,7 @@ func TestReturnedOwnerIsHealthy(t *testing.T) {
 			owner := x.backend(0)
 			owner.missedUpdates.Add(1)
 			x.p.backends.recordFailure(owner, rpc.ErrConnect)
-			time.Sleep(time.Millisecond) // until its first probe has failed
+			x.awaitProbes()
 
 			c.adoptPlacement(c.placement.Load(), test.next(x).Placement())
 			if got := owner.healthForRouting() == healthy; got != test.returned || owner.hasUnreportedMissedUpdates() == test.returned {

@@ -23,6 +23,9 @@ import (
 // callLimit is the timeout of a testRing's proxy.
 const callLimit = 5 * time.Second
 
+// probeDelay is how long the probes of a testRing's proxy take.
+const probeDelay = time.Millisecond
+
 // errLost makes a server of a testRing execute a call, and lose the connection before its response.
 var errLost = errors.New("the connection is lost")
 
@@ -78,9 +81,16 @@ func onRing(t *testing.T, name, typ string, copies int, test func(*testRing)) {
 func (x *testRing) delayProbes() {
 	probe := x.p.backends.probe
 	x.p.backends.probe = func(ctx context.Context, addr string) error {
-		time.Sleep(time.Millisecond)
+		time.Sleep(probeDelay)
 		return probe(ctx, addr)
 	}
+}
+
+// awaitProbes returns when the probes that have just begun have ended, and the proxy has recorded their results.
+func (x *testRing) awaitProbes() {
+	time.Sleep(probeDelay)
+	// The probes wake at the same instant as the test, so they may not have run yet.
+	synctest.Wait()
 }
 
 func (x *testRing) serve(i int) {
