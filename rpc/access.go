@@ -176,6 +176,7 @@ func clientCertExpiry(caller cert.Caller, state tls.ConnectionState) time.Time {
 func (c *conn) setCallerAfterPendingCalls(caller cert.Caller) {
 	// Wait for the calls in flight, because they read the caller on other goroutines.
 	c.async.waitUntilIdle()
+	c.awaitQueuedReplies()
 	c.setCaller(caller)
 	c.setReadDeadline()
 }

@@ -109,6 +109,7 @@ func (c *conn) startAsync(m *registeredMethod) {
 	if len(c.out) > 0 {
 		c.flush()
 	}
+	c.awaitQueuedReplies()
 	if len(c.req.Params) > largeParamsSize {
 		a.waitUntilIdle()
 	}

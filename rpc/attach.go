@@ -77,6 +77,8 @@ func (c *conn) chargeOutBufferToBudget(size int) {
 func (c *conn) sendAttachedBody() {
 	defer c.req.releaseAttachment()
 	body := c.req.attached.body
+	// No other reply may come between the beginning of this one and its body.
+	c.awaitQueuedReplies()
 	c.flush()
 	c.countBytes(0, uint64(len(body)))
 	c.write(body)
@@ -85,6 +87,8 @@ func (c *conn) sendAttachedBody() {
 // write writes b in parts, and extends the write deadline for each. A large reply may thus take longer than
 // writeTimeout, as long as the client continues to read.
 func (c *conn) write(b []byte) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	for len(b) > 0 && !c.broken.Load() {
 		n := min(len(b), largeBufferSize)
 		c.deadline.extend(c.nc)

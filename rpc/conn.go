@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,7 +35,8 @@ const (
 )
 
 // conn is the server's side of a client's connection. One goroutine reads requests, executes them and writes the
-// replies. While asynchronous calls are in flight, the goroutines that finish them write instead.
+// replies. While asynchronous calls are in flight, the goroutines that finish them write instead. Another goroutine
+// writes the replies that wait for a commit in the background; see commit.go.
 type conn struct {
 	s      *Server
 	nc     net.Conn
@@ -47,10 +49,14 @@ type conn struct {
 
 	// out holds the replies that have not been written.
 	out []byte
-	// uncommitted is set if Options.Commit must be called before out is written.
-	uncommitted bool
-	broken      atomic.Bool
-	deadline    writeDeadline
+	// uncommittedBytes is above 0 if Options.Commit must be called before out is written; see replyBatch.
+	uncommittedBytes int
+	commits          commitQueue
+	broken           atomic.Bool
+
+	// writing is held by write, which the connection's goroutine and that of commits may call at the same time.
+	writing  sync.Mutex
+	deadline writeDeadline
 
 	// These statistics have not been added to the server's counters yet; flush adds them.
 	requests, unknownMethod, failed, receivedBytes uint64
@@ -166,6 +172,7 @@ func (c *conn) serve() {
 		c.async.close()
 	}
 	c.flush()
+	c.awaitQueuedReplies()
 	c.cancel()
 	if garbage {
 		c.s.stats.closedForBadMessage.Add(1)
@@ -281,8 +288,10 @@ func (c *conn) dispatch() {
 	}
 	// Write the finished replies before a slow call. Replies are normally held back to be written together with later
 	// ones, but they must not wait for a slow call.
-	if m != nil && m.lastCallSlow.Load() && len(c.out) > 0 {
+	if m != nil && m.lastCallSlow.Load() {
 		c.flush()
+		// The time of a commit must not count as this call's, or the next call would seem slow, too.
+		c.cachedNow = c.s.now()
 	}
 	if m != nil && !c.acquireThread(m) {
 		return
@@ -305,9 +314,13 @@ func (c *conn) dispatch() {
 	if c.req.Notify {
 		c.out = c.out[:start]
 		c.req.releaseAttachment()
-		return
+	} else {
+		c.restartIdleTimeout(c.cachedNow)
 	}
-	c.restartIdleTimeout(c.cachedNow)
+	if c.req.needsCommit {
+		c.req.needsCommit = false
+		c.holdReply(start)
+	}
 	if c.req.attached != nil {
 		c.sendAttachedBody()
 	} else if len(c.out) >= c.flushThreshold {
@@ -402,25 +415,24 @@ func (c *conn) reportFailure(req *Request, err error) {
 
 // flush writes the buffered replies, and adds the connection's statistics to the server's counters.
 func (c *conn) flush() {
-	if c.receivedBytes|c.requests|c.unknownMethod|uint64(len(c.out)) != 0 {
+	if c.receivedBytes|c.requests|c.unknownMethod != 0 {
 		c.s.stats.requests.Add(c.requests)
 		if c.unknownMethod|c.failed != 0 {
 			c.s.stats.unknownMethod.Add(c.unknownMethod)
 			c.s.stats.failed.Add(c.failed)
 		}
-		c.countBytes(c.receivedBytes, uint64(len(c.out)))
+		c.countBytes(c.receivedBytes, 0)
 		c.latencies.publish()
 		c.requests, c.unknownMethod, c.failed, c.receivedBytes = 0, 0, 0, 0
 	}
 
 	// Commit before writing, so that no client sees an acknowledgment of a change that a crash could lose.
-	if c.uncommitted {
-		c.commitOrFailReplies()
+	c.commitOrQueueReplies()
+	c.startCommits()
+	if len(c.out) > 0 {
+		c.countBytes(0, uint64(len(c.out)))
+		c.write(c.out)
 	}
-	if len(c.out) == 0 {
-		return
-	}
-	c.write(c.out)
 	c.out = c.out[:0]
 	if cap(c.out) > 4*busyBufferSize {
 		c.out = nil
@@ -428,37 +440,6 @@ func (c *conn) flush() {
 	if max(minBufferSize, cap(c.out)) != c.chargedOutSize {
 		c.chargeOutBufferToBudget(cap(c.out))
 	}
-}
-
-// commitOrFailReplies makes the changes of the executed calls durable. If that fails, all replies that have not been
-// sent become errors.
-func (c *conn) commitOrFailReplies() {
-	c.uncommitted = false
-	err := c.s.opt.Commit()
-	if err == nil {
-		return
-	}
-	c.s.log.Error("calls fail that have been executed: "+err.Error(), "peer", c.req.Remote)
-	failed, ok := replaceRepliesWithError(c.out, err)
-	c.out = failed
-	if !ok {
-		c.abort()
-	}
-}
-
-// replaceRepliesWithError turns each encoded reply in replies into an error reply with err and the same id. ok is false
-// if the last reply is incomplete, because its body is sent separately (see Request.Attach).
-func replaceRepliesWithError(replies []byte, err error) (failed []byte, ok bool) {
-	for r := mpack.NewReader(replies); r.Len() > 0; {
-		var id uint32
-		d := mpack.Decode(&r)
-		d.Tuple(nil, &id, nil, nil)
-		if d.Err() != nil {
-			return nil, false
-		}
-		failed = appendError(appendResponseHeader(failed, id), err)
-	}
-	return failed, true
 }
 
 // countBytes adds received and sent to the server's statistics. It skips in-memory connections, whose bytes are counted

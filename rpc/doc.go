@@ -36,6 +36,10 @@
 // arrived, when 64 kB have accumulated, or before a call of a method that was
 // slow the last time. HandleUnbounded exempts a method from Options.Threads.
 //
+// The reply to a call whose handler has called Request.Commit waits for Options.Commit. A connection continues to execute
+// pipelined calls meanwhile, so that they share the next commit. The replies to relayed calls are the one exception to
+// the order: those that need no commit overtake those that do, so a proxy's queries never wait for a disk.
+//
 // Handlers that can take long call Request.Check between steps. It ends calls without a
 // client, and makes long calls give way to short ones.
 //

@@ -55,7 +55,8 @@ func (c *conn) read() (more bool, err error) {
 			if incomplete && now >= c.messageDeadline() {
 				return false, nil
 			}
-			if c.idleTimeout > 0 && now >= c.idleDeadline() && !c.async.isBusy() {
+			hasUnansweredCalls := c.async.isBusy() || c.commits.queuedBytes() > 0
+			if c.idleTimeout > 0 && now >= c.idleDeadline() && !hasUnansweredCalls {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -126,6 +127,11 @@ func (c *conn) restartIdleTimeout(now time.Duration) {
 // connection were closed, the client would not know whether they were
 // executed. A client that continues to send is cut off after drainTimeout.
 func (c *conn) readRemainingRequests() (more bool) {
+	// A client may send further requests as soon as it gets these replies.
+	if c.commits.queuedBytes() > 0 {
+		c.awaitQueuedReplies()
+		c.cachedNow = c.s.now()
+	}
 	now := c.s.now()
 	if c.drainUntil == 0 {
 		c.drainUntil = now + drainTimeout

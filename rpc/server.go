@@ -53,6 +53,9 @@ type Request struct {
 
 	conn     *conn
 	attached *attachedBody
+
+	// needsCommit is set once the handler has called Commit.
+	needsCommit bool
 }
 
 // relayBit is set in the request ids of calls that a proxy or a server forwards. Marking calls in this way needs no
@@ -65,11 +68,7 @@ const relayBit = 1 << 31
 func (r *Request) Relayed() bool { return r.ID&relayBit != 0 }
 
 // Commit makes the server call Options.Commit before it sends the reply.
-func (r *Request) Commit() {
-	if r.conn != nil {
-		r.conn.uncommitted = true
-	}
-}
+func (r *Request) Commit() { r.needsCommit = true }
 
 // Handler executes a call: it appends the result, exactly one MessagePack
 // object, to out and returns the extended slice. It must neither change nor
@@ -108,7 +107,8 @@ type Options struct {
 	// calls. nil discards them.
 	Logger *slog.Logger
 	// Commit makes the changes of calls durable. It is called once before a batch of replies is written, if any of
-	// their handlers has called Request.Commit. If it fails, all these replies become errors.
+	// their handlers has called Request.Commit. If it fails, all these replies become errors. It may be slow. Several
+	// connections call it at the same time, and handlers run meanwhile.
 	Commit func() error
 	// Failed is called when a handler has returned an error, before the reply
 	// is sent.

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// window is how many calls of a stream are sent before their results arrive.
-	window = 128
+	// window is how many calls of a stream are sent before their results arrive. Half of them share a sync of the
+	// journal, while the server executes the other half.
+	window = 256
 	// lineBuffer is for the lines that arrive, and maxLine is the largest size of one.
 	lineBuffer = 64 << 10
 	maxLine    = 1 << 20
