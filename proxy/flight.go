@@ -45,13 +45,18 @@ func (f *inFlightCalls) end(class workload.Class, now time.Duration) {
 	f.load.Add(-1)
 }
 
-// longestTimeWithoutProgress returns the longest time for which the server has had calls of one class without finishing
-// any of them.
-func (f *inFlightCalls) longestTimeWithoutProgress(now time.Duration) (age time.Duration) {
-	for i := range f.backlogs {
-		age = max(age, f.backlogs[i].timeWithoutProgress(now))
+// longestTimesWithoutProgress returns the longest time for which the server has had calls of one class without finishing
+// any of them: among the classes that only read, and among those that write.
+func (f *inFlightCalls) longestTimesWithoutProgress(now time.Duration) (reads, updates time.Duration) {
+	for class := range workload.Classes {
+		age := f.backlogs[class].timeWithoutProgress(now)
+		if class.Writes() {
+			updates = max(updates, age)
+		} else {
+			reads = max(reads, age)
+		}
 	}
-	return age
+	return reads, updates
 }
 
 // recordAnswer notes that the server has answered at the time now.

@@ -73,6 +73,10 @@ func ringOf(ids ...coord.Identity) *coord.Ring {
 type server struct {
 	observer atomic.Pointer[func(*rpc.Request) (end func())]
 
+	// syncTime is how long a commit takes, for which a call waits if the observer demands it.
+	syncTime atomic.Int64
+	syncs    atomic.Int32
+
 	t   testing.TB
 	id  coord.Identity
 	srv *rpc.Server
@@ -164,7 +168,7 @@ func (s *server) listen(port int, typ string) {
 	l := nettest.Listen(s.t, port)
 	s.accept = &listener{Listener: l}
 	s.id = coord.Identity{Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port}
-	srv := rpc.NewServer(rpc.Options{Failed: func(*rpc.Request, error) {}})
+	srv := rpc.NewServer(rpc.Options{Commit: s.commit, Failed: func(*rpc.Request, error) {}})
 	svc, ok := service.Lookup(typ)
 	if !ok {
 		s.t.Fatalf("no service %s", typ)
@@ -184,6 +188,12 @@ func (s *server) listen(port int, typ string) {
 	}
 	s.srv, s.end = srv, make(chan error, 1)
 	go func(end chan error, l net.Listener) { end <- srv.Serve(l) }(s.end, s.accept)
+}
+
+func (s *server) commit() error {
+	s.syncs.Add(1)
+	time.Sleep(time.Duration(s.syncTime.Load()))
+	return nil
 }
 
 // kill stops the server like a killed process: its connections are reset.

@@ -125,7 +125,15 @@ func (b *backend) canBeLearningServer(class workload.Class, now time.Duration) b
 	if class.Writes() {
 		return b.flight.backlogs[class].timeWithoutProgress(now) < updateFailoverDelay || b.isLearning()
 	}
-	return b.flight.longestTimeWithoutProgress(now) < queryFailoverDelay
+
+	// A query would wait for an update on which the server is working, but not for one that only waits for disks. In the
+	// second case, queries leave the server when the updates do.
+	updatePatience := updateFailoverDelay
+	if b.isLearning() {
+		updatePatience = queryFailoverDelay
+	}
+	reads, updates := b.flight.longestTimesWithoutProgress(now)
+	return reads < queryFailoverDelay && updates < updatePatience
 }
 
 // isLearning reports whether the server has just reported that its processor is working on updates. That distinguishes a

@@ -32,7 +32,6 @@ type recommended struct {
 type reporting struct {
 	*server
 	callTime              atomic.Int64 // for which a call needs the server's only processor
-	syncTime              atomic.Int64 // for which a call of train then waits for the disk
 	reportsDurations      atomic.Bool  // it reports its load as release 1.9.0 does
 	crowded, alwaysSpread atomic.Bool
 	diskHangs             atomic.Bool // calls of train do not end
@@ -81,6 +80,9 @@ func report(t *testing.T, s *server) *reporting {
 	classes := map[string]workload.Class{"train": workload.Update, "predict": workload.Prediction, "classify": workload.Query}
 	s.observes(func(req *rpc.Request) (end func()) {
 		class, size := classes[string(req.Method)], len(req.Params)
+		if class.Writes() {
+			req.Commit()
+		}
 		load.Begin(class, req.Source, size)
 		durations.Begin()
 		return func() {
@@ -94,9 +96,6 @@ func report(t *testing.T, s *server) *reporting {
 			<-t.Context().Done()
 		}
 		compute()
-		if method == "train" {
-			time.Sleep(time.Duration(r.syncTime.Load()))
-		}
 		return mpack.AppendRaw(nil, s.id.String()), nil
 	})
 	return r
@@ -421,6 +420,47 @@ func TestTheNextServerLearnsAfterAFailure(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Queries and predictions neither wait for the syncs of other clients' updates, nor leave the learning server for them.
+func TestQueriesDoNotWaitForTheDisk(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		m.servers[0].syncTime.Store(int64(200 * time.Millisecond))
+		trainers := m.connections(16)
+		defer wait.Go(t.Context(), func(context.Context) { m.repeat("train", 3*time.Second, 0, trainers...) })()
+
+		for range 50 {
+			time.Sleep(37 * time.Millisecond)
+			answers(t, m.client, time.Millisecond, "classify", "c", []any{})
+			answers(t, m.client, time.Millisecond, "predict", "c", []any{})
+		}
+		m.expectAll(0)
+	})
+}
+
+// A query would wait for the model's lock while the learning server works on a long update.
+func TestQueriesAvoidALongUpdate(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		m.servers[0].callTime.Store(int64(400 * time.Millisecond))
+		trainer := m.connections(1)
+		defer wait.Go(t.Context(), func(context.Context) { m.repeat("train", 3*time.Second, 0, trainer...) })()
+
+		time.Sleep(time.Second)
+		answers(t, m.client, time.Millisecond, "classify", "c", []any{})
+		m.expect("classify", 1)
+	})
+}
+
+func TestAStreamSharesItsSyncs(t *testing.T) {
+	withRecommended(t, func(t *testing.T, m *recommended) {
+		learner := m.servers[0]
+		learner.syncTime.Store(int64(40 * time.Millisecond))
+		m.repeat("train", time.Second, 0, slices.Repeat([]*rpc.Client{m.client}, 256)...)
+		if calls, syncs := learner.trained.Load(), learner.syncs.Load(); calls < 20*syncs {
+			t.Errorf("%d calls need %d syncs", calls, syncs)
+		}
+		m.expect("train", 0)
+	})
 }
 
 func TestQueriesOfAFrozenLearningServerAreHedged(t *testing.T) {
