@@ -228,3 +228,17 @@ func TestFailedCallsAreRememberedInPart(t *testing.T) {
 		t.Errorf("the model was\n%q, and is\n%q", want, got)
 	}
 }
+
+// Without any option, each update of a client that waits for its answers is synced before that answer.
+func TestUpdatesAreSyncedByDefault(t *testing.T) {
+	s := serve(t, "stat", statConfig, filepath.Join(t.TempDir(), "state"), begin)
+	before := s.journalSyncs(t)
+	for pushes := 1; pushes <= 3; pushes++ {
+		if _, err := s.client.CallArgs(t.Context(), "push", "", "key", 1.0); err != nil {
+			t.Fatal(err)
+		}
+		if syncs := s.journalSyncs(t) - before; syncs < pushes {
+			t.Errorf("%d updates are answered after %d syncs", pushes, syncs)
+		}
+	}
+}

@@ -94,7 +94,7 @@ type Options struct {
 	// DefaultState is set if the user has not chosen State; see durable.Options.Default.
 	DefaultState bool
 
-	// Sync says which failures an acknowledged update survives. By default, it survives a crash of the process.
+	// Sync says which failures an acknowledged update survives. By default, it survives a power failure.
 	Sync durable.Sync
 	// CheckpointPeriod is the time between checkpoints in State. Zero means five minutes.
 	CheckpointPeriod time.Duration
@@ -171,7 +171,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		opts.Now = time.Now
 	}
 	if opts.Sync == "" {
-		opts.Sync = durable.Process
+		opts.Sync = durable.Always
 	}
 	if opts.FileMode == 0 {
 		opts.FileMode = files.Private

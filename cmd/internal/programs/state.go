@@ -19,7 +19,7 @@ const noState = "none"
 func (r *server) declareState(o *option.Set) {
 	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
 	o.StringVar(&r.sync, "sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
-		string(durable.Process), string(durable.Process), string(durable.Second), string(durable.Always))
+		string(durable.Always), string(durable.Process), string(durable.Second), string(durable.Always))
 	o.BoolVar(&r.acceptLoss, "accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
 }
 

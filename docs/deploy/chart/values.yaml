@@ -27,7 +27,7 @@ resources:
 # servers in a pod, usually one for each model. Kubernetes kills all of them if they exceed the limit together.
 serverMemory: 30%
 # What acknowledged updates survive: process (kill -9), second or always (power failures).
-sync: process
+sync: always
 # A file for refused calls and those of administrators: /dev/stdout for the pod's log, or one such as /data/audit.
 audit: ""
 

@@ -79,7 +79,7 @@ func newSettings() *settings {
 		{lapsing, &cli.StringFlag{Name: "plain", Usage: "`NETWORK=ROLE,...` of clients that may call without TLS, as in 10.0.0.0/8=write", Destination: &s.agent.Plain}},
 		{lapsing, &cli.StringFlag{Name: "http_origins", Usage: "web pages that may call the gateway: `https://HOST:PORT,...`", Destination: &s.agent.HTTPOrigins}},
 		{lapsing, &cli.StringFlag{Name: "audit", Usage: "`FILE` to record administrators' commands and calls, and refusals, in", Destination: &s.agent.Audit}},
-		{ofServers, &cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures)", DefaultText: "process", Destination: new(string)}},
+		{ofServers, &cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures)", DefaultText: "always", Destination: new(string)}},
 		{lapsing, &cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB or 30%; its model may have about a third; default: the machine's", Destination: &s.serverMemory}},
 		{ofProcess, &cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log}},
 		{ofProcess, &cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.agent.LogFormat}},
