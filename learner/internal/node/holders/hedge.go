@@ -1,0 +1,49 @@
+package holders
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// headStart is how long a candidate is tried alone. Two can be silent before an update stops waiting for its copy.
+const headStart = 300 * time.Millisecond
+
+// firstToSucceed calls try for each of some addresses in turn, until one call has succeeded, and returns its address.
+//
+// A call that takes longer than headStart continues beside the next one, because its server may be just as fast as the
+// others. The first call runs in the caller's goroutine, since it is nearly always the only one.
+func firstToSucceed(ctx context.Context, addrs []string, try func(context.Context, string) error) (string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	var other string
+	var othersErr error
+	tryOthers := sync.OnceFunc(func() {
+		if len(addrs) == 1 || ctx.Err() != nil {
+			return
+		}
+		if other, othersErr = firstToSucceed(ctx, addrs[1:], try); othersErr == nil {
+			cancel()
+		}
+	})
+
+	slow := time.AfterFunc(headStart, tryOthers)
+	err := try(ctx, addrs[0])
+	slow.Stop()
+	if err == nil {
+		cancel()
+	}
+
+	// If the timer has started tryOthers, this waits for its end.
+	tryOthers()
+	switch {
+	case err == nil:
+		return addrs[0], nil
+	case other != "":
+		return other, nil
+	}
+	return "", errors.Join(fmt.Errorf("%s: %w", addrs[0], err), othersErr)
+}
