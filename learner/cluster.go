@@ -15,7 +15,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
+	"github.com/jubatus/jubatus-go/learner/internal/node/holders"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/watchdog"
@@ -41,6 +43,9 @@ type cluster struct {
 	// watchdog withdraws the node while it cannot work. It is nil unless the node supports manifests.
 	watchdog *watchdog.Watchdog
 
+	// holders are the servers on other machines that can store second copies.
+	holders *holders.Holders
+
 	// justRejoined is set from the moment when a withdrawn node returns to its cluster until it has checked the
 	// manifest again.
 	justRejoined atomic.Bool
@@ -54,7 +59,8 @@ type cluster struct {
 	// storedConfig is the cluster's configuration, as readLockAndFetchConfig has read it.
 	storedConfig string
 
-	// mixer and membership are nil until createMixer.
+	// These fields are nil until createMixer. state stays nil without a state directory.
+	state      *durable.Store
 	mixer      mix.Mixer
 	membership *member.Server
 
@@ -90,6 +96,7 @@ func newCluster(o *Options, s *service.Service) *cluster {
 		Epochs: !o.Foreign && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
 		Machine: cmp.Or(o.Machine, o.Addr), Now: o.Now,
 	})
+	c.holders = holders.New(c.member)
 	return c
 }
 
@@ -188,7 +195,7 @@ func (c *cluster) createMixer(n *Node) (err error) {
 		Ready: n.checkMayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
-	c.membership = server
+	c.membership, c.state = server, n.durable
 	return err
 }
 
@@ -274,6 +281,11 @@ func (c *cluster) register(ctx context.Context) error {
 	c.watchers.Go(func() { c.watchOwnEntry(path) })
 	if c.member.Epochs {
 		c.undoEditsOfPinnedKeys(path)
+		stopFollowing := c.holders.Start(ctx)
+		c.watchers.Go(func() {
+			<-c.stopped
+			stopFollowing()
+		})
 	}
 	c.Log.Info("watch start: " + path)
 	return nil
@@ -357,7 +369,7 @@ func (c *cluster) drain(leave bool, size int64, grace time.Duration, handOverPre
 		obstacle = handOverPredictions(ctx)
 	}
 	if leave && c.handover == nil {
-		c.membership.Protocol.Leave(ctx, obstacle)
+		c.membership.Protocol.Leave(ctx, cmp.Or(obstacle, c.checkOwesNothing()))
 	}
 }
 
@@ -369,7 +381,7 @@ func (c *cluster) handOverDataAndLeave(ctx context.Context) {
 	if obstacle == nil {
 		obstacle = c.handover.AwaitReceipts(ctx)
 	}
-	c.membership.Protocol.Leave(ctx, obstacle)
+	c.membership.Protocol.Leave(ctx, cmp.Or(obstacle, c.checkOwesNothing()))
 	c.handover.ForgetIfDiskless(ctx)
 }
 

@@ -131,10 +131,11 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 }
 
 // These constants number the connections to each other node. A node executes the calls of one connection in order, so
-// probes have their own connection and do not wait behind other calls.
+// probes and the copies of updates have their own connections and do not wait behind other calls.
 const (
 	callConnection = iota
 	probeConnection
+	copyConnection
 	numPeerConnections
 )
 

@@ -58,6 +58,7 @@ func (n *Node) registerMethods() {
 		n.setUpWatchdog()
 		n.addLoadMeter()
 		n.registerManifestMethods()
+		n.server.HandleUnbounded(methodHold, n.handleHold)
 		n.server.HandleUnbounded(optional.MethodShare, n.handlePreSaveMixRequest)
 	}
 }

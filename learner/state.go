@@ -42,6 +42,9 @@ func (n *Node) newStore() *durable.Store {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 			o.Writes = c.member.Writes
 			o.Ring = func() (string, *manifest.Placement) { return c.ServerID(), c.handover.Placement() }
+			if o.Floor != nil && needsHolder(n.engine) {
+				o.Holders = remoteHolders{c.holders, c}
+			}
 		}
 	}
 	o.Arrays = n.capabilities.PacksArrays
@@ -145,5 +148,11 @@ func (n *Node) wrapClearToBeginEpoch(h engine.Handler) engine.Handler {
 	}
 }
 
-// commitJournal makes all changes so far durable. The RPC server calls it before it sends responses.
-func (n *Node) commitJournal() error { return n.journal.Commit() }
+// commitJournal makes all changes so far durable, in a cluster also on a second machine. The RPC server calls it before it
+// sends responses.
+func (n *Node) commitJournal() error {
+	if n.durable == nil {
+		return nil
+	}
+	return n.durable.CommitWithCopy()
+}

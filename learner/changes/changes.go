@@ -86,6 +86,12 @@ func (m Model) compare(o Model) int {
 // Rivals reports whether two models are different and equally new, so that only their names decide.
 func (m Model) Rivals(o Model) bool { return !m.Same(o) && m.compare(o) == 0 }
 
+// Lacks returns how many of some changes are not in the model.
+func (m Model) Lacks(s Set) uint64 { return m.Changes.Union(s).sum() - m.Changes.sum() }
+
+// Overlap reports whether two sets have a change in common that the model lacks. Diffs with them would add it twice.
+func (m Model) Overlap(a, b Set) bool { return !m.Foreign && m.Lacks(a.Intersection(b)) > 0 }
+
 // Cleared returns the description after the model was cleared or replaced by a saved one.
 func (m Model) Cleared() Model { return Model{Clears: m.Clears + 1, Changes: m.Changes} }
 
@@ -105,7 +111,7 @@ func (m *Model) Read(d *mpack.Decoder) {
 type Diff struct {
 	ID   uint64 // random
 	Of   Model  // to which it belongs
-	Own  Set    // the changes of this server, all of which are in the model or the diff
+	Own  Set    // the changes of this server and those that it has borrowed, all of which are in the model or the diff
 	Kept Set    // those that all of its checkpoints have
 }
 

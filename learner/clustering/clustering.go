@@ -25,6 +25,14 @@ type Clustering struct{ *vectors.Engine[*model] }
 // KeepsOwn implements engine.Keeper.
 func (Clustering) KeepsOwn() {}
 
+// LearnFor implements engine.Deputy.
+func (c Clustering) LearnFor(server string) {
+	c.Model.lender = ""
+	if server != "" {
+		c.Model.lender = idPrefix + server
+	}
+}
+
 // New builds a clustering from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {

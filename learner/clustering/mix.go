@@ -31,6 +31,9 @@ func (x mixable) Diff(b []byte) []byte {
 	for _, name := range n.former {
 		sets[name] = nil
 	}
+	for name, points := range m.borrowed {
+		sets[name] = slices.Concat(m.others[name], points)
+	}
 	return sets.pack(b, m.keys)
 }
 
@@ -47,6 +50,7 @@ type list struct {
 func (m *model) mixed(all encoded) {
 	m.loaded = m.names()
 	m.loaded.former = slices.DeleteFunc(m.loaded.former, func(name string) bool { return all[name] != nil })
+	maps.DeleteFunc(m.borrowed, func(name string, _ []*point) bool { return all[name] != nil })
 	delete(all, m.loaded.own)
 	delete(all, m.env.ID)
 	maps.DeleteFunc(m.others, func(name string, _ []*point) bool { return !lasting(name) })

@@ -25,19 +25,28 @@ type model struct {
 	runs     uint32 // of the method
 	last     run
 	maxKeys  int // the number of keys from which to look for unused ones
+
+	// borrowed has the points of absent servers that the next diff adds to their sets. They are neither clustered nor
+	// packed until then. lender is the name of the set that gets new points, or empty if they are this server's own.
+	borrowed servers
+	lender   string
 }
 
 // minKeys is the number of keys below which unused ones are kept.
 const minKeys = 1 << 12
 
 func newModel(env engine.Env, s *storage, x method) *model {
-	m := &model{env: env, storage: s, method: x, keys: sparse.NewKeys(), maxKeys: minKeys}
+	m := &model{env: env, storage: s, method: x, keys: sparse.NewKeys(), maxKeys: minKeys, borrowed: servers{}}
 	m.last = m.present()
 	return m
 }
 
 // add adds a point whose features are interned.
 func (m *model) add(p *point) {
+	if m.lender != "" {
+		m.borrowed[m.lender] = append(m.borrowed[m.lender], p)
+		return
+	}
 	m.storage.add(p, m.keys, func() {
 		m.revision++
 		m.recluster()
@@ -70,7 +79,11 @@ func (m *model) recluster() {
 // rekey interns the features of all points in new keys, which drops unused
 // features.
 func (m *model) rekey(to *sparse.Keys) {
-	for _, p := range m.points() {
+	points := m.points()
+	for _, borrowed := range m.borrowed {
+		points = append(points, borrowed...)
+	}
+	for _, p := range points {
 		p.vector = to.Adopt(p.vector, m.keys)
 	}
 	m.keys = to
@@ -81,6 +94,7 @@ func (m *model) Clear() {
 	m.storage.levels, m.storage.buckets = make([][]*point, 1), 0
 	m.others, m.revision, m.loaded = nil, 0, names{own: m.names().own}
 	m.keys, m.maxKeys = sparse.NewKeys(), minKeys
+	clear(m.borrowed)
 	m.recluster()
 }
 
@@ -145,6 +159,7 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 // fewer: its state directory is an earlier copy.
 func (m *model) join(peer saved) {
 	m.others = nil
+	clear(m.borrowed)
 	m.rekey(peer.keys)
 	for _, name := range peer.names.former {
 		delete(peer.others, name)

@@ -103,6 +103,9 @@ func (c *checkpointer) setLastCheckpointAndPrune(x checkpointInfo) {
 	if err == nil {
 		err = journal.RemoveBefore(c.Dir, oldest)
 	}
+	if err == nil {
+		err = c.rec.pruneHeldCopies()
+	}
 	if err != nil {
 		c.Log.Warn("old files remain in the state directory: " + err.Error())
 	}

@@ -187,13 +187,13 @@ func (c *checkpointer) ensureCurrentCheckpoint(ctx context.Context) error {
 			return err
 		}
 	}
-	if c.rec.modelLacksChanges.Load() {
+	if c.rec.isModelUnfitForCheckpoint() {
 		return errIncomplete
 	}
 	return nil
 }
 
-var errIncomplete = errors.New("the model lacks changes of this server")
+var errIncomplete = errors.New("the model lacks changes of this server, or has unshared ones of another")
 
 // isLastCheckpointCurrent reports whether the last checkpoint has the present model.
 func (c *checkpointer) isLastCheckpointCurrent() bool {
@@ -203,7 +203,8 @@ func (c *checkpointer) isLastCheckpointCurrent() bool {
 // shouldWriteCheckpoint reports whether a checkpoint should be written now.
 func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 	last, stats := c.last.Load(), c.rec.journal.Stats()
-	if c.rec.isModelUnjournaled() || last.isNextCheckpointDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
+	urgent := c.rec.isModelUnjournaled() || c.hasSharedBorrowedChanges()
+	if urgent || last.isNextCheckpointDue(now, c.Period, stats.Next, stats.Bytes, c.hasMixedSinceCheckpoint()) {
 		return true
 	}
 	return last.isNextCheckpointDue(now, 0, stats.Next, stats.Bytes, false) &&
@@ -213,6 +214,12 @@ func (c *checkpointer) shouldWriteCheckpoint(now time.Time) bool {
 // hasMixedSinceCheckpoint reports whether MIX has changed the model since the last checkpoint.
 func (c *checkpointer) hasMixedSinceCheckpoint() bool {
 	return c.Cluster != "" && !maps.Equal(c.rec.replica.Current().Changes, c.last.Load().mixedChanges)
+}
+
+// hasSharedBorrowedChanges reports whether a MIX has shared borrowed changes since the last checkpoint. Until the next
+// one, a restart would lose the results of that MIX and all later ones.
+func (c *checkpointer) hasSharedBorrowedChanges() bool {
+	return c.last.Load().unreplayableChanges < c.rec.borrowedShared.Load()
 }
 
 // hasUnreplayableChanges reports whether the model has changed since the last checkpoint in a way that replaying the
@@ -225,7 +232,7 @@ func (c *checkpointer) hasUnreplayableChanges() bool {
 // c.writeLock.
 func (c *checkpointer) writeCheckpointIfChanged(ctx context.Context) error {
 	switch {
-	case c.rec.modelLacksChanges.Load():
+	case c.rec.isModelUnfitForCheckpoint():
 		return nil
 	case c.rec.isModelUnjournaled():
 		return c.rec.gate.runWhileShut(ctx, c.checkpointUnjournaledModel)
@@ -304,7 +311,7 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	needed := c.hasUnreplayableChanges() || c.rec.isModelUnjournaled()
 	c.writeLock.Lock()
 	defer c.writeLock.Unlock()
-	if c.rec.modelLacksChanges.Load() {
+	if c.rec.isModelUnfitForCheckpoint() {
 		return errIncomplete
 	}
 	if needed {

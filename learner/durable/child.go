@@ -51,7 +51,8 @@ func (c *checkpointer) chooseWriterAndCheckpoint(ctx context.Context, child bool
 
 	// The checkpoint of a child process is verified by comparing model versions. A model that came from the original
 	// Jubatus (Foreign) has no version, so this process must copy it.
-	if child && c.Checkpoint != nil && !c.rec.isModelUnjournaled() && !c.rec.replica.Current().Foreign {
+	replayable := !c.rec.isModelUnjournaled() && !c.hasSharedBorrowedChanges()
+	if child && c.Checkpoint != nil && replayable && !c.rec.replica.Current().Foreign {
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().shouldUseChildProcess(written, m) {
 			err := c.checkpointInChildProcess(ctx, last, m)
 			switch {

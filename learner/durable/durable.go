@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/node/copies"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
@@ -93,6 +94,10 @@ type Options struct {
 	// First returns the version of the empty model with which the server begins in a new directory. The field is nil
 	// for a server whose model is never replaced by that of another server.
 	First func(ctx context.Context) (changes.Model, error)
+
+	// Holders, if it is not nil, are the servers on other machines that store copies of this server's updates. This
+	// server then also stores theirs. It needs Ring and Floor.
+	Holders copies.Holders
 
 	// Build returns an engine for an earlier configuration, so that a journal that was written with that configuration
 	// can be replayed. If Build is nil, the configuration must not change.
@@ -193,6 +198,7 @@ func (s *Store) tryOpen(ctx context.Context) error {
 		return errors.Join(err, s.directory.lock.Close())
 	}
 	s.checkpointer.start(context.WithoutCancel(ctx))
+	s.journalRecorder.startCopying(context.WithoutCancel(ctx))
 	s.restored.Store(true)
 	return nil
 }
@@ -229,7 +235,7 @@ func (s *Store) Close() error {
 	if !s.restored.Load() {
 		return nil
 	}
-	return errors.Join(s.checkpointer.stop(), s.journalRecorder.journal.Close(), s.directory.lock.Close())
+	return errors.Join(s.checkpointer.stop(), s.journalRecorder.close(), s.directory.lock.Close())
 }
 
 // Clear empties the model, because the cluster has begun the given epoch. If the disk is full, the model is still

@@ -30,6 +30,7 @@ func (r *journalRecorder) recordClear(c engine.Change, reset bool) {
 		c.Args = []byte(r.declarations.Present().Text)
 	}
 	r.epochStart = r.journal.Stats().Next
+	r.borrowed.Store(nil)
 	r.record(c)
 }
 
@@ -68,6 +69,7 @@ func (r *journalRecorder) resetImportAndMixFlags() {
 	r.modelImported.Store(false)
 	r.diffSent.Store(false)
 	r.modelLacksChanges.Store(false)
+	r.borrowed.Store(nil)
 }
 
 // clear empties the model for the given epoch, and journals that. The caller has blocked all updates.
@@ -108,6 +110,7 @@ func (r *journalRecorder) adoptPeerModel(ctx context.Context, replace func(), re
 	r.unreplayableChanges.Add(1)
 	r.modelImported.Store(false)
 	r.replica.Adopt(replace)
+	r.borrowed.Store(nil)
 	r.diffSent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil:

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/node/copies"
 	"github.com/jubatus/jubatus-go/learner/internal/node/declarations"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
@@ -84,6 +86,19 @@ type journalRecorder struct {
 	// unsavedModelErr is the error for changes while the present model is not on disk, or nil; see
 	// setChangeRefusalReason.
 	unsavedModelErr atomic.Pointer[error]
+
+	// outbox sends the copies of this server's updates, until stopCopying. held has those of other servers. Both are nil
+	// without Options.Holders.
+	outbox        *copies.Outbox
+	stopCopying   func()
+	serverID      string
+	held          *copies.Store
+	heldPositions copiedPositions
+
+	// borrowed has the result of Borrowed, or nil.
+	borrowed atomic.Pointer[changes.Set]
+	// borrowedShared is the value of unreplayableChanges after a MIX has last shared borrowed changes.
+	borrowedShared atomic.Uint64
 }
 
 // open continues the journal of a restored model with the record next. sent and imported are the initial values of
@@ -93,14 +108,28 @@ func (r *journalRecorder) open(next uint64, sent, imported bool) (err error) {
 	r.diffSent.Store(sent)
 	r.modelImported.Store(imported)
 	r.lastCallID.Store(rand.Uint64())
-	if r.earlierRuns, err = readProcessRuns(r.Dir, next); err == nil {
-		r.journal, err = journal.Open(r.Dir, next, r.Sync)
+	if r.earlierRuns, err = readProcessRuns(r.Dir, next); err != nil {
+		return err
 	}
-	if err == nil {
-		r.runID = r.journal.Run()
-		r.Writes.Committed(r.runID, 0)
+	if r.journal, err = journal.Open(r.Dir, next, r.Sync); err != nil {
+		return err
 	}
-	return err
+	r.runID = r.journal.Run()
+	r.Writes.Committed(r.runID, 0)
+
+	if err := r.openHeldCopies(); err != nil {
+		return errors.Join(err, r.journal.Close())
+	}
+	return nil
+}
+
+// close reverses open and startCopying.
+func (r *journalRecorder) close() error {
+	if r.Holders == nil {
+		return r.journal.Close()
+	}
+	r.stopCopying()
+	return errors.Join(r.journal.Close(), r.held.Close())
 }
 
 // Fresh reports whether the state directory had no journal record when it was opened.
@@ -177,6 +206,12 @@ func (r *journalRecorder) isModelUnjournaled() bool {
 	return r.unsavedModelErr.Load() != nil || r.journal.Broken()
 }
 
+// isModelUnfitForCheckpoint reports whether the model must not be stored: it lacks changes that the journal has, or has
+// borrowed ones that a restart would take for this server's own.
+func (r *journalRecorder) isModelUnfitForCheckpoint() bool {
+	return r.modelLacksChanges.Load() || r.borrowed.Load() != nil
+}
+
 // NextCall returns a number that identifies a call.
 func (r *journalRecorder) NextCall() uint64 { return max(r.lastCallID.Add(1), 1) }
 
@@ -219,7 +254,8 @@ func (r *journalRecorder) record(c engine.Change) {
 	}
 	r.journalHashRingIfNeeded(c.Time)
 	r.headerBuf = appendRecordHeader(r.headerBuf[:0], &c)
-	r.journal.Append(r.headerBuf, c.Args, c.Outside)
+	number := r.journal.Append(r.headerBuf, c.Args, c.Outside)
+	r.copyIfNeeded(c.Method, number, r.headerBuf, c.Args, c.Outside)
 }
 
 // journalHashRingIfNeeded journals the hash ring if the next change depends on it, and a replay would not know the ring
@@ -255,6 +291,13 @@ func (r *journalRecorder) Mixed(result []byte, includesOwnDiff bool, before chan
 func (r *journalRecorder) Committed(result []byte, includesOwnDiff bool, before changes.Model, calls []engine.Change) {
 	r.diffSent.Store(false)
 	r.receivedMixResult.Store(true)
+
+	// A replay would add this result to a model without the borrowed changes, so only a checkpoint can store it.
+	if includesOwnDiff && r.borrowed.Swap(nil) != nil {
+		r.borrowedShared.Store(r.unreplayableChanges.Add(1))
+		wait.Wake(r.wakeCheckpointer)
+		return
+	}
 
 	// While the journal cannot be written, drop the record: buffered results of MIX would fill the memory.
 	if r.journalError() != nil {

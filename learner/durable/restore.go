@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/copies"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -211,6 +214,10 @@ func (r *restorer) importForeignModel(ctx context.Context, next uint64) error {
 			return fmt.Errorf("keep the model of %s: %w", place, err)
 		}
 		r.Log.Warn("if the cluster has a model, it replaces this one, which is kept in " + dir + " until you delete it")
+	}
+	// Another cluster's epochs can have the same numbers, so its copies must not stay where they could be borrowed.
+	if err := os.RemoveAll(filepath.Join(r.Dir, copies.Folder)); err != nil {
+		return fmt.Errorf("delete the copies of another cluster's updates: %w", err)
 	}
 	r.imported = true
 	if err := r.resetModelVersion(ctx, next); err != nil {

@@ -68,9 +68,9 @@ func (r *journalRecorder) runsUpToRecord(next uint64) []processRun {
 	return append(slices.Clip(r.earlierRuns), processRun{r.journal.Run(), r.runStart, next})
 }
 
-// Own returns the changes that this server has made. The caller must hold the model's lock.
+// Own returns the changes that this server has made or borrowed. The caller must hold the model's lock.
 func (r *journalRecorder) Own() changes.Set {
-	return changesOf(r.runsUpToRecord(r.journal.Stats().Next))
+	return changesOf(r.runsUpToRecord(r.journal.Stats().Next)).Union(r.Borrowed())
 }
 
 // Updates returns the changes that this server has made, up to its last call that changed the model. Unlike Own, it may

@@ -28,6 +28,8 @@ var (
 		"Calls that succeeded when they were made, but failed when the journal was replayed, so that the model lacks them.")
 	journalFailing = metrics.Gauge("jubatus_journal_failing",
 		"1 while the journal cannot be written, so that the server learns nothing, and 0 otherwise.")
+	singleCopy = metrics.Gauge("jubatus_single_copy",
+		"1 while the server answers updates that no other machine has stored. Rows, graphs and keys have owners instead.")
 )
 
 // Ready returns an error that describes the progress while the model is being restored.
@@ -94,4 +96,7 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(journalSyncDuration, stats.Took.Seconds())
 	set(replayFailures, float64(s.restorer.lostCalls.Load()))
 	set(journalFailing, metrics.Flag(s.journalError() != nil))
+	if s.outbox != nil {
+		set(singleCopy, metrics.Flag(s.SingleCopy() != nil))
+	}
 }

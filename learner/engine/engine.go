@@ -100,6 +100,14 @@ type Keeper interface {
 	KeepsOwn()
 }
 
+// Deputy is a Keeper that can learn the updates of an absent node in its name. When that node returns with its own
+// data, they replace what the deputy has shared.
+type Deputy interface {
+	// LearnFor attributes the following updates to the server with an id, or to this node again if that is empty. The
+	// caller holds the exclusive lock.
+	LearnFor(server string)
+}
+
 // Mixable is a part of a model that nodes share by linear MIX, in which one node collects the diffs of all nodes,
 // merges them with a Fold, and sends the result to all. The mixer never calls Diff and Put of a node's mixables
 // concurrently.

@@ -114,14 +114,15 @@ func (l *Log) begin(first uint64) error {
 // Run returns the random number that identifies what this process writes; see View.Runs.
 func (l *Log) Run() uint64 { return l.run }
 
-// Append adds a record, which consists of several parts. It only copies them to memory: the
-// record is safe after the next Commit.
-func (l *Log) Append(parts ...[]byte) {
+// Append adds a record, which consists of several parts, and returns its number. It only copies
+// them to memory: the record is safe after the next Commit.
+func (l *Log) Append(parts ...[]byte) (number uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.buffer = appendRecord(l.buffer, parts...)
 	l.next++
 	l.appended.Store(l.next)
+	return l.next - 1
 }
 
 // Commit returns when all records that have been appended are as safe as Sync demands. Calls

@@ -3,6 +3,7 @@ package mix
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -48,15 +49,24 @@ func (m *mixer) awaitInactive(ctx context.Context, removed <-chan struct{}) bool
 func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 	waiting, stop := m.master.Answering(ctx)
 	defer stop()
+
+	// Copies get only one attempt that succeeds, because they cannot be borrowed while an earlier release takes part.
+	var triedCopies atomic.Bool
+	owesCopies := func() bool { return !triedCopies.Load() && len(m.owed()) > 0 }
 	unshared := func() bool {
 		updates, _ := m.scheduler.unsharedUpdates()
-		return updates > 0 && (m.isModelCurrent() || m.State != nil)
+		return updates > 0 && (m.isModelCurrent() || m.State != nil) || owesCopies()
 	}
 	share := func(ctx context.Context) error {
-		if m.isModelCurrent() {
-			return m.mix(ctx)
+		switch {
+		case !m.isModelCurrent():
+			return m.catchUp(ctx)
+		case owesCopies():
+			err := m.mixUntilAllShared(ctx)
+			triedCopies.Store(err == nil)
+			return err
 		}
-		return m.catchUp(ctx)
+		return m.mix(ctx)
 	}
 	for unshared() {
 		err := m.master.Try(waiting, ctx, unshared, share)

@@ -25,13 +25,17 @@ func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	})
 }
 
-// mixUntilAllShared leads a MIX, and a second one if some node has left changes out of its first diff. This node must
-// be the master.
+// mixUntilAllShared leads a MIX. It leads further ones if a holder has the updates of an absent node, and if some node has
+// left changes out of its diff. This node must be the master.
 func (m *linearMixer) mixUntilAllShared(ctx context.Context) error {
-	if err := m.mix(ctx); err != nil || !m.mayHaveUnsentChanges() {
-		return err
+	err := m.mix(ctx)
+	if err == nil && m.lastRoundLeftCopies {
+		err = m.mix(ctx)
 	}
-	return m.mix(ctx)
+	if err == nil && m.mayHaveUnsentChanges() {
+		err = m.mix(ctx)
+	}
+	return err
 }
 
 // mayHaveUnsentChanges reports whether some node may have left a part of its changes out of its diff, so that another

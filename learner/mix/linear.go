@@ -40,6 +40,9 @@ type linearMixer struct {
 	// lastRoundComplete is set if the latest round that this node has led succeeded, and included a diff with a model
 	// version from every node. roundLock guards it.
 	lastRoundComplete bool
+
+	// lastRoundLeftCopies is roundResult.leftCopies of that round. roundLock guards it.
+	lastRoundLeftCopies bool
 }
 
 func newLinearMixer(s Settings, n Node) *linearMixer {
@@ -111,6 +114,9 @@ func (m *linearMixer) Start(ctx context.Context) error {
 	}
 	m.start(m.run)
 	m.wg.Go(func() { wait.Each(m.ctx, m.participant.stragglers.changed, m.pingStragglersAndRetry) })
+	if m.holdsCopies() {
+		m.wg.Go(m.participant.requestRoundsForCopies)
+	}
 	m.server.Status.Report(membership.Started)
 	m.wg.Go(m.server.Protocol.Run)
 	return nil
@@ -320,6 +326,7 @@ func (m *linearMixer) leadRound(ctx context.Context, r *member.Round, seal func(
 	o, err := m.rounds.leadPlannedRound(ctx, p)
 	m.participant.stragglers.endRound(err == nil, o.missed)
 	m.lastRoundComplete = err == nil && len(o.diffs) == len(r.Nodes)
+	m.lastRoundLeftCopies = o.leftCopies
 	switch {
 	// Return ErrEpoch alone: it is temporary, and must not be hidden among the other reasons in err.
 	case errors.Is(err, membership.ErrEpoch):

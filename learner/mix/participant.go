@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -45,6 +46,15 @@ type participant struct {
 
 	// sentInSession is the coordination session in which the last diff was made.
 	sentInSession string
+
+	// absentRuns are the runs whose copies this node borrows before its next diff. diffLock guards them.
+	absentRuns []uint64
+
+	// wantsToBorrow is set if the last result has left absentRuns that this node may borrow.
+	wantsToBorrow atomic.Bool
+
+	// borrowingDeferred is set if a server of an earlier release has kept this node from borrowing.
+	borrowingDeferred atomic.Bool
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -87,7 +97,11 @@ func (p *participant) registerMethods() {
 			if err != nil {
 				return payload{}, err
 			}
-			return payload{}, p.receiveResult(diff, b, result, readDiffOrigin(&r, p.Self), working)
+			another, err := p.receiveResult(diff, b, result, readDiffOrigin(&r, p.Self), working)
+			if another {
+				return payload{bytes: wantsAnotherRound}, err
+			}
+			return payload{}, err
 		}},
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
 			return p.packedModelCopy(p.ctx, bytes.Equal(format, compactDiff), working)
@@ -157,6 +171,9 @@ func (p *participant) makeDiff(compact bool, working func()) (b []byte, err erro
 	if err := p.checkReady(); err != nil {
 		return nil, err
 	}
+	if err := p.borrowForAbsentRuns(); err != nil {
+		return nil, err
+	}
 	defer p.journal.Pause(p.ctx)()
 	p.withReadLock(func() {
 		working()
@@ -196,7 +213,7 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	if err != nil {
 		return nil, err
 	}
-	if err := p.receiveResult(diff, diff, diff, readDiffOrigin(&args, p.Self), func() {}); err != nil {
+	if _, err := p.receiveResult(diff, diff, diff, readDiffOrigin(&args, p.Self), func() {}); err != nil {
 		return nil, err
 	}
 	return mpack.AppendUint(out, 0), nil
@@ -205,25 +222,25 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 // receiveResult adds diff, the mixed diff of a round, to the model, and journals it.
 //
 // message is the payload as it was received, possibly compressed. whole is its decompressed content, which is diff and
-// the data that follow it.
-func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) error {
+// the data that follow it. another is set if this node has copies of updates that only another round can share.
+func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin, working func()) (another bool, err error) {
 	if len(p.mixables) == 0 {
-		return errConfigNotSet
+		return false, errConfigNotSet
 	}
 	if err := p.checkReady(); err != nil {
-		return err
+		return false, err
 	}
 	parts, err := splitDiffByMixable(whole, p.mixables)
 	if err != nil {
-		return err
+		return false, err
 	}
 	t, vs, err := p.applyResult(diff, message, parts, from, working)
 	if errors.Is(err, errDiffAlreadyApplied) {
-		return nil
+		return false, nil
 	}
 	if err != nil {
 		p.Log.Warn(fmt.Sprintf("put_diff with %d bytes failed: %v", len(message), err))
-		return err
+		return false, err
 	}
 	p.logRoundMessage(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), describeTransition(t), formatVersions(vs)))
 	p.journal.Commit() //nolint:errcheck // the status reports a failure, and the other nodes have this result too
@@ -234,7 +251,7 @@ func (p *participant) receiveResult(diff, whole, message []byte, from diffOrigin
 	case <-p.ctx.Done():
 	case <-time.After(time.Second):
 	}
-	return nil
+	return p.wantsToBorrow.Load(), nil
 }
 
 // errDiffAlreadyApplied is the error for a mixed diff that the model already contains, or that is from before the model
@@ -248,8 +265,10 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 	defer p.diffLock.Unlock()
 	var accepted, touched, again, incomplete bool
 	var verdict changes.Verdict
+	var was changes.Model
 	p.changeModel(func() {
 		working()
+		was = p.replica.Version()
 		switch verdict = p.verdictOnMixedDiff(from); verdict {
 		case changes.Ignore:
 			err = errDiffAlreadyApplied
@@ -259,7 +278,6 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 			requeueDiffs(p.mixables)
 			fallthrough
 		case changes.AddOwn:
-			was := p.replica.Version()
 			p.replica.Mix(p.modelVersionWithMixedDiff(from, verdict), func() bool {
 				accepted, touched, err = applyDiffs(p.mixables, parts)
 				return touched
@@ -291,6 +309,7 @@ func (p *participant) applyResult(diff, message []byte, parts [][]byte, from dif
 
 	event := membership.Event{Kind: membership.Rejected}
 	if accepted && err == nil {
+		p.noteAbsentRuns(was)
 		event.Kind = membership.Accepted
 		event.Delayed = verdict != changes.AddOwn || p.sentInSession != p.Coordinator.Session().ID
 	}
@@ -328,6 +347,10 @@ func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Verdict {
 	// it misses a diff that was sent without one.
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
+	}
+	// A holder has borrowed this node's changes, or their own server has shared those that this node has borrowed.
+	if verdict == changes.Add && from.result != nil && p.replica.Version().Overlap(p.journal.Own(), from.result.Changes) {
+		return changes.Refuse
 	}
 	return verdict
 }

@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -83,6 +84,9 @@ type roundResult struct {
 
 	// missed lists the nodes that have not received the result.
 	missed []coord.Identity
+
+	// leftCopies is set if a node has copies of updates that only another round can share.
+	leftCopies bool
 }
 
 var (
@@ -115,7 +119,7 @@ func (r *roundRunner) leadPlannedRound(ctx context.Context, p roundPlan) (o roun
 		origin = mixed.positions.AppendTrailer(mixed.appendTrailingDiffs(replica.AppendCalls(origin, calls)))
 	}
 	sent := newEncodedResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
-	o.missed = r.sendMixedDiffToNodes(ctx, p.nodes, described, sent)
+	o.missed, o.leftCopies = r.sendMixedDiffToNodes(ctx, p.nodes, described, sent)
 	r.logRoundMessage(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.originalSize)))
 	return o, nil
@@ -149,18 +153,21 @@ func (r *roundRunner) collectAndSumDiffs(ctx context.Context, list []coord.Ident
 		mixed, from = foldDiffs(r.mixables, list, get, reject)
 		var current []coord.Identity
 		model, current = chooseBaseModel(described, from, f)
-		if len(current) == len(from) {
+		list = withoutOverlaps(current, described, model)
+		if len(list) == len(from) {
 			break
 		}
 
-		// Some nodes have missed a MIX, which is rare. Their diffs are already in the sum, so the sum is computed again
-		// without those diffs.
+		// Some nodes have missed a MIX, or have borrowed from one that has. That is rare. Their diffs are already in the
+		// sum, so the sum is computed again without those diffs.
 		for _, id := range from {
-			if !slices.Contains(current, id) {
+			switch {
+			case !slices.Contains(current, id):
 				reject(id, errOlderModel)
+			case !slices.Contains(list, id):
+				reject(id, errOverlap)
 			}
 		}
-		list = current
 	}
 	if len(from) > 0 {
 		r.logRoundMessage("success to get_diff from " + formatAddresses(from))
@@ -278,18 +285,24 @@ func newEncodedResult(e diffCompressor, mixed *diffAccumulator, origin []byte, c
 }
 
 // sendMixedDiffToNodes sends a mixed diff to all nodes in list, including those that have not contributed, because
-// their models must stay current. It returns the nodes that have not received it.
-func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity) {
+// their models must stay current. It returns the fields of roundResult with the same names.
+func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent encodedResult) (missed []coord.Identity, leftCopies bool) {
 	pool := r.conns.acquire()
-	errs := make([]error, len(list))
+	answers, errs := make([][]byte, len(list)), make([]error, len(list))
 	var calls sync.WaitGroup
 	for i, id := range list {
 		_, compact := described[id]
 		if compact && r.isAlone(list) {
-			_, errs[i] = r.callSelf(ctx, "put_diff", sent.compact)
+			answers[i], errs[i] = r.callSelf(ctx, "put_diff", sent.compact)
 			continue
 		}
-		calls.Go(func() { errs[i] = r.putDiffTo(ctx, pool, id.Addr(), compact, sent) })
+		calls.Go(func() {
+			if compact {
+				answers[i], errs[i] = r.transfers.call(ctx, pool, id.Addr(), "put_diff", sent.compact, nil)
+			} else {
+				errs[i] = r.putOriginalDiffTo(ctx, pool, id.Addr(), sent)
+			}
+		})
 	}
 	calls.Wait()
 	r.conns.release(pool, errors.Join(errs...) == nil)
@@ -302,19 +315,16 @@ func (r *roundRunner) sendMixedDiffToNodes(ctx context.Context, list []coord.Ide
 			continue
 		}
 		received = append(received, id)
+		leftCopies = leftCopies || bytes.Equal(answers[i], wantsAnotherRound)
 	}
 	if len(received) > 0 {
 		r.logRoundMessage("success to put_diff to " + formatAddresses(received))
 	}
-	return missed
+	return missed, leftCopies
 }
 
-// putDiffTo sends the mixed diff of a round to the node at addr, in the compact format if the flag compact is set.
-func (r *roundRunner) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent encodedResult) error {
-	if compact {
-		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)
-		return err
-	}
+// putOriginalDiffTo sends the mixed diff of a round to the node at addr, in the original Jubatus's format.
+func (r *roundRunner) putOriginalDiffTo(ctx context.Context, pool *rpc.Pool, addr string, sent encodedResult) error {
 	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.chunkedArgument, nil)
 	switch {
 	case !errors.Is(err, rpc.ErrMethodNotFound):

@@ -71,10 +71,24 @@ func (s *Service) GetPositions(c *engine.Call) error {
 
 	c.Acquire()
 	state := positions.State{
-		Model: fmt.Sprintf("%08x", id>>32), Epoch: s.epoch(), Shared: s.server.Cluster != nil, Positions: s.server.Stored.Positions,
+		Model: fmt.Sprintf("%08x", id>>32), Epoch: s.epoch(), Shared: s.server.Cluster != nil, Positions: s.learnedPositions(),
 	}
 	c.Out = state.Append(c.Out, s.server.ID)
 	return nil
+}
+
+// learnedPositions returns how far the cluster has learned, as far as this server knows. That includes the copies that it
+// holds for other servers, since these reach the model even if their server is lost. The model is locked.
+func (s *Service) learnedPositions() positions.Map {
+	if s.server.Journal == nil {
+		return s.server.Stored.Positions
+	}
+	held := s.server.Journal.HeldPositions(s.server.Model.Version().Clears)
+	if held == nil {
+		return s.server.Stored.Positions
+	}
+	held.Merge(s.server.Stored.Positions)
+	return held
 }
 
 // SetPositions handles positions.Set. That method only carries a request, which the handler of Advancing executes.
@@ -124,6 +138,7 @@ func (s *Service) Advancing(m *service.Method, learn, usual engine.Handler) engi
 		var recording positioned.Recording
 		if journal := s.server.Journal; journal != nil {
 			recording = positioned.Recording{To: journal, Call: journal.NextCall()}
+			defer journal.KeepTogether()()
 		}
 		return s.advance(c, *r, &recording, func() error { return replay.Record(&recording, m.Name, recording.Call, c, learn) })
 	}
@@ -170,7 +185,7 @@ func (s *Service) checkRequest(r positions.Request) (epoch uint64, err error) {
 	defer s.server.Model.RUnlock()
 
 	epoch = s.epoch()
-	stored := s.server.Stored.Positions
+	stored := s.learnedPositions()
 	switch {
 	case r.Epoch != 0 && (r.Epoch != epoch || r.Stale(stored)):
 		return 0, errMoved

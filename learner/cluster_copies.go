@@ -1,0 +1,99 @@
+package learner
+
+import (
+	"context"
+	"errors"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/copies"
+	"github.com/jubatus/jubatus-go/learner/internal/node/holders"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file carries the copies of updates between a server and its holder; see package copies.
+
+// methodHold stores a batch of copies. Its arguments are the cluster's name, its type and the batch.
+const methodHold = "hold_copies"
+
+// needsHolder reports whether an engine has updates that only one server executes. Rows, graphs and the keys of stat
+// have two owners instead.
+func needsHolder(e engine.Engine) bool {
+	_, ownsRows := e.(engine.Home)
+	_, keepsOwn := e.(engine.Keeper)
+	_, deputy := e.(engine.Deputy)
+	return deputy || !ownsRows && !keepsOwn
+}
+
+// remoteHolders implements copies.Holders.
+type remoteHolders struct {
+	*holders.Holders
+	cluster *cluster
+}
+
+// Hold implements copies.Holders.
+func (h remoteHolders) Hold(ctx context.Context, addr string, b copies.Batch) (has uint64, err error) {
+	args := [][]byte{mpack.AppendRaw(nil, h.cluster.Type), b.Encode()}
+	result, err := h.cluster.callOn(ctx, copyConnection, addr, methodHold, args)
+
+	// The connection may have been one to an earlier process. Storing a batch twice does no harm.
+	if err != nil && ctx.Err() == nil && !errors.As(err, new(*rpc.RemoteError)) {
+		result, err = h.cluster.callOn(ctx, copyConnection, addr, methodHold, args)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return new(mpack.NewReader(result)).Uint64()
+}
+
+var errNoHolder = lifecycle.Refusal(service.NotReady + ": it cannot store copies of updates")
+
+// handleHold handles methodHold.
+func (n *Node) handleHold(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	args := mpack.NewReader(req.Params)
+	d := mpack.Decode(&args)
+	d.ArrayOf(3)
+	name, typ := manifest.Unstamped(d.Raw()), d.Raw()
+	if err := d.Err(); err != nil {
+		return nil, err
+	}
+	batch, err := copies.ReadBatch(&args)
+	if err != nil {
+		return nil, err
+	}
+
+	// The address may have belonged to a server of another cluster a moment ago.
+	sameCluster := string(name) == n.opts.Name && string(typ) == n.opts.Type
+	if !sameCluster || !n.mayHold() {
+		return nil, errNoHolder
+	}
+
+	has, err := n.durable.Hold(batch, n.checkReady)
+
+	// A server that has begun to leave may have looked for copies to share before these arrived.
+	if err == nil && !n.mayHold() {
+		return nil, errNoHolder
+	}
+	return mpack.AppendUint(out, has), err
+}
+
+// mayHold reports whether the node would share the copies that it stores now. A member does so even if it has to copy the
+// cluster's model first.
+func (n *Node) mayHold() bool {
+	phase := n.life.State().Phase
+	member := phase == lifecycle.Serving || phase == lifecycle.Joining && n.cluster.member.Serving()
+	return member && n.durable != nil && n.durable.Holds()
+}
+
+var errOwesCopies = errors.New("it has copies of another server's updates, which no MIX has shared")
+
+// checkOwesNothing returns an error if the cluster may need the copies on this node's disk.
+func (c *cluster) checkOwesNothing() error {
+	if c.state != nil && len(c.state.Owed()) > 0 {
+		return errOwesCopies
+	}
+	return nil
+}
