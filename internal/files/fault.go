@@ -1,6 +1,9 @@
 package files
 
-import "sync/atomic"
+import (
+	"os"
+	"sync/atomic"
+)
 
 // Fault returns the error for a write to a path. Only tests set it, through package disktest.
 var Fault atomic.Pointer[func(path string) error]
@@ -22,4 +25,15 @@ func Await(path string) {
 	if f := Hang.Load(); f != nil {
 		(*f)(path)
 	}
+}
+
+// Syncing is told of each file before it is synced. Only tests set it, through package disktest.
+var Syncing atomic.Pointer[func(f *os.File)]
+
+// Sync makes the content of a file durable. A simulated power failure keeps only what was synced with this function.
+func Sync(f *os.File) error {
+	if observe := Syncing.Load(); observe != nil {
+		(*observe)(f)
+	}
+	return f.Sync()
 }

@@ -91,7 +91,7 @@ func newReplacement(f *os.File, path string, mode os.FileMode) (*Replacement, er
 
 // Commit atomically replaces the file at the path, and returns when that is on disk.
 func (r *Replacement) Commit() error {
-	if err := r.Sync(); err != nil {
+	if err := Sync(r.File); err != nil {
 		return err
 	}
 	if err := r.rename(); err != nil {

@@ -89,7 +89,7 @@ func (f stagedFile) store(content [][]byte) error {
 			return err
 		}
 	}
-	return f.Sync()
+	return Sync(f.File)
 }
 
 // rename moves all files to their paths. It links them first, because that can fail on a full disk.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/format"
 )
 
@@ -157,7 +158,7 @@ func (v *View) settle(incomplete int64) error {
 	if incomplete > 0 {
 		err = f.Truncate(last.size - incomplete)
 	}
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(err, files.Sync(f), f.Close()); err != nil {
 		return fmt.Errorf("end the journal: %w", err)
 	}
 	return nil

@@ -102,7 +102,7 @@ func (l *Log) begin(first uint64) error {
 		return err
 	}
 	if _, err = f.Write(header{first, l.run, l.start, headerSize, l.boot}.append(nil)); err == nil {
-		err = errors.Join(f.Sync(), files.SyncDir(l.dir))
+		err = errors.Join(files.Sync(f), files.SyncDir(l.dir))
 	}
 	if err != nil {
 		return errors.Join(err, f.Close(), os.Remove(path))
@@ -242,7 +242,7 @@ func (l *Log) header() header { return header{l.first, l.run, l.start, uint64(l.
 // dropped what it could not write, and the next attempt would succeed without it.
 func (l *Log) syncFile(f *os.File, h header) error {
 	start := time.Now()
-	if err := f.Sync(); err != nil {
+	if err := files.Sync(f); err != nil {
 		return fmt.Errorf("the journal cannot be synced: %w", err)
 	}
 	f.WriteAt(h.append(nil), 0) //nolint:errcheck // then the old one remains, which is also true

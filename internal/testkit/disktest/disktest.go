@@ -1,4 +1,4 @@
-// Package disktest simulates full and hung disks for the journal and for files that are replaced atomically.
+// Package disktest simulates full disks, hung disks and power failures for the files of a state directory.
 package disktest
 
 import (

@@ -86,7 +86,7 @@ func fileName(position int64) string { return fmt.Sprintf("%016x", position) }
 
 func (d *disk) close() (err error) {
 	for _, s := range d.segments {
-		err = errors.Join(err, s.file.Sync(), s.file.Close())
+		err = errors.Join(err, files.Sync(s.file), s.file.Close())
 	}
 	*d = disk{indexed: d.indexed}
 	return err
