@@ -10,8 +10,8 @@ import (
 )
 
 // oracle is the list of all calls. It knows nothing of the protocol, except for its documented
-// limits: a server that is cut off does not notice a new epoch, unshared updates are lost with
-// their disk, and shared ones of that disk can end in a model that is set aside.
+// limits: a server that is cut off does not notice a new epoch. An update that no second machine
+// could store is lost with its disk unless it was shared, and can then end in a model that is set aside.
 type oracle struct {
 	mu      sync.Mutex
 	updates []*update
@@ -40,6 +40,7 @@ type update struct {
 	deletion *update // nil if none was tried
 	acked    bool
 	refused  bool      // with an error that says that it was not executed
+	copied   bool      // a second machine could store it throughout its call
 	shared   bool      // several disks had it when the cluster was last compared
 	retired  *interval // since the server that has acknowledged it has left; nil if it has not
 	mayBeOff bool      // a disk was lost that may have been the only one with it
@@ -67,7 +68,25 @@ func (o *oracle) locked(f func()) {
 	f()
 }
 
-func (o *oracle) fault(n int) { o.locked(func() { o.faults = max(o.faults+n, 0) }) }
+func (o *oracle) fault(n int) {
+	o.disturb()
+	o.locked(func() { o.faults = max(o.faults+n, 0) })
+}
+
+// expectCopy records that a second machine can store an update that begins now.
+func (o *oracle) expectCopy(u *update) { o.locked(func() { u.copied = true }) }
+
+// disturb records that the calls in progress may find no second machine.
+func (o *oracle) disturb() {
+	o.locked(func() {
+		for _, u := range o.updates {
+			u.copied = u.copied && u.acked
+			if d := u.deletion; d != nil {
+				d.copied = d.copied && d.acked
+			}
+		}
+	})
+}
 
 // ids returns those of all updates that a model may have.
 func (o *oracle) ids() (ids []string) {
@@ -142,6 +161,7 @@ func (o *oracle) endReset(r *reset, acked bool) {
 
 func (o *oracle) beginCut(s *server, addr string) {
 	if s.cut == nil {
+		o.disturb()
 		s.cut = &interval{begin: time.Now(), addr: addr}
 		o.locked(func() { o.cuts, o.faults = append(o.cuts, s.cut), o.faults+1 })
 	}
@@ -189,7 +209,8 @@ func (o *oracle) retire(addr string, started time.Time) {
 	})
 }
 
-// loseDisk records that updates may be gone unless they were shared.
+// loseDisk records that updates may be gone unless they were copied or shared. Schedules destroy no second machine
+// before the next comparison.
 func (o *oracle) loseDisk(addr string) {
 	o.locked(func() {
 		o.lost = true
@@ -197,14 +218,19 @@ func (o *oracle) loseDisk(addr string) {
 			r.mayBeOff = o.engine.oneCopy
 		}
 		for _, u := range o.updates {
-			u.mayBeOff = u.mayBeOff || !u.shared || o.engine.oneCopy
-			if d := u.deletion; d != nil {
+			if d := u.deletion; d != nil && !o.hasCopy(d) {
 				d.mayBeOff = true
 			}
-			u.orphaned = u.orphaned || u.addr == addr || u.addr == proxyAddr
+			if !o.hasCopy(u) {
+				u.mayBeOff = u.mayBeOff || !u.shared || o.engine.oneCopy
+				u.orphaned = u.orphaned || u.addr == addr || u.addr == proxyAddr
+			}
 		}
 	})
 }
+
+// hasCopy reports whether two machines must have an update on their disks.
+func (o *oracle) hasCopy(u *update) bool { return u.acked && u.copied && !o.engine.oneCopy }
 
 // setAside records that a server has kept a model with changes that the cluster's lacks.
 func (o *oracle) setAside() {

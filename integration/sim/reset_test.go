@@ -258,7 +258,7 @@ func (s *schedule) restoreStoppedCluster() {
 	s.note("restore the coordination service")
 	s.restore()
 	s.nightly = nil // whose record is lost
-	for _, i := range s.random.Perm(machines) {
+	for _, i := range s.random.Perm(len(s.machines)) {
 		if m := s.machines[i]; hasState(m) {
 			s.note("start %d", m.port)
 			s.start(m, s.service)

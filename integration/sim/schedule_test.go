@@ -26,9 +26,13 @@ type schedule struct {
 	calls  sync.WaitGroup
 	outage bool // of the coordination service
 	spare  bool // whether two disks had all updates at the last comparison, and none was lost since
+	spread bool // whether the servers of the last comparison were on several hosts
 	lost   bool // whether a disk was lost since the last comparison
 	filled bool // whether one was full or hung since then, so that servers may agree only in memory
 	loads  int
+
+	healed time.Time  // when faults were last ended
+	absent []*machine // of a lost host that will return
 
 	nightly contents // of the last save; nil if that has failed, or its files or their record may be gone
 	loading bool     // whether it was loaded since the last comparison
@@ -53,6 +57,7 @@ func steps() []step {
 		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure}, {3, (*schedule).save}, {5, (*schedule).loadSaved},
 		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
 		{4, (*schedule).removeWhileScaled},
+		{4, (*schedule).failPowerOfHost}, {2, (*schedule).failPowerOfAll}, {12, (*schedule).loseMachine}, {3, (*schedule).returnMachine},
 	}
 }
 
@@ -123,6 +128,9 @@ func (s *schedule) updateOrDelete() {
 }
 
 func (s *schedule) execute(verb string, u *update) {
+	if s.redundant() {
+		s.oracle.expectCopy(u)
+	}
 	s.calls.Go(func() {
 		err := u.do(s.at(u.addr), u.id)
 		s.note("%s%s at %s: %v", verb, u.id, u.addr, outcome(err))
@@ -316,6 +324,9 @@ func (s *schedule) wipeRetired() {
 	}
 }
 
+// activated is in the log of a server that gets calls from now on.
+const activated = "active created"
+
 // released is in the log of a server that has left its cluster.
 const released = "its state directory is no longer needed"
 
@@ -372,7 +383,7 @@ func (s *schedule) stopService() {
 // heal ends all faults of the network, the disks and the coordination service.
 func (s *schedule) heal() {
 	s.note("heal")
-	s.outage = false
+	s.outage, s.healed = false, time.Now()
 	s.service.Start()
 	s.network.clearFilters()
 	for _, m := range s.machines {

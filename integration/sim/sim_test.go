@@ -95,6 +95,15 @@ func run(t *testing.T, seed uint64) {
 		}
 	}
 
+	if s.mayLoseHost() && s.random.IntN(2) == 0 { // single steps rarely find the cluster in this state
+		s.loseMachine()
+		s.advance()
+		s.compare()
+	}
+	if len(s.absent) > 0 {
+		s.returnMachine()
+		s.compare()
+	}
 	if s.random.IntN(3) == 0 {
 		s.missLastMix()
 		s.compare()
@@ -144,9 +153,13 @@ func (s *schedule) compare() {
 		s.oracle.setAside()
 	}
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
-	s.spare, s.lost, s.filled = servers > 1 && !s.filled, false, false
-	s.loading = false
+	s.spare = servers > 1 && !s.filled && len(s.absent) == 0
+	s.spread = len(s.hostsOf(up)) > 1
+	s.lost, s.filled, s.loading = false, false, false
 	s.oracle.settle(s.spare)
+	if len(s.absent) > 0 {
+		s.oracle.fault(1)
+	}
 }
 
 // agreement waits until all servers, and the proxy, give the same counts for some seconds.
@@ -175,7 +188,7 @@ func (s *schedule) agreement() (agreed map[string]int64, servers int) {
 func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 	for _, m := range s.machines {
 		retired := m.server != nil && m.server.log.has(released) && !s.lost // or its disk may be the last one
-		if down(m) && (!retired && hasState(m) || s.pick(up) == nil && m == s.machines[machines-1]) {
+		if down(m) && (!retired && hasState(m) || s.pick(up) == nil && m == s.machines[len(s.machines)-1]) {
 			s.startOn(m)
 		}
 	}
@@ -198,7 +211,7 @@ func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 			continue
 		}
 		if s.engine.keyed {
-			if !m.server.log.has("active created") {
+			if !m.server.log.has(activated) {
 				return nil, 0, fmt.Errorf("%d is not active", m.port)
 			}
 			servers++

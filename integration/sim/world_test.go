@@ -17,8 +17,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/clocktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	builtin "github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -38,6 +40,7 @@ type world struct {
 	random  *rand.Rand
 	engine  engine
 	root    string
+	disks   *disktest.Volatile
 	began   time.Time
 	log     history
 	oracle  oracle
@@ -80,6 +83,7 @@ type server struct {
 	ended    chan struct{}
 	log      history
 	ran      interval  // it ends when the server is killed or has stopped
+	active   time.Time // when it has last become active; guarded by the oracle's mutex
 	cut      *interval // since it cannot reach the coordination service; nil if it can
 }
 
@@ -105,6 +109,7 @@ func newWorld(t *testing.T, seed uint64, e engine) *world {
 		},
 	}
 	w.oracle.engine = &w.engine
+	w.disks = disktest.Watch(t, w.root)
 	w.client, w.admin = &process{network: w.network}, w.service.Open()
 	w.configure(w.admin)
 
@@ -163,7 +168,7 @@ func (w *world) newFolder() string {
 func (w *world) copyFolder(from string) string {
 	synctest.Wait()
 	to := w.newFolder()
-	check(w.t, os.CopyFS(to, os.DirFS(from)))
+	w.disks.Copy(from, to)
 	return to
 }
 
@@ -192,7 +197,12 @@ func (w *world) proxyOn(host string, port int) (kill func()) {
 // start starts a server of the cluster in a coordination service.
 func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Options)) *server {
 	s := &server{process: &process{network: w.network, session: in.Open(), host: m.host}, ended: make(chan struct{})}
-	s.log.observe = func(line string) { w.oracle.followWithdrawals(m.addr(), line) }
+	s.log.observe = func(line string) {
+		w.oracle.followWithdrawals(m.addr(), line)
+		if strings.Contains(line, activated) {
+			w.oracle.locked(func() { s.active = time.Now() })
+		}
+	}
 	l := nettest.Listen(w.t, m.port)
 	s.unlisten = func() { l.Close() }
 	w.network.change(func() { w.network.owners[m.addr()] = s.process })
@@ -202,6 +212,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, FloorPeriod: 2 * time.Second},
 		Machine:  m.host,
+		Sync:     durable.Always,
 		Log:      w.logger(fmt.Sprint(m.port), &w.log, &s.log),
 	}
 	if clock := w.clocks[m.host]; clock != nil {
@@ -260,6 +271,7 @@ func (w *world) expireLater(session *coordtest.FakeClient) {
 // continues on a copy of the disk that is never used again.
 func (w *world) kill(m *machine) {
 	s := m.server
+	w.oracle.disturb()
 	m.folder, m.server = w.copyFolder(m.folder), nil
 	s.disconnect() // before anything wakes it up
 	s.log.mute()
