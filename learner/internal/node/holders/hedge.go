@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 )
 
@@ -21,24 +20,27 @@ func firstToSucceed(ctx context.Context, addrs []string, try func(context.Contex
 
 	var other string
 	var othersErr error
-	tryOthers := sync.OnceFunc(func() {
+	tried := make(chan struct{})
+	tryOthers := func() {
+		defer close(tried)
 		if len(addrs) == 1 || ctx.Err() != nil {
 			return
 		}
 		if other, othersErr = firstToSucceed(ctx, addrs[1:], try); othersErr == nil {
 			cancel()
 		}
-	})
+	}
 
 	slow := time.AfterFunc(headStart, tryOthers)
 	err := try(ctx, addrs[0])
-	slow.Stop()
 	if err == nil {
 		cancel()
 	}
+	if slow.Stop() {
+		tryOthers()
+	}
+	<-tried
 
-	// If the timer has started tryOthers, this waits for its end.
-	tryOthers()
 	switch {
 	case err == nil:
 		return addrs[0], nil
