@@ -36,20 +36,18 @@ func (m *mixer) owed() changes.Set {
 	return m.State.Owed()
 }
 
-// overdue is how long a holder waits for a MIX to bring what it has copies of. Their server normally starts one itself.
-const overdue = 2 * time.Second
+// overdue is how long after the last round a holder waits for the next one. The server that has made the updates normally
+// starts that earlier.
+const overdue = minRoundGap + checkInterval
 
 // requestRoundsForCopies makes sure that there is a MIX after copies have arrived, even if their server is lost.
 func (p *participant) requestRoundsForCopies() {
-	for p.ctx.Err() == nil {
-		awaited := changes.Floor{Clears: p.replica.Current().Clears, Changes: p.owed()}
-		if len(awaited.Changes) == 0 {
+	for wait.Sleep(p.ctx, checkInterval) {
+		_, lastRound := p.scheduler.unsharedUpdates()
+		switch {
+		case len(p.owed()) == 0:
 			wait.For(p.ctx, p.State.CopiesArrived())
-			continue
-		}
-
-		wait.Sleep(p.ctx, overdue)
-		if !p.replica.Current().Covers(awaited) && !p.borrowingDeferred.Load() {
+		case time.Since(lastRound) >= overdue && !p.borrowingDeferred.Load():
 			p.scheduler.requestRound()
 		}
 	}

@@ -58,15 +58,12 @@ func (m *linearMixer) shareBeforeExit(ctx context.Context) error {
 		return updates > 0 && (m.isModelCurrent() || m.State != nil) || owesCopies()
 	}
 	share := func(ctx context.Context) error {
-		switch {
-		case !m.isModelCurrent():
+		if !m.isModelCurrent() {
 			return m.catchUp(ctx)
-		case owesCopies():
-			err := m.mixUntilAllShared(ctx)
-			triedCopies.Store(err == nil)
-			return err
 		}
-		return m.mix(ctx)
+		err := m.mix(ctx)
+		triedCopies.Store(err == nil)
+		return err
 	}
 	for unshared() {
 		err := m.master.Try(waiting, ctx, unshared, share)

@@ -25,17 +25,13 @@ func anyHoldsBackChanges(mixables []engine.Mixable) bool {
 	})
 }
 
-// mixUntilAllShared leads a MIX. It leads further ones if a holder has the updates of an absent node, and if some node has
-// left changes out of its diff. This node must be the master.
+// mixUntilAllShared leads a MIX, and a second one if some node has left changes out of its first diff. This node must
+// be the master.
 func (m *linearMixer) mixUntilAllShared(ctx context.Context) error {
-	err := m.mix(ctx)
-	if err == nil && m.lastRoundLeftCopies {
-		err = m.mix(ctx)
+	if err := m.mix(ctx); err != nil || !m.mayHaveUnsentChanges() {
+		return err
 	}
-	if err == nil && m.mayHaveUnsentChanges() {
-		err = m.mix(ctx)
-	}
-	return err
+	return m.mix(ctx)
 }
 
 // mayHaveUnsentChanges reports whether some node may have left a part of its changes out of its diff, so that another

@@ -284,9 +284,13 @@ func (m *linearMixer) mixOnRequest(ctx context.Context) error {
 	return m.master.Lead(ctx, m.mixUntilAllShared)
 }
 
-// mix leads one round of MIX. The caller must hold the master lock.
+// mix leads a round of MIX, and a second one if a holder has updates of a node that has missed the first. The caller must
+// hold the master lock.
 func (m *linearMixer) mix(ctx context.Context) error {
 	_, err := m.leadRoundCarryingBroadcasts(ctx, nil)
+	if err == nil && m.lastRoundLeftCopies {
+		_, err = m.leadRoundCarryingBroadcasts(ctx, nil)
+	}
 	return err
 }
 
