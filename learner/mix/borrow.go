@@ -123,6 +123,16 @@ func (p *participant) checkAllKnowCopies() error {
 	return err
 }
 
+// hasUnsharedChangesOf reports whether a result has changes that would also stay in this node's next diff. Either a holder
+// has borrowed them from this node, or this node has borrowed them. The caller must hold the model's lock.
+func (p *participant) hasUnsharedChangesOf(result *changes.Result, includesOwnDiff bool) bool {
+	shared := p.replica.Version()
+	if includesOwnDiff {
+		shared.Changes = shared.Changes.Union(p.sentChanges)
+	}
+	return shared.Overlap(p.journal.Own(), result.Changes)
+}
+
 var errOverlap = errors.New("another diff has some of its changes")
 
 // withoutOverlaps returns those of some nodes whose diffs can be added to base together, in the same order. Of two that

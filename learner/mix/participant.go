@@ -348,8 +348,7 @@ func (p *participant) verdictOnMixedDiff(from diffOrigin) changes.Verdict {
 	if verdict == changes.Add && from.includesOwn {
 		verdict = changes.AddOwn
 	}
-	// A holder has borrowed this node's changes, or their own server has shared those that this node has borrowed.
-	if verdict == changes.Add && from.result != nil && p.replica.Version().Overlap(p.journal.Own(), from.result.Changes) {
+	if verdict != changes.Ignore && from.result != nil && p.hasUnsharedChangesOf(from.result, verdict == changes.AddOwn) {
 		return changes.Refuse
 	}
 	return verdict
