@@ -47,7 +47,7 @@ func TestDemo(t *testing.T) {
 	if err != nil || len(pids) != 6 || page == "" {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	if !regexp.MustCompile(`(?s)kill -9 \d+ \d+ \d+.*is the new leader.*nothing was lost`).MatchString(text) {
+	if !regexp.MustCompile(`(?s)kill -9 \d+ \d+ \d+.*rm -r .*is the new leader.*nothing was lost`).MatchString(text) {
 		t.Errorf("there is no failover in\n%s", text)
 	}
 	t.Run("Etcdctl", func(t *testing.T) {

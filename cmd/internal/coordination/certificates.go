@@ -12,6 +12,9 @@ import (
 // TLSVariable is the environment variable that replaces --tls.
 const TLSVariable = "JUBATUS_TLS"
 
+// MachineVariable is the environment variable that names the machine of a server, in place of its certificate or address.
+const MachineVariable = "JUBATUS_MACHINE"
+
 // DeclareTLS declares --tls.
 func DeclareTLS(o *option.Set) *string {
 	return o.String("tls", 0, aboutTLS, "")

@@ -180,11 +180,12 @@ func (r *server) checkConfigOfDaemon() error {
 	return nil
 }
 
-// machineName returns the name of the machine of "jubatus up" whose certificate the server uses, or "".
-// Other certificates do not identify a machine, because several hosts may share one.
+// machineName returns the name of the server's machine, or "" if only its address identifies that. Unless the user gives
+// one, it is that of the machine of "jubatus up" whose certificate the server uses. Other certificates do not identify a
+// machine, because several hosts may share one.
 func (r *server) machineName() string {
-	if r.certs == nil {
-		return ""
+	if given := os.Getenv(coordination.MachineVariable); given != "" || r.certs == nil {
+		return given
 	}
 
 	machine := coordination.MachineWith(r.certs.Dir())

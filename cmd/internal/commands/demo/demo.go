@@ -41,10 +41,10 @@ func Command() *cli.Command {
 		Usage: "start, train and test a cluster of classifiers on this machine",
 		Description: `Starts three nodes, each a server with a proxy and an etcd member, on free ports of
 127.0.0.1, with their files in a temporary directory. Trains them through the proxies with
-sentences and with Fisher's iris data, so that each server receives a third. Shows the
-accuracy of each server on other data, before and after the servers share what they have
-learned. Then kills the node of etcd's leader while a client sends updates, restarts it,
-and fails unless every server has every acknowledged update.`,
+sentences and with Fisher's iris data. Shows the accuracy of each server on other data,
+before and after the servers share what they have learned. Then kills the node of etcd's
+leader and deletes its disk while a client sends updates. It replaces that node, and fails
+unless every server has every acknowledged update.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "keep", Usage: "leave the cluster running, and show how to use it"},
 		},

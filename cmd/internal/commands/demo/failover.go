@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// This file kills the node of etcd's leader while a client sends updates, and checks that none is lost.
+// This file destroys the node of etcd's leader with its disk while a client sends updates, and checks that none is lost.
 
 const (
 	updatesPerPhase = 50 // before the kill, and after the election
@@ -22,22 +25,32 @@ const (
 
 // counter is a client that gives each update a label of its own, so that each can be found in a model.
 type counter struct {
-	count        atomic.Int64 // the length of acknowledged, for other goroutines
-	acknowledged []string     // labels
+	count atomic.Int64 // the length of acknowledged
+
+	mu           sync.Mutex
+	acknowledged []string // labels
 	failed       int
 }
 
 // run sends updates until stop is done. Only ctx interrupts a call.
 func (c *counter) run(ctx, stop context.Context, proxy *client.Client) {
 	for i := 1; wait.Sleep(stop, updatePause); i++ {
-		label := fmt.Sprint("update ", i)
-		if _, err := proxy.Classifier(name).Train(ctx, client.Example{Label: label, Data: client.Datum{"one": 1}}); err != nil {
-			c.failed++
-			continue
-		}
-		c.acknowledged = append(c.acknowledged, label)
-		c.count.Add(1)
+		c.send(ctx, proxy, fmt.Sprint("update ", i))
 	}
+}
+
+// send sends one update to a proxy or a server.
+func (c *counter) send(ctx context.Context, to *client.Client, label string) {
+	_, err := to.Classifier(name).Train(ctx, client.Example{Label: label, Data: client.Datum{"one": 1}})
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		c.failed++
+		return
+	}
+	c.acknowledged = append(c.acknowledged, label)
+	c.count.Add(1)
 }
 
 // awaitMore waits until the updates of another phase have been acknowledged.
@@ -81,7 +94,7 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(t.out, "  %d updates acknowledged, %d not; %s restarts from its disk\n", len(c.acknowledged), c.failed, victim.name)
+	fmt.Fprintf(t.out, "  %d updates acknowledged, %d not; %s starts again with an empty disk\n", len(c.acknowledged), c.failed, victim.name)
 	if err := f.launchServer(victim, showOptions...); err != nil {
 		return err
 	}
@@ -98,7 +111,7 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 	return nil
 }
 
-// killLeader runs a client before, while and after it kills the leader's node, which it returns.
+// killLeader runs a client before, while and after it destroys the leader's node, which it returns.
 func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, error) {
 	var sending sync.WaitGroup
 	defer sending.Wait()
@@ -112,6 +125,12 @@ func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, 
 	if err != nil {
 		return nil, err
 	}
+
+	// The proxies may have sent all updates to another server, so give this one some that no other has learned.
+	for i := range updatesPerPhase {
+		c.send(ctx, t.servers[slices.Index(f.nodes, victim)], fmt.Sprint("direct update ", i+1))
+	}
+
 	proxyPIDs, err := f.proxyOf(victim).kill()
 	if err != nil {
 		return nil, err
@@ -120,9 +139,13 @@ func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, 
 	if err != nil {
 		return nil, err
 	}
+	if err := os.RemoveAll(victim.disk); err != nil {
+		return nil, err
+	}
 	killed := time.Now()
 	fmt.Fprintf(t.out, "  after %d updates: kill -9 %s, the proxy, the server and the etcd member of %s, the leader\n",
 		c.count.Load(), strings.Join(append(proxyPIDs, pids...), " "), victim.name)
+	fmt.Fprintf(t.out, "  rm -r %s, its disk, with at least %d updates that no MIX has shared\n", filepath.Base(victim.disk), updatesPerPhase)
 	leader, err := f.awaitLeader(ctx)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -41,6 +42,7 @@ type node struct {
 	name    string
 	port    int
 	slot    string   // the member's address, or member.SlotNone
+	disk    string   // the folder with the data of the server and the member; set by launch
 	process *process // nil while it should not run
 }
 
@@ -152,9 +154,12 @@ func (f *fleet) launchServer(n *node, args ...string) error {
 // launch starts the program of a node.
 func (f *fleet) launch(program string, n *node, args ...string) (err error) {
 	port := strconv.Itoa(n.port)
-	own := filepath.Join(f.dir, program+"_"+port)
-	common := []string{program, "-b", host, "-p", port, "--cluster", member.String(f.slots), "--coord_slot", n.slot, "--coord_dir", own}
-	n.process, err = startProcess(&exec.Cmd{Path: f.self, Args: append(common, args...), Dir: f.dir}, own+".log")
+	n.disk = filepath.Join(f.dir, program+"_"+port)
+	common := []string{program, "-b", host, "-p", port, "--cluster", member.String(f.slots), "--coord_slot", n.slot, "--coord_dir", n.disk}
+
+	// The nodes share an address, so they need names to count as different machines.
+	env := append(os.Environ(), coordination.MachineVariable+"="+n.name)
+	n.process, err = startProcess(&exec.Cmd{Path: f.self, Args: append(common, args...), Dir: f.dir, Env: env}, n.disk+".log")
 	return err
 }
 
