@@ -193,7 +193,11 @@ func (x borrowState) steps(r borrowRules) (all []borrowStep) {
 			continue
 		}
 
-		onAllDisks = min(onAllDisks, s.disk.has, s.model.has)
+		// Without kills, checkpoints would only multiply the states.
+		onAllDisks = min(onAllDisks, s.model.has)
+		if r.kills > 0 {
+			onAllDisks = min(onAllDisks, s.disk.has)
+		}
 		x.stepsOfServer(i, r, step)
 	}
 
@@ -227,9 +231,11 @@ func (x borrowState) stepsOfServer(i int, r borrowRules, step func(string, int, 
 
 	step("checkpoint", i, 0, func(_ *borrowState, s *borrowServer) {
 		borrowed := i > 0 && s.unshared != tally{}
-		if !borrowed {
+		switch {
+		case r.kills == 0:
+		case !borrowed:
 			s.disk = s.model
-		} else if r.storesBorrowed {
+		case r.storesBorrowed:
 			s.disk = sharedPart{s.model.name, s.model.has, s.model.content.plus(s.unshared, 1)}
 		}
 	})
