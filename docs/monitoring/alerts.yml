@@ -163,6 +163,16 @@ groups:
             The server's disk is full or broken: the log and state_error in get_status have the error. Queries work,
             and learning continues when there is space.
 
+      - alert: JubatusSingleCopy
+        expr: jubatus_single_copy > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} answers updates that no other machine has stored"
+          action: >-
+            The loss of its disk would lose them. single_copy in get_status has the cause. Start or repair a server of
+            the model on another machine, and the copies catch up by themselves. Silence this for a trial on one machine.
+
       - alert: JubatusUnreachable
         expr: sum by (instance, type) (jubatus_proxy_backends{condition!="healthy"}) > 0
         for: 5m

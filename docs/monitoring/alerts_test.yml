@@ -21,6 +21,7 @@ tests:
       - {series: 'jubatus_rpc_calls_total{code="failed"}', values: 0+10x30}
       - {series: 'jubatus_rpc_panics_total', values: 0x30}
       - {series: 'jubatus_journal_failing', values: 0x30}
+      - {series: 'jubatus_single_copy', values: 0x10 1x2 0x18}
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="train", le="0.5"}', values: 0+60x30}
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="train", le="+Inf"}', values: 0+60x30}
       - {series: 'jubatus_rpc_call_duration_seconds_bucket{method="save", le="0.5"}', values: 0x30}
@@ -121,6 +122,14 @@ tests:
       - {series: 'jubatus_journal_failing', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusNotLearning"}', value: 1}]}
+
+  - name: no other machine stores a server's updates
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'jubatus_single_copy', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSingleCopy"}', value: 1}]}
 
   - name: some calls take seconds
     interval: 1m

@@ -61,6 +61,9 @@ func (s *Store) Status(set func(key, value string)) {
 		text = err.Error()
 	}
 	set("state_error", text)
+	if err := s.SingleCopy(); err != nil {
+		set("single_copy", err.Error())
+	}
 	number := func(key string, n int64) { set(key, strconv.FormatInt(n, 10)) }
 	last, stats := s.last.Load(), s.journal.Stats()
 	number("last_checkpoint", last.at.Unix())

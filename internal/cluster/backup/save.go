@@ -155,7 +155,7 @@ func (s state) report() string {
 		return s.String() + ": configuration only, because it has never had a server\n"
 	}
 	text := fmt.Sprintf("%s: configuration and model of %s\n", s.Cluster, Count(len(s.registered)))
-	away, consequence := s.describe().Away, "the backup lacks updates that it has not shared"
+	away, consequence := s.describe().Away, "the backup lacks its updates only if no other machine could store a copy"
 	if s.keyed() {
 		consequence = "the backup has the other servers' copies of its data"
 	}

@@ -99,7 +99,7 @@ func forgetServers(ctx context.Context, s manifest.Store, names []string) (repor
 	if err != nil {
 		return "", err
 	}
-	loss := "Updates that a forgotten server has not shared"
+	loss := "Updates that a forgotten server has answered while no other machine could store a copy"
 	if t, ok := service.Lookup(s.Type); ok && t.Divided {
 		loss = "Updates and records that only a forgotten server has"
 	}

@@ -45,7 +45,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 		case len(ids) > 0 && (m.Fixed() || onlyCopies):
 			text += name + " loses the data that only this machine has.\n"
 		case len(ids) > 0:
-			text += name + " loses the updates that this machine has not shared.\n"
+			text += name + " loses updates only if this machine has answered them while no other one could store a copy.\n"
 		}
 	}
 	return text, nil

@@ -20,6 +20,7 @@ const (
 	repairNetwork = "check the network and the firewalls between these machines. " +
 		"If a server has too many open files, raise its limit (ulimit -n, or LimitNOFILE for systemd)"
 	repairHungDisk = "repair the disk or the network volume of its state directory, or stop its machine"
+	restoreHolder  = "check the network and the disks of the other machines, and complete any upgrade. The copies then catch up by themselves"
 	awaitReturn    = "remove the cause, and the server returns by itself"
 )
 
@@ -105,7 +106,8 @@ func (o Observation) diagnoseExcused(addr string) (what, do string) {
 
 func withdrawal(addr, cause string) string { return addr + " has withdrawn: " + cause }
 
-// faults returns a warning for each withdrawn server, each hung disk, and each server that cannot reach its peers.
+// faults returns a warning for each withdrawn server, each hung disk, and each server that cannot reach its peers or
+// copy its updates to them.
 func (o Observation) faults() (faults []activity.Risk) {
 	model := o.model()
 	add := func(what, remedy string) {
@@ -128,6 +130,16 @@ func (o Observation) faults() (faults []activity.Risk) {
 	withdrawn := o.Withdrawn()
 	for _, addr := range slices.Sorted(maps.Keys(withdrawn)) {
 		add(withdrawal(addr, withdrawn[addr]), awaitReturn)
+	}
+
+	// A model whose active servers share a machine has a risk of its own.
+	if len(o.activeByMachine()) > 1 {
+		for _, s := range o.registered {
+			addr := s.Identity.Addr()
+			if cause := o.answers[addr].status["single_copy"]; cause != "" {
+				add("new updates of "+addr+" have only one copy until the next MIX: "+cause, restoreHolder)
+			}
+		}
 	}
 
 	for _, m := range o.stalled() {

@@ -151,7 +151,7 @@ func (o Observation) risk() (risk activity.Risk, found bool) {
 	if len(machines) == 1 {
 		return activity.Risk{
 			Cost:   activity.CostModel,
-			What:   fmt.Sprintf("%s would lose %s, which runs on no other machine", losing(machines), o.model()),
+			What:   fmt.Sprintf("%s would lose %s, which runs on no other machine: its updates have only one copy", losing(machines), o.model()),
 			Remedy: o.resolveSingleCopy(),
 		}, true
 	}
