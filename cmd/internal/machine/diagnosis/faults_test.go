@@ -141,3 +141,17 @@ func TestAgentPublishesItsLackOfFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestSingleCopyIsAFault(t *testing.T) {
+	// With one machine, the model's risk says so instead.
+	for machineOfB, want := range map[string]int{"b": 1, "a": 0} {
+		o := healthy()
+		o.registered[0].Machine, o.registered[1].Machine = "a", machineOfB
+		o.answers[addrA].status["single_copy"] = "a cause"
+
+		faults := o.faults()
+		if len(faults) != want || want > 0 && !strings.HasSuffix(faults[0].What, addrA+" have only one copy until the next MIX: a cause") {
+			t.Errorf("with the machines a and %s, the faults are %v", machineOfB, faults)
+		}
+	}
+}
