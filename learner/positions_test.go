@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -101,7 +102,9 @@ func TestPositionsFollowTheModel(t *testing.T) {
 func TestExamplesAndPositionsAreOneChange(t *testing.T) {
 	const config = `{"method": "PA", "converter": "auto"}`
 	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "classifier", config, state, begin)
+
+	// No crash tears what has been synced, so a server would take that for damage.
+	s := serve(t, "classifier", config, state, begin, func(o *learner.Options) { o.Sync = durable.Process })
 	if err := s.consume(t, s.positions(t).Epoch, 0, "a", "a"); err != nil {
 		t.Fatal(err)
 	}
