@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -300,7 +302,8 @@ func TestDamage(t *testing.T) {
 // A record that is being written, or that a killed server has left, is no damage.
 func TestIncompleteRecord(t *testing.T) {
 	dir := t.TempDir()
-	s := serve(t, "stat", statistics, dir)
+	// Only a record that has not been synced can be incomplete.
+	s := serve(t, "stat", statistics, dir, func(o *learner.Options) { o.Sync = durable.Process })
 	s.add(t, "x", 1)
 	s.add(t, "x", 1)
 	killed := t.TempDir()
