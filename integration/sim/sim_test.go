@@ -153,6 +153,10 @@ func (s *schedule) compare() {
 		s.oracle.setAside()
 	}
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
+	// The keys of a lost disk get their second copy again when its server is forgotten, as the manual demands.
+	if s.lost && s.engine.keyed && len(s.absent) == 0 {
+		s.forgetAway()
+	}
 	s.spare = servers > 1 && !s.filled && len(s.absent) == 0
 	s.spread = len(s.hostsOf(up)) > 1
 	s.lost, s.filled, s.loading = false, false, false
