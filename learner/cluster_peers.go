@@ -3,6 +3,7 @@ package learner
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 
@@ -18,8 +19,8 @@ import (
 )
 
 var (
-	_ engine.Peers = (*cluster)(nil)
-	_ owning.Ring  = (*cluster)(nil)
+	_ engine.Peers      = (*cluster)(nil)
+	_ owning.Replicated = (*cluster)(nil)
 )
 
 // NextID implements engine.Peers.
@@ -63,6 +64,22 @@ func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
 // Releasing implements owning.Ring. ctx belongs to a pass in which this node compares its data with those of other
 // servers. Releasing reports whether that pass may delete this node's data for keys that it does not own.
 func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
+
+// Copies implements owning.Replicated.
+func (c *cluster) Copies() int { return c.member.Placement().Ring.Copies }
+
+// Share implements owning.Replicated.
+func (c *cluster) Share() owning.Share {
+	p, self := c.member.Placement(), c.ServerID()
+	// After an error, no server seems active. The share is then that of the first owners.
+	actives, _ := c.view.Nodes(canceledContext, coord.ActivesPath(c.Type, c.Name))
+	isActive := func(id string) bool { return slices.Contains(actives, p.Identity(id)) }
+
+	return owning.Share{Name: fmt.Sprint(p.Stamp, p.Revision, actives), Has: func(key []byte) bool {
+		owners := p.Successors(nil, key, p.Ring.Copies)
+		return len(owners) > 0 && owners[max(slices.IndexFunc(owners, isActive), 0)] == self
+	}}
+}
 
 // Owns implements engine.Peers.
 func (c *cluster) Owns(key []byte, n int) bool {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/updateid"
 	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
@@ -26,8 +27,14 @@ func (n *Node) newHandover() *handover.Handover {
 	for _, m := range n.service.Methods {
 		copies = max(copies, m.Copies)
 	}
+	var doubles func() bool
+	if n.service.Doubles() {
+		doubles = func() bool { return n.replica.Rejoin.Compare != nil }
+		n.tally.ringCopies = c.Copies
+	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: n.methodNeedsOwnerWithAllData,
+		Member: c.member, Life: n.life, Copies: copies, Doubles: doubles,
+		Releases: n.service.Type == "graph" || n.service.Doubles(), Conditional: n.methodNeedsOwnerWithAllData,
 		Compare: n.fetchMissingDataFromPeers, Empty: n.isEngineKnownEmpty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Probe: c.callOnProbeConnection, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
@@ -75,6 +82,10 @@ func handoverCallOf(m *service.Method, req *rpc.Request) handover.Call {
 		c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw())
 		if m.Routing == service.Hashed {
 			c.Key = d.Raw()
+		}
+		if m.Doubles && m.Lock != service.Analysis {
+			_, surplus := updateid.Split(req.Params, len(m.Args))
+			_, c.Tagged = updateid.Read(surplus)
 		}
 	}
 	return c

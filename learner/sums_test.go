@@ -56,6 +56,7 @@ func (s *sums) Handlers() map[string]engine.Handler {
 		"clear":   s.clear,
 
 		"count": s.sum, "mean": s.sum, "quantile": s.sum, "remove_key": s.clear, // which no test calls
+		"list_keys_here": s.sum, "get_keys_here": s.sum, "put_keys_here": s.clear,
 	}
 }
 

@@ -17,6 +17,9 @@ type changeCounters struct {
 	// those sent to one server, owned for those sent to the owners of a key, and shared for those sent to all servers.
 	// See versions.Tally.
 	changes, single, owned, shared atomic.Uint64
+
+	// ringCopies returns how many servers own each key. It is nil unless that differs between the service's clusters.
+	ringCopies func() int
 }
 
 func newChangeCounters() *changeCounters { return &changeCounters{run: rand.Text()} }
@@ -36,7 +39,11 @@ func (t *changeCounters) counterFor(m *service.Method) func(examples int) {
 		to = &t.owned
 	}
 	return func(examples int) {
-		to.Add(uint64(examples))
+		if m.Doubles && t.ringCopies != nil && t.ringCopies() > 1 {
+			t.owned.Add(uint64(examples))
+		} else {
+			to.Add(uint64(examples))
+		}
 		t.changes.Add(1)
 	}
 }

@@ -101,7 +101,17 @@ func TestWayBack(t *testing.T) {
 		})
 	}
 
+	expectSum := func(p program, sum string) {
+		t.Helper()
+		waitForCommand(t, "the sum is "+sum, func() bool {
+			got, _ := p.try("call", gateway, "times", "sum", `"key"`)
+			return strings.TrimSpace(got) == sum
+		})
+	}
+
 	machine := up(old)
+	old.run(t, "model", "create", "times", "--type", "stat")
+	old.run(t, "call", gateway, "times", "push", `"key"`, "1.5")
 	old.run(t, "model", "create", "mail", "--type", "classifier")
 	old.run(t, "call", gateway, "mail", "train", `[["before", {"x": 1}]]`)
 	follow(old, "cluster backup before-upgrade.tar")
@@ -111,6 +121,9 @@ func TestWayBack(t *testing.T) {
 	expect(`{"before":1}`)
 	upgraded.run(t, "call", gateway, "mail", "train", `[["after", {"x": 2}]]`)
 	follow(upgraded, "model export mail latest.jubatus")
+	expectSum(upgraded, "1.5")
+	upgraded.run(t, "call", gateway, "times", "push", `"key"`, "2")
+	upgraded.run(t, "model", "export", "times", "times.jubatus")
 	machine.stop(t, syscall.SIGTERM)
 
 	up(old)
@@ -118,4 +131,7 @@ func TestWayBack(t *testing.T) {
 	expect(`{"before":1}`)
 	follow(old, "cluster load latest.jubatus classifier/mail")
 	expect(`{"after":1,"before":1}`)
+	expectSum(old, "1.5")
+	old.run(t, "cluster", "load", "times.jubatus", "stat/times")
+	expectSum(old, "3.5")
 }

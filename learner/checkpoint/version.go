@@ -26,6 +26,8 @@ const (
 	timelineVersion = 2
 	// relationsVersion is for the anomaly detectors whose models have parts that releases before 1.6.0 would skip.
 	relationsVersion = 2
+	// copiesVersion is for stat from edition 2 on. Release 1.9.0 takes the model of a server with copies for damaged.
+	copiesVersion = 3
 )
 
 // stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
@@ -48,6 +50,9 @@ func stateVersion(system modelfile.System) byte {
 	}
 	if hasMethod && method.Str == "tails" && number >= edition.Third {
 		return relationsVersion
+	}
+	if system.Type == "stat" && number >= edition.Second {
+		return copiesVersion
 	}
 	return firstVersion
 }

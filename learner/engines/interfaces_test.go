@@ -91,6 +91,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"regression/(cosine|euclidean)", "Evaluated Stateful [Requeuer] [Pusher Requeuer] [Requeuer]"},
 		{"regression/nn_", "Evaluated Stateful [Pusher Requeuer] [Pusher Requeuer] [Requeuer]"},
 		{"regression/", "Evaluated Stateful [Compact Requeuer] [Requeuer]"},
+		{"stat/keys", "Keeper Returner []"},
 		{"stat/", "Keeper []"},
 		{"weight/", "[Requeuer]"},
 	}

@@ -1,6 +1,8 @@
 package service
 
 import (
+	"slices"
+
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
@@ -82,7 +84,11 @@ type Method struct {
 
 	// Copies is the number of servers to which a Hashed method is sent.
 	Copies int
-	Lock   Lock
+
+	// Doubles is set if the method is instead sent to two servers in a cluster whose manifest gives each key two owners.
+	// An update then gets a tag; see package updateid.
+	Doubles bool
+	Lock    Lock
 
 	// Counts is set if a call counts as an update of the model. A server can be configured to start a MIX after a
 	// certain number of updates.
@@ -187,4 +193,9 @@ func (m *Method) Grows() bool {
 func (s *Service) Public(method string) bool {
 	m, ok := s.Method(method)
 	return ok && m.Role != Node
+}
+
+// Doubles reports whether the service's keys have one owner in some clusters and two in others; see Method.Doubles.
+func (s *Service) Doubles() bool {
+	return slices.ContainsFunc(s.Methods, func(m Method) bool { return m.Doubles })
 }

@@ -6,7 +6,7 @@ var statService = &Service{
 	Type: "stat", Ring: true, Divided: true,
 	Doc:   "Keeps the latest values of many keys and computes statistics of them.",
 	Usage: "compute statistics of the latest values of keys",
-	Methods: []Method{
+	Methods: markAsDoubling([]Method{
 		writeRoutedByKey("push", 1, "Adds a value to a key.", argSpecs{keyArg, {"value", "double", "The value."}}, doneResult, AllAnd),
 		allowQueryRole(readRoutedByKey("sum", 1, "Returns the sum of a key's values.", argSpecs{keyArg}, resultSpec{"sum", "double", "The sum."})),
 		allowQueryRole(readRoutedByKey("stddev", 1, "Returns the standard deviation of a key's values.", argSpecs{keyArg},
@@ -27,6 +27,13 @@ var statService = &Service{
 			argSpecs{keyArg, {"probability", "double", "From 0 to 1, such as 0.5 for the median and 0.95 for the 95th percentile."}},
 			resultSpec{"quantile", "double", "The quantile, interpolated linearly between the values."})),
 		markAsOnlyDeletingData(writeRoutedByKey("remove_key", 1, "Deletes a key with its values.", argSpecs{keyArg},
-			resultSpec{"removed", "bool", "Whether the key had values."}, AllAnd)),
-	},
+			resultSpec{"removed", "bool", "Whether the key had values."}, AllOr)),
+		internalReadMethod("list_keys_here", "Returns digests of the keys on this server.",
+			argSpecs{{"part", "uint32", "Which part of the keys, from 0."}, {"parts", "uint32", "The number of parts."}},
+			resultSpec{"keys", "string", "The number of all keys and the digests of this part, encoded."}),
+		internalReadMethod("get_keys_here", "Returns this server's copies of keys.", argSpecs{{"keys", "[string]", "The keys."}},
+			resultSpec{"copies", "string", "The copies, encoded; those at the end can be left out."}),
+		internalWriteMethod("put_keys_here", "Replaces this server's copies of keys.",
+			argSpecs{{"copies", "string", "The copies, encoded."}}, doneResult),
+	}),
 }

@@ -84,6 +84,14 @@ func writeRoutedByKey(name string, copies int, doc string, a argSpecs, r resultS
 	return m
 }
 
+// markAsDoubling returns methods, of which those that are routed by a key are marked; see Method.Doubles.
+func markAsDoubling(methods []Method) []Method {
+	for i := range methods {
+		methods[i].Doubles = methods[i].Routing == Hashed
+	}
+	return methods
+}
+
 // broadcastRead returns a method that only reads, and that proxies send to all servers. The proxy merges the maps that
 // the servers return.
 func broadcastRead(name, doc string, a argSpecs, r resultSpec) Method {

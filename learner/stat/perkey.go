@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/updateid"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -19,34 +22,28 @@ type perKey struct {
 	size, maxKeys int64
 	mixables      []engine.Mixable
 
-	windows map[string]*ring
-	shared  spread // as in Stat
-	refused uint64 // calls of push beyond maxKeys since the start; not part of the model
-}
+	windows  map[string]*series
+	removals removals
+	shared   spread // as in Stat
 
-// ring has the latest values of a key.
-type ring struct {
-	values []float64
-	oldest int
-}
+	// hasCopies is set once another server may have some of the same values, because keys have two owners.
+	hasCopies bool
 
-// push adds a value, in place of the oldest one if there are size already.
-func (r *ring) push(value float64, size int64) {
-	if int64(len(r.values)) < size {
-		r.values = append(r.values, value)
-		return
-	}
-	r.values[r.oldest] = value
-	r.oldest = (r.oldest + 1) % len(r.values)
-}
+	// The other fields are not part of the model.
 
-func (r *ring) sample() sample { return slices.Concat(r.values[r.oldest:], r.values[:r.oldest]) }
+	// refused counts the calls of push beyond maxKeys since the start.
+	refused uint64
+
+	// shareName is that of the last owning.Share by which a diff was made, and shareNumber counts the changes of it.
+	shareName   string
+	shareNumber uint64
+}
 
 const defaultMaxKeys = 100_000
 
 func newPerKey(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	o := config.Read(cfg, "")
-	s := &perKey{env: env, size: o.Int64("window_size"), maxKeys: defaultMaxKeys, windows: map[string]*ring{}}
+	s := &perKey{env: env, size: o.Int64("window_size"), maxKeys: defaultMaxKeys, windows: map[string]*series{}}
 	if n, ok := o.OptInt64("max_keys"); ok {
 		s.maxKeys = n
 	}
@@ -58,7 +55,7 @@ func newPerKey(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	case s.maxKeys < 1:
 		return nil, config.InvalidParameter("1 <= max_keys")
 	}
-	s.mixables = sharing(s.spread, &s.shared)
+	s.mixables = sharing(s.spreadForDiff, &s.shared)
 	return s, nil
 }
 
@@ -79,49 +76,101 @@ func (s *perKey) Handlers() map[string]engine.Handler {
 		"quantile":   values.quantile,
 		"moment":     engine.Do3(s.moment),
 		"entropy":    engine.Do1(s.entropy),
-		"remove_key": engine.Do1(s.removeKey),
+		"remove_key": s.removeKey,
 		"clear":      engine.Do0(s.clear),
+
+		listKeys: s.list,
+		getKeys:  s.get,
+		putKeys:  s.put,
 	}
 }
 
 func (s *perKey) push(c *engine.Call) error {
+	declared := c.Args.Rest()
 	key, value, err := readPush(&c.Args)
 	if err != nil {
 		return err
 	}
+	tag, tagged := s.tagOf(c, "push", declared)
+
 	c.Acquire()
-	if s.windows[string(key)] == nil && int64(len(s.windows)) >= s.maxKeys {
+	w := s.windows[string(key)]
+	if w == nil && !s.hasRoom(tag) {
 		if !c.Repeated() {
 			s.refused++
 		}
-		return fmt.Errorf("there is no room for the new key %.100q: this server has %d keys, and max_keys is %d; "+
-			"delete others with remove_key, or raise max_keys", key, len(s.windows), s.maxKeys)
+		return fmt.Errorf("%w %.100q: this server has %d keys, and max_keys is %d; "+
+			"delete others with remove_key, or raise max_keys", outcome.KeysFull, key, len(s.windows), s.maxKeys)
 	}
-	s.window(key).push(value, s.size)
 	c.Out = mpack.AppendBool(c.Out, true)
+
+	// A proxy repeats a call after a lost connection, and the server may have collected the value before the call came.
+	if tagged && w.has(tag) {
+		return nil
+	}
+	if w == nil {
+		w = s.window(key)
+	}
+	w.values.push(value, s.size)
+
+	previous := later(w.latest(), s.removals.byKey[string(key)])
+	switch {
+	case tagged:
+		w.stamps.push(previous.next(tag), s.size)
+		s.hasCopies = true
+	case previous != stamp{}:
+		// Unstamped values cannot follow stamped ones. The id must be the same in a replay.
+		w.stamps.push(previous.next(updateid.Tag{ID: previous.time + 1}), s.size)
+	}
 	return nil
 }
 
-// window returns that of a key, and adds it if necessary.
-func (s *perKey) window(key []byte) *ring {
-	r := s.windows[string(key)]
-	if r == nil {
-		r = new(ring)
-		s.windows[string(key)] = r
+// tagOf returns the tag of an update, whose declared arguments have just been read. declared is what c.Args had before.
+// tagged is false if the key has only one owner.
+func (s *perKey) tagOf(c *engine.Call, method string, declared []byte) (tag updateid.Tag, tagged bool) {
+	surplus := c.Args.Rest()
+	tag, tagged = updateid.Read(surplus)
+	if tagged || c.Repeated() || owning.Doubled(s.env.Peers) == nil {
+		return tag, tagged
 	}
-	return r
+
+	// A client has called this server directly. The owners can only collect its update if that has a tag, too.
+	tag = updateid.New(s.env.Now())
+	tag.Owners = copies
+	var args [][]byte
+	for r := mpack.NewReader(declared); r.Len() > len(surplus); {
+		arg, _ := r.Object() // it has been read before
+		args = append(args, arg)
+	}
+	c.Instead(method, append(args, tag.Append(nil))...)
+	return tag, true
+}
+
+// hasRoom reports whether the push with a tag, which may be zero, can add a key.
+func (s *perKey) hasRoom(tag updateid.Tag) bool {
+	return tag.Admitted || int64(len(s.windows)/int(max(tag.Owners, 1))) < s.maxKeys
+}
+
+// window returns that of a key, and adds it if necessary.
+func (s *perKey) window(key []byte) *series {
+	w := s.windows[string(key)]
+	if w == nil {
+		w = new(series)
+		s.windows[string(key)] = w
+	}
+	return w
 }
 
 func (s *perKey) sample(key []byte) (sample, error) {
-	if r := s.windows[string(key)]; r != nil {
-		return r.sample(), nil
+	if w := s.windows[string(key)]; w != nil {
+		return w.values.list(), nil
 	}
 	return nil, errNoValues(key)
 }
 
 func (s *perKey) count(key []byte) (uint64, error) {
-	if r := s.windows[string(key)]; r != nil {
-		return uint64(len(r.values)), nil
+	if w := s.windows[string(key)]; w != nil {
+		return uint64(w.values.len()), nil
 	}
 	return 0, nil
 }
@@ -153,11 +202,36 @@ func (s *perKey) entropy([]byte) (float64, error) {
 	return max(all.entropy(), 0), nil
 }
 
-// spread adds up the keys by their numbers of values, so that its rounding does not depend on the order of a map.
-func (s *perKey) spread() (all spread) {
+// spread returns that of all keys on this server.
+func (s *perKey) spread() spread { return s.spreadOf(func(string, *series) bool { return true }) }
+
+// spreadForDiff returns the spread of the keys that this server contributes to a MIX. Only one of a key's owners does.
+func (s *perKey) spreadForDiff() spread {
+	ring := owning.Doubled(s.env.Peers)
+	if ring == nil {
+		return s.spread()
+	}
+
+	share := ring.Share()
+	if share.Name != s.shareName {
+		s.shareName = share.Name
+		s.shareNumber++
+	}
+	return s.spreadOf(func(key string, w *series) bool {
+		if w.countedIn != s.shareNumber {
+			w.counted, w.countedIn = share.Has([]byte(key)), s.shareNumber
+		}
+		return w.counted
+	})
+}
+
+// spreadOf adds up some keys by their numbers of values, so that its rounding does not depend on the order of a map.
+func (s *perKey) spreadOf(counts func(key string, w *series) bool) (all spread) {
 	keys := map[int]int{}
-	for _, r := range s.windows {
-		keys[len(r.values)]++
+	for key, w := range s.windows {
+		if counts(key, w) {
+			keys[w.values.len()]++
+		}
 	}
 	for _, n := range slices.Sorted(maps.Keys(keys)) {
 		values := float64(n * keys[n])
@@ -167,14 +241,32 @@ func (s *perKey) spread() (all spread) {
 	return all
 }
 
-func (s *perKey) removeKey(key []byte) (bool, error) {
-	_, had := s.windows[string(key)]
+func (s *perKey) removeKey(c *engine.Call) error {
+	declared := c.Args.Rest()
+	key, err := c.Args.Raw()
+	if err != nil {
+		return err
+	}
+	tag, tagged := s.tagOf(c, "remove_key", declared)
+
+	c.Acquire()
+	w, previous := s.windows[string(key)], s.removals.byKey[string(key)]
+	if repeated := tagged && previous.id == tag.ID; repeated {
+		c.Out = mpack.AppendBool(c.Out, false)
+		return nil
+	}
+	if tagged {
+		s.removals.set(string(key), later(w.latest(), previous).next(tag))
+		s.hasCopies = true
+	}
 	delete(s.windows, string(key))
-	return had, nil
+	c.Out = mpack.AppendBool(c.Out, w != nil)
+	return nil
 }
 
 func (s *perKey) clear() (bool, error) {
-	s.windows, s.shared = map[string]*ring{}, spread{}
+	s.windows, s.shared = map[string]*series{}, spread{}
+	s.removals, s.hasCopies = removals{}, false
 	return true, nil
 }
 

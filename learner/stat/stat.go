@@ -62,8 +62,15 @@ func (s *Stat) Handlers() map[string]engine.Handler {
 		"mean":       sampler(s.sample).statistic(sample.mean),
 		"quantile":   sampler(s.sample).quantile,
 		"remove_key": engine.Do1(s.removeKey),
+
+		listKeys: notComparable,
+		getKeys:  notComparable,
+		putKeys:  notComparable,
 	}
 }
+
+// notComparable refuses the methods with which owners collect keys. All keys share one window, so each has one owner.
+func notComparable(*engine.Call) error { return engine.ErrNotComparable }
 
 func (s *Stat) push(c *engine.Call) error {
 	key, value, err := readPush(&c.Args)

@@ -111,6 +111,9 @@ func routing(m *service.Method) string {
 	case service.Internal:
 		return "Proxies do not forward it."
 	case service.Hashed:
+		if m.Doubles {
+			return fmt.Sprintf("A proxy calls the [one or two owners](engines/stat.md#in-a-cluster) of `%s` and returns %s.", m.Args[0].Name, aggregation(m))
+		}
 		if m.Copies == 1 {
 			return fmt.Sprintf("A proxy calls the owner of `%s`.", m.Args[0].Name)
 		}

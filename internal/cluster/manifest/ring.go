@@ -75,6 +75,16 @@ func (m Manifest) Found(copies int) Manifest {
 	return m.restartRing(true)
 }
 
+// WithCopies changes how many members own a key. All members become owners, and answer no reads until they have
+// collected. Copies may only be taken away in an epoch that has none yet.
+func (m Manifest) WithCopies(copies int) Manifest {
+	if m.Ring.Copies == copies {
+		return m
+	}
+	m.Ring.Copies, m.Ring.Machines = copies, nil
+	return m.restartRing(copies == 1)
+}
+
 // Own makes a member an owner, if it is none, and records that it may have missed updates.
 func (m Manifest) Own(id string) Manifest {
 	if m.Owner(id) {

@@ -208,6 +208,10 @@ func (p *planner) advanceModel(ctx context.Context, r Record, name string, f mac
 	f.modelOwnsRows = known.manifest.Ring.Copies > 0
 
 	table, _ := service.Lookup(m.Type)
+	// An export that has begun must end by the rules for a fixed model.
+	if m.Source == nil {
+		m.Doubled = table != nil && table.Doubles() && known.manifest.Ring.Copies > 1
+	}
 	divided := table == nil || table.Divided
 	if ids := supersededAbsentMemberIDs(m, c, divided && !known.areAbsentMembersRowsCovered(), f.replaceAfter); len(ids) > 0 {
 		return &m, p.removeMembers(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })

@@ -85,6 +85,9 @@ type Model struct {
 	// started before that restore must restart.
 	Restored string `json:"restored,omitempty"`
 
+	// Doubled is set while the manifest of a stat model gives each key two owners, so that its data can move.
+	Doubled bool `json:"doubled,omitempty"`
+
 	// Machines is the placement: the number of servers on each machine, by the name in the machine's certificate.
 	Machines map[string]int `json:"machines,omitempty"`
 
@@ -215,7 +218,7 @@ func (s Source) isRollback() bool { return s.Rollback || s.Version != 0 }
 func (m Model) Paused() bool { return m.Deleted || m.NextConfig != "" }
 
 // Fixed reports whether the model's servers cannot hand their data to others.
-func (m Model) Fixed() bool { return m.Type == "stat" }
+func (m Model) Fixed() bool { return m.Type == "stat" && !m.Doubled }
 
 // Has reports whether r has a model of type typ for the cluster name.
 func (r Record) Has(typ, name string) bool {

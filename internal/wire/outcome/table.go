@@ -114,6 +114,7 @@ var (
 	NoPrediction  = define(failed, "there is no prediction with this id")
 	NoChoice      = define(failed, "there is no open choice with this id")
 	NotComparable = define(failed, "this server has another model")
+	KeysFull      = define(failed, "there is no room for the new key")
 	BelowFloor    = define(failed, "this cluster has learned more than the running servers have")
 	WrongSecret   = define(failed, "the cluster has another secret, or none")
 

@@ -391,7 +391,7 @@ func TestRemovalKeepsWhatOnlyADegradedMachineHas(t *testing.T) {
 
 	t.Run("another model", func(t *testing.T) {
 		onThreeMachines(t, "classifier", func(s *schedule, _ *ledgertest.Ledger) {
-			s.says("3 servers", "create", "copy", "--type", "stat", "--servers", "3")
+			s.says("3 servers", "create", "copy", "--type", "stat", "--config", s.file(`{"window_size": 8}`), "--servers", "3")
 			closePorts(s)
 			s.notice()
 			refuses(s, "data of copy that")

@@ -140,7 +140,7 @@ func (o Observation) risk() (risk activity.Risk, found bool) {
 		return risk, false
 	}
 
-	if (wanted.Model{Type: o.Cluster.Type}).Fixed() {
+	if table.Doubles() && o.manifest.Ring.Copies < 2 {
 		return activity.Risk{
 			Cost:   activity.CostKeys,
 			What:   fmt.Sprintf("%s would lose values of %s, which has a single copy of each key", losing(machines), o.model()),

@@ -25,6 +25,31 @@ func Recorded(peers engine.Peers) Ring {
 	return nil
 }
 
+// Replicated is an optional interface of engine.Peers, for a service whose keys have one owner in some clusters and two
+// in others.
+type Replicated interface {
+	Ring
+	// Copies returns how many servers own each key, or 0 if the ring is not recorded.
+	Copies() int
+	// Share returns the keys of which this server is the first active owner. It never waits.
+	Share() Share
+}
+
+// Share is a server's part of the keys. The shares of all servers have each key once.
+type Share struct {
+	// Name is not empty, and differs between the shares of a server that may have different keys.
+	Name string
+	Has  func(key []byte) bool
+}
+
+// Doubled returns the ring of peers if it gives each key two owners, and otherwise nil.
+func Doubled(peers engine.Peers) Replicated {
+	if r, ok := peers.(Replicated); ok && r.Copies() > 1 {
+		return r
+	}
+	return nil
+}
+
 // Keys says which keys a server owns under one ring.
 type Keys interface {
 	// Recorded reports whether the ring is in the manifest. Otherwise, the results of Owns mean nothing.

@@ -17,6 +17,7 @@ type Call struct {
 	Stamped bool
 	Stamp   manifest.Stamp
 	Key     []byte // of a hashed method
+	Tagged  bool   // whether it has the tag that an update needs to reach two owners; see service.Method.Doubles
 }
 
 // Refusal is the error of a call that was not executed.
@@ -28,6 +29,7 @@ var (
 	errEpoch      = refusal("it has the model of another epoch")
 	errNoOwner    = refusal("it does not own the key")
 	errCollecting = refusal("it is collecting the data of the key from all members; jubatus cluster check lists those that are away")
+	errUntagged   = refusal("its keys have two owners, which a proxy of release 1.9.0 cannot update; upgrade that proxy")
 	errReserved   = refusal("its keys are being reassigned")
 )
 
@@ -68,16 +70,18 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 		return !h.behind() && (p.Complete(id, c.Key) || p.OwnedSince(id, c.Key, h.covered.Load()))
 	}
 	switch {
-	case !p.Owner(id), h.Copies == 1 && !p.Owns(id, c.Key, 1):
+	case !p.Owner(id), h.copies() == 1 && !p.Owns(id, c.Key, 1):
 		return errNoOwner
-	case reserved:
+	case reserved, h.hasSurplusCopies(p):
 		return errReserved
+	case !reads && c.Method.Doubles && p.Ring.Copies > 1 && !c.Tagged:
+		return errUntagged
 	case (reads || h.Conditional(c.Method.Name)) && !complete():
 		return errCollecting
 	}
 
 	err := do()
-	replicatedUpdate := !reads && h.Copies > 1
+	replicatedUpdate := !reads && h.copies() > 1
 	if err == nil || !replicatedUpdate || mpack.IsCast(err) {
 		return err
 	}
@@ -106,11 +110,11 @@ func (h *Handover) admitPeer(p *manifest.Placement, s manifest.Stamp) error {
 func (h *Handover) behind() bool {
 	s := h.Life.State()
 	if s.Cached { // it cannot catch up without the coordination service, so only a proxy's report counts
-		return h.Copies > 1 && h.missed.Load() > 0
+		return h.copies() > 1 && h.missed.Load() > 0
 	}
 
 	h.noteRecordedBypass()
 	serving := s.Complete() && s.Phase != lifecycle.Leaving
 	current := h.caughtUp.Load() == h.absences(s) && !h.absentSince(h.lease.bypassed.Load())
-	return h.Copies > 1 && !(serving && current)
+	return h.copies() > 1 && !(serving && current)
 }

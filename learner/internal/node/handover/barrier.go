@@ -106,7 +106,7 @@ func (h *Handover) Barrier(ctx context.Context, stamp manifest.Stamp, reserve bo
 		return nil, refusal("it is still executing earlier calls")
 	}
 	result := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), h.Member.Server().ID)
-	return mpack.AppendBool(result, h.Copies == 1 && h.Empty()), nil
+	return mpack.AppendBool(result, h.copies() == 1 && h.Empty()), nil
 }
 
 // Quiesce waits for a moment until nothing that belongs to an earlier manifest changes the model.

@@ -59,7 +59,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if again {
 		d.repeats = d.repeats[1:]
 	}
-	if d.Copies == 1 || !p.Owner(d.id) || !returning && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
+	if d.copies() == 1 || !p.Owner(d.id) || !returning && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
 		return nil
 	}
 	if d.Epoch() != p.Stamp.Epoch { // the others would take its data for those of the new epoch
@@ -192,7 +192,7 @@ func (h *Handover) Metrics(set metrics.Set) {
 	}
 	progress, owner := p.Ring.Progress[h.Member.Server().ID]
 	set(ringVersion, float64(p.Ring.Version))
-	set(ringIncomplete, metrics.Flag(owner && h.Copies > 1 && progress.Collected < p.Ring.Layout().Since))
+	set(ringIncomplete, metrics.Flag(owner && h.copies() > 1 && progress.Collected < p.Ring.Layout().Since))
 	set(ringCollecting, metrics.Flag(h.collecting.Load()))
 	set(ringReceived, float64(h.received.Load()))
 }

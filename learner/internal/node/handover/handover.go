@@ -24,7 +24,10 @@ import (
 type Server struct {
 	Member *member.Member
 	Life   *lifecycle.Lifecycle
-	Copies int // as in manifest.Ring
+	Copies int // as in manifest.Ring, for a new ring
+	// Doubles reports whether the engine can keep a second copy of each key. It is nil if the number of copies is the same
+	// for all engines of the service.
+	Doubles func() bool
 	// Releases is set if the engine drops data of keys that it no longer owns; see Releasing.
 	Releases bool
 	// Conditional reports whether a method leaves another result on outdated data than on complete ones,
@@ -186,6 +189,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 			return 0, err
 		}
 	}
+	upgrading, unresized := d.resize(ctx)
 	returning := d.caughtUp.Load() != absences
 	unannounced := d.announce(ctx, absences)
 	if errors.Is(unannounced, errMoved) {
@@ -214,10 +218,13 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	if len(d.repeats) > 0 && (pause == 0 || time.Until(d.repeats[0]) < pause) {
 		pause = max(time.Until(d.repeats[0]), time.Millisecond)
 	}
+	if upgrading {
+		recheck = upgradePollPeriod
+	}
 	if recheck > 0 && (pause == 0 || recheck < pause) {
 		pause = recheck
 	}
-	return pause, errors.Join(unannounced, unlocated, incomplete, err, d.renew(ctx))
+	return pause, errors.Join(unresized, unannounced, unlocated, incomplete, err, d.renew(ctx))
 }
 
 // update changes the manifest while this server is in its roster.
@@ -263,7 +270,7 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 		return nil
 	}
 	version := uint64(0) // which the ring must still have, unless it is 0
-	if d.Copies == 1 && !owner && p.Len() > 0 && !(d.outsider && !d.Empty()) {
+	if d.copies() == 1 && !owner && p.Len() > 0 && !(d.outsider && !d.Empty()) {
 		if may, err := d.reserve(ctx, p); !may {
 			return err
 		}
@@ -275,7 +282,7 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 		case d.leaving.Load():
 			return m, nil
 		case m.Owner(d.id):
-		case version != 0 && m.Ring.Version != version, d.Copies == 1 && len(m.Ring.Layout().Tokens) > 0 && (owner || p.Len() == 0):
+		case version != 0 && m.Ring.Version != version, d.copies() == 1 && len(m.Ring.Layout().Tokens) > 0 && (owner || p.Len() == 0):
 			return m, errMoved
 		}
 		return m.Own(d.id), nil
@@ -347,7 +354,7 @@ func (d *driver) expire(ctx context.Context, registered manifest.Servers) (next 
 	for id, x := range p.Roster {
 		limit := awayLimit
 		switch {
-		case registered.Has(id) || id == d.id || x.Disk && (d.Copies == 1 || !p.Owner(id) || !p.Owner(d.id)):
+		case registered.Has(id) || id == d.id || x.Disk && (d.copies() == 1 || !p.Owner(id) || !p.Owner(d.id)):
 			continue
 		case !x.Disk: // after an outage of the coordination service, it registers again within that time
 			limit = d.Member.Store.Coordinator.Session().Timeout

@@ -33,9 +33,9 @@ func (h *Handover) Resign(ctx context.Context) error {
 	id := h.Member.Server().ID
 	return h.update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 		switch {
-		case h.Copies == 1 && (m.Owner(id) || !h.Empty()):
+		case h.copies() == 1 && (m.Owner(id) || !h.Empty()):
 			return m, errImmovable
-		case h.Copies == 1:
+		case h.copies() == 1:
 			return m, nil
 		case !h.Life.State().Complete():
 			return m, errors.New("it lacks the cluster's model")
@@ -47,7 +47,7 @@ func (h *Handover) Resign(ctx context.Context) error {
 // AwaitReceipts returns nil when all owners have this server's data on disk. It has resigned, and
 // executes no more updates.
 func (h *Handover) AwaitReceipts(ctx context.Context) error {
-	if h.Copies == 1 {
+	if h.copies() == 1 {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -32,7 +32,7 @@ func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coor
 		running = h.running.list(ctx, h.Member.Store, p, view)
 	}
 	ids := p.Successors(nil, key, wanted)
-	if n > h.Copies {
+	if n > h.copies() {
 		ids = append(ids, slices.DeleteFunc(slices.Sorted(maps.Keys(p.Roster)), p.Owner)...)
 	}
 	for i, id := range ids {
@@ -52,7 +52,7 @@ func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coor
 		switch {
 		case reached && !slices.Contains(owners, peer):
 			owners = append(owners, peer)
-		case x != nil && n <= h.Copies:
+		case x != nil && n <= h.copies():
 			owners = append(owners, engine.Peer{ID: id})
 		}
 	}

@@ -1,0 +1,77 @@
+package compat
+
+import (
+	"fmt"
+	"syscall"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// The keys of stat keep their one owner while any server or proxy runs the latest release, and then get a second one.
+func TestRollingUpgradeOfStat(t *testing.T) {
+	t.Parallel()
+	const keys = 20
+	old := latest.program(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+	old.configure(t, sample{"stat", "keys", `{"edition": 2, "window_size": 100}`}, t.TempDir())
+	now := *old
+	now.program = current(t)
+
+	ports := []int{porttest.Reserve(t, 1), porttest.Reserve(t, 1)}
+	dirs := []string{t.TempDir(), t.TempDir()}
+	var servers []*process
+	for i, port := range ports {
+		servers = append(servers, old.server(t, "stat", clusterName, port, "--state", dirs[i]))
+	}
+	startProxy := func(e *ensemble) *process {
+		return e.listen(t, "jubastat_proxy", porttest.Reserve(t, 1), e.list, "--coord_slot", "none", "--timeout", 600).ready(t)
+	}
+	oldProxy, newProxy := startProxy(old), startProxy(&now)
+
+	// Each round adds 1 to all keys through each proxy, and reads their sums back.
+	pushed := 0.0
+	round := func(when string, proxies ...*process) {
+		for _, proxy := range proxies {
+			c := dial(t, proxy.addr)
+			pushed++
+			for i := range keys {
+				call[bool](t, c, "push", clusterName, fmt.Sprint(i), 1.0)
+				if sum := call[float64](t, c, "sum", clusterName, fmt.Sprint(i)); sum != pushed {
+					t.Fatalf("%s, key %d has the sum %v, want %v", when, i, sum, pushed)
+				}
+			}
+		}
+	}
+	ring := func() manifest.Manifest {
+		r := call[string](t, dial(t, servers[0].addr), manifest.GetMethod)
+		m, err := manifest.Parse([]byte(r))
+		check(t, err)
+		return m
+	}
+
+	waitUntil(t, "both servers own keys", func() bool { return ring().Placement().Len() == 2 })
+	round("before the upgrade", oldProxy, newProxy)
+	for i, port := range ports {
+		servers[i].stop(t, syscall.SIGTERM)
+		servers[i] = now.server(t, "stat", clusterName, port, "--state", dirs[i])
+		round("during the upgrade", oldProxy, newProxy)
+	}
+	if m := ring(); m.Ring.Copies != 1 || m.Placement().Len() != 2 {
+		t.Fatalf("beside the old proxy, the manifest is %s", m.Text())
+	}
+
+	oldProxy.stop(t, syscall.SIGTERM)
+	waitUntil(t, "all keys have two copies", func() bool {
+		m := ring()
+		return m.Ring.Copies == 2 && m.Collected(m.Ring.Layout().Since)
+	})
+	round("after the upgrade", newProxy)
+
+	late := dial(t, startProxy(old).addr)
+	if _, err := newExchange(t, "push", clusterName, "0", 1.0).send(t.Context(), late); err == nil {
+		t.Error("a late proxy of the latest release has updated only one owner")
+	}
+	servers[0].stop(t, syscall.SIGKILL)
+	round("after a crash", newProxy)
+}
